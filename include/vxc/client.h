@@ -253,7 +253,7 @@ enum vxc_lock_selection { VXC_LOCKS_HELD = 1, VXC_LOCKS_AWAITED = 2 };
 enum vxc_connection_order {
     VXC_CONNECTIONS_BY_ID = 0,
     VXC_CONNECTIONS_BY_REQUESTS = 1, /* one page, with the highest rates first */
-    VXC_CONNECTIONS_BY_BYTES = 2     /* the same */
+    VXC_CONNECTIONS_BY_BYTES = 2     /* ordered by bytes; also one page */
 };
 
 enum vxc_failover_flags {
@@ -278,16 +278,16 @@ enum vxc_watched {
     VXC_WATCHED_MULTIMAP = 3,
     VXC_WATCHED_COUNTER = 4,
     VXC_WATCHED_LOCK = 5,
-    VXC_WATCHED_MEMBERS = 6,      /* of the namespace */
-    VXC_WATCHED_REGISTRATIONS = 7 /* of the namespace */
+    VXC_WATCHED_MEMBERS = 6,      /* application nodes of the namespace */
+    VXC_WATCHED_REGISTRATIONS = 7 /* registrations of the namespace */
 };
 
 /* A condition of a transaction. */
 enum vxc_condition {
     VXC_IF_EQUAL = 1,
     VXC_IF_NOT_EQUAL = 2,
-    VXC_IF_LESS = 3,    /* counters */
-    VXC_IF_GREATER = 4, /* counters */
+    VXC_IF_LESS = 3,    /* counters only */
+    VXC_IF_GREATER = 4, /* counters only */
     VXC_IF_EXISTS = 5,
     VXC_IF_ABSENT = 6
 };
@@ -431,7 +431,7 @@ struct vxc_member_site_record {
 };
 
 struct vxc_failover_record {
-    uint64_t epoch;        /* the new one */
+    uint64_t epoch;        /* the new epoch */
     struct vxc_bytes site; /* the new active site */
     uint64_t index, term;  /* last log entry kept from the previous epoch */
     uint64_t unix_ms;      /* time of the failover */
@@ -472,7 +472,7 @@ enum vxc_notice_type {
     VXC_NOTICE_REGISTRATIONS = 30,   /* name: address, view: pairs (node id, record) */
     VXC_NOTICE_LOCK_QUEUED = 39,     /* an acquire is queued; number: position; id: its sequence */
     VXC_NOTICE_SESSION_EXPIRED = 50, /* id: the session; all that it owned is released */
-    VXC_NOTICE_SESSION_CLOSED = 51,  /* the same, but closed by this client */
+    VXC_NOTICE_SESSION_CLOSED = 51,  /* like SESSION_EXPIRED, but closed by this client */
     /* name token: the lock was lost with its session. Sent for each lock that this client acquired,
      * before SESSION_EXPIRED. */
     VXC_NOTICE_LOCK_LOST = 52,
@@ -710,7 +710,7 @@ int vxc_client_dispatch(struct vxc_client *client);       /* number of callbacks
 /* ---- inspection ---- */
 
 struct vxc_server {
-    char version[32]; /* of vxcd */
+    char version[32]; /* the server's version */
     uint8_t cluster_id[16];
     uint64_t node_id;
     uint64_t connection_id;

@@ -2,7 +2,7 @@
  *
  * A function that can fail returns 0 or a negative VXC_E… code. The numbers are those of the wire
  * protocol (docs/reference/protocol.md) and never change meaning. The accompanying message gives
- * the context and the cause. It is meant for people and may change between releases, so do not
+ * the context and the cause. It is meant for humans and may change between releases, so do not
  * parse it. docs/reference/events.md and `vxc explain` describe each code and its remedy.
  */
 #ifndef VXC_ERROR_H

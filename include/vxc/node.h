@@ -219,8 +219,8 @@ const char *vxc_node_address(const struct vxc_node *node);
 /* Drives the node on a new thread, which has all signals blocked. Errors: VXC_EINVAL (not started,
  * or already driven). */
 int vxc_node_spawn(struct vxc_node *node, struct vxc_error *err);
-/* Waits for that thread to exit, which it does when the node stops. Does nothing if the node was
- * not spawned. */
+/* Waits for the spawned thread to exit, which it does when the node stops. Does nothing if the node
+ * was not spawned. */
 void vxc_node_join(struct vxc_node *node);
 
 /* Drives the node on the calling thread until it is stopped or fails (see vxc_node_ended). Errors:
@@ -352,7 +352,7 @@ struct vxc_node_stats {
     uint64_t cluster_time_ms;
     bool no_space;              /* the node lacks disk space for new data */
     uint64_t admission_percent; /* 100 unless uncommitted changes near their limit */
-    /* the state */
+    /* replicated state */
     uint64_t sessions, sessions_connected, nodes_legacy, nodes_managed;
     uint64_t objects; /* maps, sets, multimaps */
     uint64_t counters, locks, locks_held, locks_waiting, registrations, watches;

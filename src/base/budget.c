@@ -4,8 +4,7 @@
 #include "base/minmax.h"
 #include "base/system/memory_limit.h"
 
-/* A part of the memory, within its bounds: the least with which everything that is allowed still
- * works, one message of the largest size included, and the most that is of use. */
+/* `least` still fits one message of the largest size; more than `most` brings no benefit. */
 static uint64_t part(uint64_t memory, unsigned divisor, uint64_t least, uint64_t most)
 {
     const uint64_t share = memory / divisor;

@@ -75,7 +75,7 @@ int vxc_buffer_put_bytes(struct vxc_buffer *b, struct vxc_slice bytes)
     if (rv != 0) {
         return rv;
     }
-    (void)vxc_buffer_put_u32(b, (uint32_t)bytes.size); /* room was just made */
+    (void)vxc_buffer_put_u32(b, (uint32_t)bytes.size); /* reserved above */
     return vxc_buffer_append(b, bytes.data, bytes.size);
 }
 

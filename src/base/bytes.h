@@ -1,9 +1,8 @@
-/* Bytes: borrowed slices, owned buffers, and bounds-checked little-endian cursors over them.
+/* Borrowed slices, owned buffers, and bounds-checked little-endian readers.
  *
- * Whatever is stored or sent is written field by field through a writer and read through a reader;
- * structs are never copied out. A reader never runs past its end: the first short read makes it
- * `bad`, all later reads give zeros, and the caller asks once at the end with vxc_reader_ok().
- * Length prefixes are compared with what is left before anything else happens.
+ * Everything that is stored or sent is encoded field by field; structs are never copied. The first
+ * read past the end marks a reader as `bad` and later reads return zeros, so the caller checks once
+ * with vxc_reader_ok(). Length prefixes are checked before use.
  */
 #ifndef VXC_BASE_BYTES_H
 #define VXC_BASE_BYTES_H
@@ -14,13 +13,13 @@
 #include <stdint.h>
 #include <string.h>
 
-/* Borrowed bytes: valid until the moment that the function handing them out states. */
+/* Borrowed bytes. The function that returns them documents their lifetime. */
 struct vxc_slice {
     const uint8_t *data; /* may be NULL when size is 0 */
     size_t size;         /* bytes */
 };
 
-/* Owned, growing bytes. Zero-initialise or vxc_buffer_init(); free with vxc_buffer_free(). */
+/* Owned, growable bytes. Zero-initialize or use vxc_buffer_init(). */
 struct vxc_buffer {
     uint8_t *data;
     size_t size;     /* bytes in use */
@@ -47,7 +46,7 @@ static inline bool vxc_slice_has_prefix(struct vxc_slice s, struct vxc_slice pre
     return s.size >= prefix.size && vxc_slice_equal(vxc_slice(s.data, prefix.size), prefix);
 }
 
-/* memcmp order, a prefix before what it begins. */
+/* memcmp order; a prefix sorts first. */
 int vxc_slice_compare(struct vxc_slice a, struct vxc_slice b);
 
 /* The slice without the leading and trailing bytes that are in the string `set`. */
@@ -112,14 +111,14 @@ static inline uint64_t vxc_load_be64(const uint8_t *p)
     return be64toh(v);
 }
 
-/* ---- buffers (they are the writers) ---- */
+/* ---- buffers ---- */
 
 void vxc_buffer_init(struct vxc_buffer *b);
-void vxc_buffer_free(struct vxc_buffer *b); /* leaves an empty buffer; fine on an empty one */
+void vxc_buffer_free(struct vxc_buffer *b); /* leaves it empty; idempotent */
 
-int vxc_buffer_grow(struct vxc_buffer *b, size_t more); /* the slow part of vxc_buffer_reserve */
+int vxc_buffer_grow(struct vxc_buffer *b, size_t more); /* slow path of vxc_buffer_reserve */
 
-/* Makes room for `more` bytes beyond size. 0 or VXC_ENOMEM (then nothing changed). */
+/* Ensures capacity for `more` bytes. On VXC_ENOMEM nothing changes. */
 static inline int vxc_buffer_reserve(struct vxc_buffer *b, size_t more)
 {
     return more <= b->capacity - b->size ? 0 : vxc_buffer_grow(b, more);
@@ -226,7 +225,7 @@ static inline bool vxc_reader_at_end(const struct vxc_reader *r)
     return !r->bad && r->cursor == r->end;
 }
 
-/* The next `size` bytes, borrowed, or NULL, and then the reader is bad for good. */
+/* Borrows the next `size` bytes, or returns NULL and marks the reader as bad. */
 static inline const uint8_t *vxc_reader_take(struct vxc_reader *r, size_t size)
 {
     const uint8_t *at = r->cursor;
@@ -270,7 +269,7 @@ static inline uint64_t vxc_reader_u64(struct vxc_reader *r)
     return p == NULL ? 0 : vxc_load_u64(p);
 }
 
-/* `size` raw bytes, borrowed from what the reader reads. */
+/* Like vxc_reader_take(), as a slice. */
 static inline struct vxc_slice vxc_reader_raw(struct vxc_reader *r, size_t size)
 {
     const uint8_t *p = vxc_reader_take(r, size);
@@ -278,7 +277,7 @@ static inline struct vxc_slice vxc_reader_raw(struct vxc_reader *r, size_t size)
     return p == NULL ? vxc_slice(NULL, 0) : vxc_slice(p, size);
 }
 
-/* u32 length, then the bytes; bad when the length exceeds what is left. */
+/* Reads a u32 length and that many bytes. */
 static inline struct vxc_slice vxc_reader_bytes(struct vxc_reader *r)
 {
     return vxc_reader_raw(r, vxc_reader_u32(r));

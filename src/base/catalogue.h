@@ -1,5 +1,6 @@
-/* What errors, events of the log and exit statuses mean, and what to do: the rows of error.def,
- * event.def and exit.def as one list, for `vxc explain` and docs/reference/events.md. */
+/* The meaning and remedy of every error, log event and exit status: the rows of error.def,
+ * event.def and exit.def as one list, for `vxc explain` and docs/reference/events.md.
+ */
 #ifndef VXC_BASE_CATALOGUE_H
 #define VXC_BASE_CATALOGUE_H
 
@@ -9,11 +10,11 @@ enum vxc_topic { VXC_TOPIC_ERROR, VXC_TOPIC_EVENT, VXC_TOPIC_EXIT };
 
 struct vxc_explanation {
     enum vxc_topic topic;
-    const char *name;   /* "EBUSY", "conn_cut", "peer moved"; of a status the program: "vxcd" */
-    int number;         /* of an error, -5, or a status; 0 of events */
-    const char *text;   /* "busy" of an error, "warn" of an event; "" of a status */
-    const char *over;   /* event that tells the end; "" = none */
-    const char *means;  /* one or more sentences; commands and names of fields in `…` */
+    const char *name;   /* "EBUSY", "conn_cut"; for an exit status, the program */
+    int number;         /* error code or exit status; 0 for events */
+    const char *text;   /* an error's text or an event's level; otherwise "" */
+    const char *over;   /* event that reports the recovery; "" = none */
+    const char *means;  /* sentences, with commands and fields in backticks */
     const char *remedy; /* "" = nothing to do */
 };
 

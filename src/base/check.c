@@ -18,7 +18,7 @@ enum {
     DAMAGE_EXIT_STATUS = 6,
 };
 
-/* The stack as the C library writes it, line by line: it needs no memory, but a descriptor. */
+/* Needs a descriptor, but allocates no memory. */
 static void say_stack(void *const *stack, int depth)
 {
     char text[VXC_ASYNC_OUTPUT_SIZE_MAX];
@@ -26,13 +26,13 @@ static void say_stack(void *const *stack, int depth)
     ssize_t size;
 
     if (fd < 0) {
-        return; /* the place is known */
+        return; /* the location has been printed */
     }
     backtrace_symbols_fd(stack, depth, fd);
     size = pread(fd, text, sizeof text, 0);
     (void)close(fd);
     while (size > 0 && text[size - 1] != '\n') {
-        size--; /* whole lines only: the innermost come first */
+        size--; /* whole lines only; the innermost frames come first */
     }
     if (size > 0) {
         vxc_async_output_last(text, (size_t)size);
@@ -55,9 +55,9 @@ _Noreturn void vxc_check_failed(const char *condition, const char *file, int lin
     abort();
 }
 
-/* ---- last wishes ---- */
+/* ---- fatal hooks ---- */
 
-/* Of the process, for it is the process that ends. */
+/* Global, because a fatal error ends the whole process. */
 static pthread_mutex_t wishes_lock = PTHREAD_MUTEX_INITIALIZER;
 static struct vxc_last_wish *wishes;
 
@@ -81,7 +81,7 @@ void vxc_last_wish_withdraw(struct vxc_last_wish *wish)
     (void)pthread_mutex_unlock(&wishes_lock);
 }
 
-/* The lock is kept: who withdraws a wish now waits for the end. */
+/* Never unlocks, so a concurrent removal blocks until the process exits. */
 static void fulfil_wishes(void)
 {
     (void)pthread_mutex_lock(&wishes_lock);
@@ -90,24 +90,23 @@ static void fulfil_wishes(void)
     }
 }
 
-/* ---- fatal ends ---- */
+/* ---- fatal errors ---- */
 
-/* No atexit handlers: nothing may be flushed or tidied after a failure of the disk but what was
- * wished for. */
+/* Skips atexit handlers: after a disk failure, only the fatal hooks may touch files. */
 static _Noreturn void end_process(int status, const char *format, va_list args)
     __attribute__((format(printf, 2, 0)));
 
 static _Noreturn void end_process(int status, const char *format, va_list args)
 {
     static const char intro[] = "vxc: fatal: ";
-    char line[VXC_ASYNC_OUTPUT_SIZE_MAX]; /* paths and what LMDB says fit */
+    char line[VXC_ASYNC_OUTPUT_SIZE_MAX]; /* fits paths and LMDB's message */
     size_t size = sizeof intro - 1;
     int written;
 
     memcpy(line, intro, size);
     written = vsnprintf(line + size, sizeof line - size - 1, format, args);
     if (written > 0) {
-        const size_t room = sizeof line - size - 2; /* the terminator's place takes the newline */
+        const size_t room = sizeof line - size - 2; /* the newline replaces the NUL */
         size += (size_t)written < room ? (size_t)written : room;
     }
     line[size++] = '\n';

@@ -1,13 +1,14 @@
-/* Assertions that stay on in release. They guard our own invariants and never judge bytes that came
- * from outside (network, disk, user): those are checked and answered with a code. */
+/* Assertions that stay on in release builds, and fatal errors. Assertions guard invariants only;
+ * invalid input (network, disk, user) yields an error code.
+ */
 #ifndef VXC_BASE_CHECK_H
 #define VXC_BASE_CHECK_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Marks a large local that is filled before it is read, in a place so hot that the zeroing of all
- * locals (-ftrivial-auto-var-init) would show in a profile. */
+/* Exempts a large local on a hot path from automatic zeroing (-ftrivial-auto-var-init). It must be
+ * written before it is read. */
 #if defined(__has_attribute)
 #if __has_attribute(uninitialized)
 #define VXC_UNINITIALIZED __attribute__((uninitialized))
@@ -17,8 +18,7 @@
 #define VXC_UNINITIALIZED
 #endif
 
-/* Ends the process with a report when the condition is false. One fact per check, no side effects.
- */
+/* Aborts with a report if the condition is false. One fact per check, no side effects. */
 #define vxc_check(condition)                                                                       \
     ((condition) ? (void)0 : vxc_check_failed(#condition, __FILE__, __LINE__, __func__))
 
@@ -36,7 +36,7 @@ enum {
     VXC_SCAN_ITEMS_MAX = 32768,  /* a longer scan under a sanitizer would delay heartbeats */
 };
 
-/* Whether an invariant function scans a structure of so many items at this step. Larger ones are
+/* Whether an invariant function scans a structure of this size at this step. Larger ones are
  * scanned less often, so that the cost per step is constant. Tests pass step 0 to force a scan. */
 static inline bool vxc_scan_is_due(uint64_t step, uint64_t items)
 {
@@ -47,28 +47,28 @@ static inline bool vxc_scan_is_due(uint64_t step, uint64_t items)
     return step == 0 || ((step & mask) == 0 && items <= VXC_SCAN_ITEMS_MAX);
 }
 
-/* Prints the expression, its place and a stack trace to stderr, then aborts. */
+/* Prints the expression, its location and a stack trace to stderr, then aborts. */
 _Noreturn void vxc_check_failed(const char *condition, const char *file, int line,
                                 const char *function);
 
-/* Ends the process after an operating failure that must not be survived: a failed flush, an engine
- * error. Prints the text and aborts nothing twice; exit status 70 so that a supervisor restarts. */
+/* Prints the message and exits after an unrecoverable failure, such as a failed flush. Exit status
+ * 70 makes a supervisor restart the process. */
 _Noreturn void vxc_fatal(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
-/* The same for damage met in what this node has stored; exit status 6, for a restart will not
+/* Like vxc_fatal(), for corrupt stored data. Exits with status 6, because a restart will not
  * help. */
 _Noreturn void vxc_fatal_corruption(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
-/* Work that is still to be done when vxc_fatal or vxc_fatal_corruption ends the process: after the
- * message, by the same thread, while others go on. It removes what nobody may find half made. `run`
- * makes system calls only, because memory may have run out. */
+/* A cleanup, such as removing incomplete files, that vxc_fatal or vxc_fatal_corruption runs after
+ * printing the message, while other threads still run. `run` may only make system calls, because
+ * memory may be exhausted. */
 struct vxc_last_wish {
     void (*run)(void *data);
     void *data;
-    struct vxc_last_wish *next; /* ours */
+    struct vxc_last_wish *next; /* private */
 };
 
-/* The wish stays the caller's, who withdraws it before it goes away. Any thread. */
+/* The hook is borrowed until it is removed. Thread-safe. */
 void vxc_last_wish_add(struct vxc_last_wish *wish);
 void vxc_last_wish_withdraw(struct vxc_last_wish *wish);
 

@@ -5,7 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Continues `crc` (0 to begin) over `size` bytes. */
+/* Extends `crc` (initially 0) over `size` bytes. */
 uint32_t vxc_crc32(uint32_t crc, const void *data, size_t size);
 
 #endif

@@ -35,11 +35,11 @@ const char *vxc_error_name(int code)
 int vxc_error_set(struct vxc_error *err, int code, const char *format, ...)
 {
     if (err != NULL) {
-        char text[VXC_ERROR_TEXT_MAX]; /* the arguments may have the text that is replaced */
+        char text[VXC_ERROR_TEXT_MAX]; /* the arguments may point into err->text */
         va_list args;
 
         va_start(args, format);
-        (void)vsnprintf(text, sizeof text, format, args); /* a cut text is still a text */
+        (void)vsnprintf(text, sizeof text, format, args); /* truncation is acceptable */
         va_end(args);
         err->code = code;
         memcpy(err->text, text, sizeof text);

@@ -1,9 +1,7 @@
-/* Errors from the inside: how the texts of vxc/error.h, which has the codes, come about. What each
- * code means is in the catalogue, error.def.
+/* Builds the error messages of vxc/error.h. error.def describes each code.
  *
- * Functions that can fail return int: 0 or a negative VXC_E… code. The code says what, the text
- * says where: each layer that knows more (a path, a peer, an index) puts it in front with
- * vxc_error_prefix().
+ * A function that can fail returns 0 or a negative VXC_E… code. Each layer adds its context (a
+ * path, a peer, an index) to the message with vxc_error_prefix().
  */
 #ifndef VXC_BASE_ERROR_H
 #define VXC_BASE_ERROR_H
@@ -17,8 +15,7 @@
  * "key " before it, because the vxc debug of earlier releases searches for that instead. */
 #define VXC_ERROR_KEY_FIELD "raw="
 
-/* Sets code and text; returns code, so that `return vxc_error_set(err, VXC_EIO, …)` reads well.
- * err may be NULL: then only the code travels. */
+/* Sets the code and message, and returns the code. err may be NULL. */
 int vxc_error_set(struct vxc_error *err, int code, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
@@ -30,7 +27,7 @@ int vxc_error_prefix(struct vxc_error *err, const char *format, ...)
  */
 int vxc_error_from_errno(int errnum);
 
-/* Is room on the disk or memory missing? Somebody may make some: it is worth another try. */
+/* Whether the error is a lack of disk space or memory, so that a retry may succeed. */
 static inline bool vxc_is_lack(int code)
 {
     return code == VXC_ENOSPC || code == VXC_ENOMEM;

@@ -31,7 +31,7 @@ static void libc_free(void *data, void *memory)
 static const struct vxc_allocator libc = {
     .malloc = libc_malloc, .realloc = libc_realloc, .free = libc_free};
 
-/* The one mutable global of the library: memory outlives every object that could own it. */
+/* Global, because allocations outlive every object that could own the allocator. */
 static struct vxc_allocator current = {
     .malloc = libc_malloc, .realloc = libc_realloc, .free = libc_free};
 
@@ -50,7 +50,7 @@ void *vxc_calloc(size_t count, size_t size)
     void *memory;
 
     if (current.malloc == libc_malloc) {
-        return calloc(count, size); /* large ones come zeroed from the system */
+        return calloc(count, size); /* large blocks are already zeroed by the kernel */
     }
     if (size != 0 && count > SIZE_MAX / size) {
         return NULL;
@@ -69,7 +69,7 @@ void vxc_free(void *memory)
     current.free(current.data, memory);
 }
 
-/* The address that the allocator gave stands right before the aligned one. */
+/* The allocator's original pointer is stored just before the aligned block. */
 void *vxc_aligned_malloc(size_t alignment, size_t size)
 {
     uint8_t *memory;
@@ -144,7 +144,7 @@ void vxc_need_memory(bool there, const char *what)
 void vxc_memory_trim(void)
 {
 #ifdef __GLIBC__
-    (void)malloc_trim(0); /* says only whether there was anything to give back */
+    (void)malloc_trim(0); /* the result only reports whether memory was released */
 #endif
 }
 

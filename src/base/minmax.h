@@ -1,4 +1,4 @@
-/* The lesser and the greater of two numbers. */
+/* Minimum and maximum of two integers. */
 #ifndef VXC_BASE_MINMAX_H
 #define VXC_BASE_MINMAX_H
 

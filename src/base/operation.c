@@ -2,7 +2,7 @@
 
 #include <assert.h>
 
-/* The short forms of operation.def. */
+/* Abbreviations used in operation.def. */
 enum {
     VXC_WRITE_NONE = VXC_WRITE_CLASSES,
     LOCAL = VXC_TRAIT_LOCAL,
@@ -32,7 +32,7 @@ const struct vxc_op_info vxc_op_table[VXC_OP_NUMBERS] = {
 #undef X
 };
 
-/* Rules between the columns. */
+/* Consistency checks for each row of operation.def. */
 #define X(NAME, number, text, OBJECT, PERMISSION, EFFECT, SPACE, AUDIT, NEST, format, traits)      \
     static_assert(IS(VXC_WRITE_##SPACE, VXC_WRITE_NONE) ==                                         \
                       (IN(VXC_EFFECT_##EFFECT, VXC_EFFECTS_READ) ||                                \

@@ -16,14 +16,13 @@ enum vxc_op {
 };
 
 enum vxc_op_object {
-    VXC_OBJECT_GATEWAY, /* none in the state machine */
+    VXC_OBJECT_GATEWAY, /* no object in the state machine */
     /* Objects with a name. The numbers are stored and sent, as enum vxc_watch_kind. */
     VXC_OBJECT_MAP = 1,
     VXC_OBJECT_SET = 2,
     VXC_OBJECT_MULTIMAP = 3,
     VXC_OBJECT_COUNTER = 4,
     VXC_OBJECT_LOCK = 5,
-    /* Others. */
     VXC_OBJECT_TRANSACTION,
     VXC_OBJECT_SYNC,
     VXC_OBJECT_SESSION,
@@ -77,9 +76,9 @@ enum vxc_op_effect {
                          VXC_EFFECT_MAYBE_REMOVE | VXC_EFFECT_REMOVE_KEY,
 };
 
-/* The column SPACE. */
+/* Which disk reserves a write may use: the column SPACE of operation.def. */
 enum vxc_write_class {
-    /* It uses no reserve. */
+    /* Uses no reserve. */
     VXC_WRITE_GROWTH,
     /* Adds state that ends with its session, which an application needs in order to start. It may
      * use a bounded part of the state's reserve. */
@@ -101,15 +100,15 @@ enum vxc_op_audit {
 
 enum vxc_op_nest {
     VXC_NEST_NO,
-    VXC_NEST_SYNC, /* a state sync */
-    VXC_NEST_ANY,  /* a transaction, and for a write a state sync */
+    VXC_NEST_SYNC, /* allowed in a state sync */
+    VXC_NEST_ANY,  /* allowed in a transaction and, if a write, a state sync */
 };
 
 enum vxc_op_trait {
     VXC_TRAIT_LOCAL = 1 << 0,  /* a node in any role serves it */
     VXC_TRAIT_BLOCKS = 1 << 1, /* later requests of the connection wait for it */
     VXC_TRAIT_GUEST = 1 << 2,  /* vxc may request it at the node's connection limit */
-    /* It is served above the user's connection limit: a client needs it to find the primary, or an
+    /* Served even above the user's connection limit: a client needs it to find the primary, or an
      * operator to remove a limit on itself. */
     VXC_TRAIT_UNLIMITED = 1 << 3,
     VXC_TRAIT_REPEATABLE = 1 << 4, /* a write that a client may retry like a read */
@@ -141,13 +140,13 @@ static inline const struct vxc_op_info *vxc_op_info(uint16_t op)
     return &vxc_op_table[op < VXC_OP_NUMBERS ? op : 0];
 }
 
-/* NULL unless the state machine has this operation. */
+/* Returns NULL for an operation that the state machine does not have. */
 static inline const char *vxc_op_name(uint16_t op)
 {
     return vxc_op_info(op)->object != VXC_OBJECT_GATEWAY ? vxc_op_info(op)->name : NULL;
 }
 
-/* `effects`: one effect or a group. */
+/* Whether the operation has any of `effects`. */
 static inline bool vxc_op_does(uint16_t op, unsigned effects)
 {
     return (vxc_op_info(op)->effect & effects) != 0;
@@ -158,13 +157,13 @@ static inline bool vxc_op_is_query(uint16_t op)
     return vxc_op_does(op, VXC_EFFECTS_READ);
 }
 
-/* Whether it stores a map entry. The command's field `a` is then the TTL. */
+/* Whether the operation stores a map entry. The command's field `a` is then the TTL. */
 static inline bool vxc_op_stores_entry(uint16_t op)
 {
     return vxc_op_info(op)->object == VXC_OBJECT_MAP && vxc_op_does(op, VXC_EFFECTS_STORE);
 }
 
-/* Whether it works on maps, sets, multimaps or counters. */
+/* Whether the operation works on maps, sets, multimaps or counters. */
 static inline bool vxc_op_is_on_data(uint16_t op)
 {
     const enum vxc_op_object object = vxc_op_info(op)->object;

@@ -1,7 +1,7 @@
-/* Levels of rights: what a request asks for, and what a user is granted.
+/* Permission levels, which requests require and users are granted.
  *
- * Levels up to operator include those below them. Monitor stands apart: it includes only "any", and
- * operator includes it. A caller's permissions are a set of bits, so a request is checked by one
+ * Each level up to operator includes those below it. Monitor is separate: it includes only "any",
+ * and operator includes it. A caller's permissions are a bit set, so a request is checked with one
  * AND. The numbers are stored and sent, so they never change meaning.
  */
 #ifndef VXC_BASE_PERMISSION_H
@@ -11,10 +11,10 @@
 
 /* X(NAME, number, text) */
 #define VXC_LEVEL_MAP(X)                                                                           \
-    X(ANY, 0, "any")           /* whoever is known here */                                         \
-    X(READ, 1, "read")         /* looks at a namespace */                                          \
-    X(WRITE, 2, "write")       /* changes it */                                                    \
-    X(ADMIN, 3, "admin")       /* ends others' sessions in it */                                   \
+    X(ANY, 0, "any")           /* any admitted client */                                           \
+    X(READ, 1, "read")         /* reads a namespace */                                             \
+    X(WRITE, 2, "write")       /* writes to a namespace */                                         \
+    X(ADMIN, 3, "admin")       /* expires others' sessions in a namespace */                       \
     X(OPERATOR, 4, "operator") /* users, members, snapshots, dumps; all namespaces */              \
     X(MONITOR, 5, "monitor")   /* metrics on the admin port */
 
@@ -24,7 +24,7 @@ enum vxc_level {
 #undef X
 };
 
-/* The bit that a request of this level asks for. */
+/* The bit that a request of this level requires. */
 #define VXC_LEVEL_BIT(level) (1u << (level))
 #define VXC_PERMISSIONS_ALL  ((2u << VXC_LEVEL_MONITOR) - 1u)
 

@@ -1,7 +1,7 @@
-/* The process of a client, as it reports itself. It is only displayed, and never authorizes
- * anything.
+/* A client's self-reported process. It is only displayed, and never authorizes anything.
  *
- * A session stores it as: pid u32 | program | host (u32 length + bytes each). */
+ * A session stores it as: pid u32 | program | host (u32 length + bytes each).
+ */
 #ifndef VXC_BASE_PROCESS_H
 #define VXC_BASE_PROCESS_H
 

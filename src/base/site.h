@@ -16,7 +16,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define VXC_SITE_DEFAULT "default" /* of a member that was never given one */
+#define VXC_SITE_DEFAULT "default" /* site of a member that has none configured */
 #define VXC_SITE_NAME_RULES                                                                        \
     "1 to 63 letters, digits, '-', '_' and '.', starting with a letter or digit"
 
@@ -30,7 +30,7 @@ enum {
 
 /* Flags of a failover request. */
 enum {
-    VXC_FAILOVER_DRY_RUN = 1,          /* only check it, and report what it would do */
+    VXC_FAILOVER_DRY_RUN = 1,          /* only check and report */
     VXC_FAILOVER_IGNORE_ACTIVE = 2,    /* even if the active site is reachable */
     VXC_FAILOVER_WITHOUT_MAJORITY = 4, /* even without a majority of the site's members */
     VXC_FAILOVER_FLAGS = 7,

@@ -1,3 +1,4 @@
+/* The library version. */
 #include "vxc.h"
 
 const char *vxc_version(void)

@@ -1,7 +1,6 @@
-/* Short calls: what everybody does, each with just what its operation knows. */
+/* Blocking convenience functions for common map, set, counter and lock operations. */
 #include "client/client_internal.h"
 
-/* About this map, set, counter or lock. */
 static struct vxc_request about(int operation, const char *name)
 {
     struct vxc_request request = vxc_request(operation);
@@ -33,7 +32,7 @@ static int ask(struct vxc_client *client, const struct vxc_request *request,
     return client == NULL ? VXC_EINVAL : refuse(client, "the object name must not be NULL");
 }
 
-/* What is not wanted is NULL; after a failure it stays as it was. */
+/* `found` and `number` may be NULL, and are written only on success. */
 static int ask_for(struct vxc_client *client, const struct vxc_request *request, bool *found,
                    int64_t *number)
 {
@@ -110,7 +109,7 @@ int vxc_map_remove(struct vxc_client *client, const char *map, struct vxc_bytes 
     struct vxc_request remove = about(VXC_CALL_MAP_REMOVE, map);
 
     remove.key = key;
-    remove.flags = removed == NULL ? 0 : VXC_REQUEST_WANT_OLD; /* else nobody says */
+    remove.flags = removed == NULL ? 0 : VXC_REQUEST_WANT_OLD; /* needed to set `found` */
     return ask_for(client, &remove, removed, NULL);
 }
 

@@ -1,4 +1,4 @@
-/* The public functions of a client: birth, calls, sessions, inspection. */
+/* The public client API: creation, calls, sessions and inspection. */
 #include "client/client_internal.h"
 
 #include "base/check.h"
@@ -14,14 +14,14 @@
 
 #define ENDPOINTS_VARIABLE "VERTX_CLUSTER_ENDPOINTS"
 #define TIMEOUT_MS_DEFAULT 5000u
-#define TIMEOUT_MS_MAX     ((uint64_t)INT64_MAX / 2) /* no deadline overflows */
+#define TIMEOUT_MS_MAX     ((uint64_t)INT64_MAX / 2) /* keeps deadlines from overflowing */
 
-/* Why this thread's last client was not made. */
+/* Why this thread's last attempt to create a client failed. */
 static _Thread_local struct vxc_error birth;
 
 static void lock(struct vxc_client *client)
 {
-    (void)pthread_mutex_lock(&client->lock); /* fails for a mutex that is none */
+    (void)pthread_mutex_lock(&client->lock);
 }
 
 static void unlock(struct vxc_client *client)
@@ -29,17 +29,17 @@ static void unlock(struct vxc_client *client)
     (void)pthread_mutex_unlock(&client->lock);
 }
 
-/* With the lock: output that no thread waits for. */
+/* Sends output for which no thread waits. The lock is held. */
 static void send_unasked(struct vxc_client *client)
 {
     if (client->driving) {
         vxc_driver_send(client);
     } else {
-        (void)vxc_socket_write(client); /* what is left goes with the next turn */
+        (void)vxc_socket_write(client); /* the next turn sends the rest */
     }
 }
 
-/* ---- birth and death ---- */
+/* ---- creation and teardown ---- */
 
 struct vxc_client_options vxc_client_options(void)
 {
@@ -64,7 +64,7 @@ static void note_ready(struct vxc_client *client)
     unlock(client);
 }
 
-/* As all callbacks, on the thread that drives and without the lock. */
+/* Runs on the driver thread without the lock, like all callbacks. */
 static void on_notice(void *data, const struct vxc_notice *notice)
 {
     struct vxc_client *client = data;
@@ -77,7 +77,7 @@ static void on_notice(void *data, const struct vxc_notice *notice)
     }
 }
 
-/* Where the environment says that the cluster is; NULL = it does not. */
+/* Returns NULL if the variable is unset or empty. */
 static const char *environment_endpoints(void)
 {
     const char *text = getenv(ENDPOINTS_VARIABLE);
@@ -85,7 +85,7 @@ static const char *environment_endpoints(void)
     return text == NULL || text[0] == '\0' ? NULL : text;
 }
 
-/* The options with what stands for those that are not given. */
+/* Validates the options and fills in defaults. */
 static int check_options(const struct vxc_client_options *given, struct vxc_client_options *options,
                          struct vxc_error *err)
 {
@@ -160,7 +160,7 @@ static int load_credentials(struct vxc_client *client)
     return rv != 0 ? rv : vxc_identity_set_environment(client);
 }
 
-/* `parent` is NULL except for a scout. */
+/* `parent` is NULL except for a probe. */
 static int create(const struct vxc_client_options *options, const struct vxc_client *parent,
                   struct vxc_client **out, struct vxc_error *err)
 {
@@ -329,14 +329,15 @@ static bool has_final_requests(const struct vxc_core *core)
     return vxc_core_is_telling_grace(core) || vxc_core_is_canceling(core);
 }
 
-/* An open session is left to its lease: only who ends without a word has none but the grace. */
+/* Cancels pending acquires and lets an open session keep its full lease, then waits briefly for the
+ * server. The grace period is only for clients that vanish. */
 static void say_farewell(struct vxc_client *client)
 {
     const uint64_t end_ms = vxc_client_now_ms(client) + VXC_CLIENT_FAREWELL_MS;
     bool waits;
 
     if (client->core == NULL) {
-        return; /* it was never made */
+        return; /* creation failed */
     }
     lock(client);
     vxc_core_give_up_acquires(client->core);
@@ -356,18 +357,18 @@ void vxc_client_free(struct vxc_client *client)
     if (client == NULL) {
         return;
     }
-    if (client->pid != getpid()) { /* in a child, such as from an exit handler */
+    if (client->pid != getpid()) { /* in a forked child, such as from an exit handler */
         vxc_client_abandon(client);
         return;
     }
-    vxc_check(vxc_client_stop(client) == 0); /* not within a callback */
+    vxc_check(vxc_client_stop(client) == 0); /* fails inside a callback */
     lock(client);
     vxc_keepalive_end(client);
     unlock(client);
     say_farewell(client);
     lock(client);
     vxc_check(!client->driving);
-    client->driving = true; /* the callbacks that come now are callbacks like any other */
+    client->driving = true; /* the cancellation callbacks below need a driver */
     client->driver = pthread_self();
     vxc_core_free(client->core);
     client->core = NULL;
@@ -385,8 +386,8 @@ void vxc_client_free(struct vxc_client *client)
 
 void vxc_client_abandon(struct vxc_client *client)
 {
-    /* The lock may be held by a thread that this process does not have. */
-    vxc_socket_close(client); /* the parent goes on with it */
+    /* Skip the lock: a thread that exists only in the parent may hold it. */
+    vxc_socket_close(client); /* the parent's connection stays open */
     vxc_parking_close(client);
     vxc_kept_close(client);
     vxc_probes_abandon(client);
@@ -397,7 +398,7 @@ void vxc_client_abandon(struct vxc_client *client)
     vxc_free(client);
 }
 
-/* ---- work ---- */
+/* ---- requests ---- */
 
 static uint64_t deadline_of(const struct vxc_client *client, const struct vxc_request *request)
 {
@@ -445,7 +446,7 @@ int vxc_client_submit(struct vxc_client *client, const struct vxc_request *reque
     rv = request == NULL ? vxc_error_set(&client->error, VXC_EINVAL, "the request must not be NULL")
                          : submit(client, request, data, on_reply == NULL ? on_nothing : on_reply);
     if (rv == 0) {
-        vxc_driver_wake(client); /* which sends all that is submitted until it runs */
+        vxc_driver_wake(client); /* the driver sends submitted requests in a batch */
     }
     unlock(client);
     return rv;
@@ -461,7 +462,7 @@ size_t vxc_client_pending(struct vxc_client *client)
     return count;
 }
 
-/* A request whose thread waits for the answer. */
+/* A blocking request. */
 struct call {
     struct vxc_client *client;
     struct waiter waiter;
@@ -484,7 +485,7 @@ static void on_call_reply(void *data, const struct vxc_reply *reply)
     call_done(call->client, &call->waiter);
 }
 
-/* No server was ever reached, or one refused: client->error says why, or what is waited for. */
+/* Sets client->error to explain why no server was reached, or why one refused the client. */
 static void note_unreached(struct vxc_client *client)
 {
     if (client->refusal.code != 0) {
@@ -497,8 +498,8 @@ static void note_unreached(struct vxc_client *client)
     }
 }
 
-/* A request that no server was reached for says so instead of "no answer". A sequenced write may
- * have reached one earlier. */
+/* Records a failed reply in client->error. If no server was reached, reports that instead of a
+ * timeout, except for a sequenced write, which may have reached one earlier. */
 static void explain(struct vxc_client *client, struct vxc_reply *reply)
 {
     if (reply->code == 0) {
@@ -524,7 +525,8 @@ static int refuse_in_callback(struct vxc_client *client)
                      "a blocking call is not allowed in a callback; use vxc_client_submit()");
 }
 
-/* With the lock. The value is lent: it is there as long as this function. */
+/* The lock is held. The request's value is borrowed, because this function blocks until
+ * completion. */
 static void call(struct vxc_client *client, const struct vxc_request *request,
                  struct vxc_reply *reply)
 {
@@ -559,7 +561,7 @@ int vxc_client_call(struct vxc_client *client, const struct vxc_request *request
     int code;
 
     if (reply != NULL) {
-        *reply = own; /* it may hold anything */
+        *reply = own; /* the caller's struct may be uninitialized */
     }
     lock(client);
     call(client, request, reply == NULL ? &own : reply);
@@ -587,7 +589,8 @@ static void on_session_done(void *data, int code, const char *text)
     call_done(call->client, &call->waiter);
 }
 
-/* Nothing came by the deadline: VXC_ECLOSED when no server was ever reached, else VXC_ETIMEOUT. */
+/* Sets client->error after a deadline: VXC_ENOTPRIMARY, VXC_ECLOSED if no server was reached, or
+ * VXC_ETIMEOUT. */
 static int no_answer(struct vxc_client *client)
 {
     const char *trouble = vxc_core_trouble(client->core);
@@ -611,7 +614,7 @@ static int no_answer(struct vxc_client *client)
                                client->endpoint_text);
 }
 
-/* With the lock. */
+/* The lock is held. */
 static int want_session(struct vxc_client *client, uint64_t session, struct vxc_slice secret,
                         uint64_t first_sequence, uint32_t timeout_ms, struct vxc_slice name)
 {
@@ -633,7 +636,7 @@ static int want_session(struct vxc_client *client, uint64_t session, struct vxc_
     if (rv == 0) {
         vxc_driver_send(client);
         vxc_driver_wait(client, &call.waiter, vxc_client_now_ms(client) + client->timeout_ms);
-        vxc_driver_quiet(client); /* or `call` might be told while it goes */
+        vxc_driver_quiet(client); /* a callback may still be using `call` */
         if (call.waiter.done) {
             rv = vxc_error_set(&client->error, call.code, "%s", call.text);
         } else {
@@ -676,7 +679,7 @@ int vxc_client_session_resume(struct vxc_client *client, const struct vxc_sessio
     return rv;
 }
 
-/* With the lock. A connection that is ready may break again before we look. */
+/* The lock is held. Loops, because a ready connection can break before this thread wakes. */
 static int await_ready(struct vxc_client *client)
 {
     const uint64_t deadline_ms = vxc_client_now_ms(client) + client->timeout_ms;
@@ -687,7 +690,7 @@ static int await_ready(struct vxc_client *client)
     waiter.for_ready = true;
     while (rv == 0 && vxc_core_state(client->core) != VXC_CORE_READY) {
         waiter.done = false;
-        vxc_driver_wake(client); /* which may be backing off */
+        vxc_driver_wake(client); /* the driver may be backing off */
         vxc_driver_wait(client, &waiter, deadline_ms);
         if (waiter.denied) {
             client->error = client->denial.reason;
@@ -713,14 +716,14 @@ int vxc_client_need_session(struct vxc_client *client)
         rv = want_session(client, 0, vxc_slice(NULL, 0), 1, VXC_SESSION_TIMEOUT_MS_DEFAULT,
                           vxc_slice(NULL, 0));
     }
-    if (rv == VXC_EEXISTS) { /* another thread is about to open it */
+    if (rv == VXC_EEXISTS) { /* another thread is opening the session */
         rv = await_ready(client);
     }
     unlock(client);
     return rv;
 }
 
-/* With the lock. */
+/* The lock is held. */
 static int close_session(struct vxc_client *client)
 {
     struct vxc_reply reply = {.message = ""};
@@ -772,7 +775,7 @@ void vxc_client_session_handle(struct vxc_client *client, struct vxc_session_han
         handle->next_sequence = vxc_core_sequence(client->core);
         handle->secret_size = secret.size;
         memcpy(handle->secret, secret.data, secret.size);
-        vxc_core_keep_session(client->core); /* for whoever is to have it */
+        vxc_core_keep_session(client->core); /* another client may resume it */
         send_unasked(client);
     }
     unlock(client);

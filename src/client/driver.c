@@ -1,4 +1,6 @@
-/* Who drives a client: whoever waits, the library's thread, or the caller's loop. */
+/* Drives a client from a thread in a blocking call, the library's thread, or the application's
+ * event loop.
+ */
 #define _GNU_SOURCE /* pthread_setname_np */
 #include "client/client_internal.h"
 
@@ -11,9 +13,9 @@
 #include <time.h>
 #include <unistd.h>
 
-#define POLL_MS_MAX 60000 /* look again after a minute at the latest */
+#define POLL_MS_MAX 60000 /* longest single sleep */
 
-/* ---- birth and death ---- */
+/* ---- creation and teardown ---- */
 
 int vxc_driver_init(struct vxc_client *client)
 {
@@ -95,7 +97,7 @@ void vxc_driver_wake(struct vxc_client *client)
 
     if (client->asleep && !client->woken) {
         client->woken = true;
-        /* It cannot be full: it is emptied after each sleep in which something was written. */
+        /* The eventfd cannot overflow, because the driver drains it after each wakeup. */
         (void)!write(client->wake_fd, &one, sizeof one);
     }
 }
@@ -132,11 +134,11 @@ void vxc_driver_sleep(struct vxc_client *client, uint64_t deadline_ms)
     client->asleep = false;
     if (client->woken) {
         client->woken = false;
-        (void)!read(client->wake_fd, &wakes, sizeof wakes); /* empties it */
+        (void)!read(client->wake_fd, &wakes, sizeof wakes); /* resets the eventfd */
     }
 }
 
-/* ---- the role ---- */
+/* ---- the driver role ---- */
 
 void vxc_driver_take_role(struct vxc_client *client)
 {
@@ -145,7 +147,7 @@ void vxc_driver_take_role(struct vxc_client *client)
     client->driver = pthread_self();
 }
 
-/* Nobody drives: the library's thread will, or the first one that waits. */
+/* Wakes the next driver: the library's thread if it runs, otherwise the first waiter. */
 static void offer_role(struct vxc_client *client)
 {
     struct waiter *waiter;
@@ -167,8 +169,7 @@ void vxc_driver_give_role(struct vxc_client *client)
     offer_role(client);
 }
 
-/* As the driver. The first turn sends what was submitted, so that there is something to wait for;
- * returns how many callbacks ran. */
+/* Runs a turn. If no callback ran, sleeps and runs another. Returns the number of callbacks. */
 static int drive(struct vxc_client *client, uint64_t deadline_ms)
 {
     const uint64_t told = vxc_core_told(client->core);
@@ -186,7 +187,7 @@ void vxc_driver_wait(struct vxc_client *client, struct waiter *waiter, uint64_t 
 {
     TAILQ_INSERT_TAIL(&client->waiters, waiter, link);
     while (!waiter->done && vxc_client_now_ms(client) < deadline_ms) {
-        vxc_keepalive_recall(client); /* which may take its time: it may be done by now */
+        vxc_keepalive_recall(client); /* releases the lock, so the waiter may complete */
         if (waiter->done) {
             break;
         }
@@ -202,7 +203,7 @@ void vxc_driver_wait(struct vxc_client *client, struct waiter *waiter, uint64_t 
     }
     TAILQ_REMOVE(&client->waiters, waiter, link);
     if (!client->driving) {
-        offer_role(client); /* we may have been asked, just when our time was over */
+        offer_role(client); /* pass on a wakeup that this thread may have consumed */
     }
 }
 
@@ -212,7 +213,7 @@ static void *run(void *data)
 {
     struct vxc_client *client = data;
 
-    (void)pthread_setname_np(pthread_self(), "vxc-client"); /* for people who look */
+    (void)pthread_setname_np(pthread_self(), "vxc-client");
     (void)pthread_mutex_lock(&client->lock);
     while (client->driving && !client->stopping) {
         (void)pthread_cond_wait(&client->role_free, &client->lock);
@@ -250,7 +251,7 @@ int vxc_client_start(struct vxc_client *client)
     } else {
         rv = create_thread(client);
         client->started = rv == 0;
-        vxc_driver_wake(client); /* whoever drives gives the role to the thread */
+        vxc_driver_wake(client); /* the current driver yields to the new thread */
         vxc_keepalive_recall(client);
     }
     (void)pthread_mutex_unlock(&client->lock);
@@ -283,7 +284,7 @@ int vxc_client_stop(struct vxc_client *client)
     return rv;
 }
 
-/* ---- the caller's loop ---- */
+/* ---- the application's event loop ---- */
 
 int vxc_client_dispatch(struct vxc_client *client)
 {
@@ -305,7 +306,7 @@ int vxc_client_dispatch(struct vxc_client *client)
     return told;
 }
 
-/* True when nobody drives any more. */
+/* Returns true if the driver role became free before the deadline. */
 static bool await_role(struct vxc_client *client, uint64_t deadline_ms)
 {
     struct waiter waiter;

@@ -1,14 +1,14 @@
-/* The keeper: a thread that keeps the session alive while the program does other things.
+/* The keepalive thread, which renews the session while the application does not drive the client.
  *
- * It begins with the first session, unless the program drives the client in a loop of its own, and
- * ends with the client. Whenever nobody has driven for a while (VXC_CLIENT_KEEP_AFTER_MS, less for
- * a short lease) it takes the driver's role: it reads, pings, connects again. Whoever wants to
- * drive gets the role back at once. No callback of the program's ever runs here: they are held
- * (core/held.c) until the program drives again, so they run on the threads that they always ran on.
+ * It starts with the first session, unless the application's event loop drives the client, and
+ * exits with the client. When no thread has driven for VXC_CLIENT_KEEP_AFTER_MS (less for a short
+ * lease), it takes the driver role and reads, pings and reconnects. It yields immediately to any
+ * other thread. It runs no application callbacks: they are held (core/held.c) until the application
+ * drives again.
  *
- * A session whose handle was given away may go on in another client, which closes our connection by
- * that. So the keeper does not connect again for it: the two would take it from each other for
- * ever.
+ * Another client may resume a session whose handle was exported, which closes this client's
+ * connection. The thread then does not reconnect, or the two clients would take the session from
+ * each other forever.
  */
 #define _GNU_SOURCE /* pthread_setname_np */
 #include "client/client_internal.h"
@@ -19,9 +19,9 @@
 
 #include <unistd.h>
 
-/* ---- its own thread ---- */
+/* ---- the keepalive thread ---- */
 
-/* Nobody else will keep the session, whoever drives right now. */
+/* Whether there is a session that neither the library's thread nor an external loop renews. */
 static bool is_needed(const struct vxc_client *client)
 {
     return !client->started && !client->self_driven && vxc_core_lease_ms(client->core) != 0;
@@ -59,7 +59,7 @@ static void *run(void *data)
     struct vxc_client *client = data;
     struct vxc_keepalive *keeper = &client->keeper;
 
-    (void)pthread_setname_np(pthread_self(), "vxc-keeper"); /* for people who look */
+    (void)pthread_setname_np(pthread_self(), "vxc-keeper");
     (void)pthread_mutex_lock(&client->lock);
     while (!keeper->ends) {
         if (client->driving || !is_needed(client)) {
@@ -76,9 +76,9 @@ static void *run(void *data)
     return NULL;
 }
 
-/* ---- what others want of it; the lock is held ---- */
+/* ---- calls from other threads; the lock is held ---- */
 
-/* This process is a child of the one that has the thread: it has the client alone, as it was. */
+/* Whether this is a forked child, which inherited the client but not the thread. */
 static bool is_orphaned(const struct vxc_client *client)
 {
     return client->keeper.pid != 0 && client->keeper.pid != getpid();
@@ -90,7 +90,7 @@ static void forget(struct vxc_client *client)
         client->driving = client->asleep = client->woken = false;
         vxc_core_hold(client->core, false);
     }
-    vxc_keepalive_init(client); /* nobody waits in this process */
+    vxc_keepalive_init(client); /* the inherited condition variables may have stale waiters */
 }
 
 void vxc_keepalive_init(struct vxc_client *client)
@@ -120,7 +120,7 @@ void vxc_keepalive_look(struct vxc_client *client)
 {
     client->driven_ms = vxc_client_now_ms(client);
     if (client->keeper.waits && is_needed(client)) {
-        client->keeper.waits = false; /* once is enough */
+        client->keeper.waits = false; /* avoids repeated signals */
         (void)pthread_cond_signal(&client->keeper.changed);
     }
 }
@@ -129,7 +129,7 @@ void vxc_keepalive_recall(struct vxc_client *client)
 {
     if (is_orphaned(client)) {
         forget(client);
-        (void)vxc_keepalive_begin(client); /* without it all is as it would be in a loop */
+        (void)vxc_keepalive_begin(client); /* on failure, only the application renews the session */
     }
     while (client->keeper.drives) {
         client->keeper.recalled = true;

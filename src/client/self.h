@@ -7,7 +7,7 @@
 
 enum { VXC_SELF_HOST_SIZE = VXC_PROCESS_TEXT_SIZE_MAX + 1 };
 
-/* The result borrows `host`. It has no arguments of the program, which can contain secrets. */
+/* The result borrows `host`. It omits the program's arguments, which can contain secrets. */
 struct vxc_process vxc_self_describe(char host[VXC_SELF_HOST_SIZE]);
 
 #endif

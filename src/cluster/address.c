@@ -1,4 +1,4 @@
-/* Addresses of members, as text. */
+/* Helpers for member addresses in "host:port" form. */
 #include "base/text/endpoint.h"
 #include "cluster/cluster_internal.h"
 
@@ -7,7 +7,7 @@
 
 void vxc_address_copy(char to[VXC_ADDRESS_TEXT_MAX], struct vxc_slice from)
 {
-    size_t size = from.size < VXC_ADDRESS_TEXT_MAX ? from.size : 0; /* too long is none */
+    size_t size = from.size < VXC_ADDRESS_TEXT_MAX ? from.size : 0;
 
     if (size > 0) {
         memmove(to, from.data, size);

@@ -5,9 +5,9 @@
 #include "base/minmax.h"
 #include "cluster/cluster_internal.h"
 
-enum { LOOK_MS = 100 }; /* how often configuration and member table are looked at */
+enum { LOOK_MS = 100 }; /* how often the configuration and member table are read */
 
-/* ---- small things ---- */
+/* ---- helpers ---- */
 
 uint64_t vxc_cluster_now_ms(const struct vxc_cluster *c)
 {
@@ -168,7 +168,7 @@ int vxc_cluster_send(struct vxc_cluster *c, uint64_t id, const struct vxc_messag
 
     if (peer != NULL && peer->out != NULL && peer->out->is_asynchronous &&
         vxc_cluster_has_replica(c)) {
-        vxc_link_pump(peer->out); /* or a snapshot would keep heartbeats off a slow link */
+        vxc_link_pump(peer->out); /* so that a snapshot cannot starve heartbeats */
     }
     if (peer == NULL || peer->out == NULL || peer->out->state != LINK_OPEN) {
         return VXC_ECLOSED;
@@ -186,7 +186,7 @@ bool vxc_cluster_is_full(struct vxc_cluster *c, uint64_t id)
 
 const char *vxc_cluster_address(const struct vxc_cluster *c, uint64_t id)
 {
-    if (id == c->node_id) { /* before the first turn only what it was told */
+    if (id == c->node_id) { /* self.address is empty before the first turn */
         return c->self.address[0] != '\0' ? c->self.address : c->address;
     }
     for (int i = 0; id != 0 && i < PEERS_MAX; i++) {
@@ -268,7 +268,7 @@ const struct vxc_error *vxc_cluster_refused(const struct vxc_cluster *c)
     return c->refused.code != 0 ? &c->refused : NULL;
 }
 
-/* ---- life ---- */
+/* ---- creation and teardown ---- */
 
 static void take_spec(struct vxc_cluster *c, const struct vxc_cluster_spec *spec)
 {
@@ -277,10 +277,10 @@ static void take_spec(struct vxc_cluster *c, const struct vxc_cluster_spec *spec
     }
     c->spec = *spec;
     for (uint32_t i = 0; i < spec->count; i++) {
-        if (spec->members[i].id == 0) { /* --join: who is there will be told by the challenge */
+        if (spec->members[i].id == 0) { /* --join: the challenge will supply the id */
             struct peer *peer = vxc_peer_create(c, 0);
 
-            vxc_check(peer != NULL); /* there is room for as many */
+            vxc_check(peer != NULL); /* PEERS_MAX allows for every --join address */
             vxc_peer_place(peer, PLACE_GIVEN, spec->members[i].address);
         }
     }
@@ -342,10 +342,10 @@ void vxc_cluster_free(struct vxc_cluster *c)
     if (c == NULL) {
         return;
     }
-    c->replica = NULL; /* it need not hear of the end */
+    c->replica = NULL; /* do not notify it of the disconnects */
     for (struct link *link = c->links; link != NULL; link = link->next) {
         vxc_link_end(link, VXC_ECLOSED, "the node is shutting down", false);
-        link->cluster = NULL; /* its last call comes when the connection has closed */
+        link->cluster = NULL; /* on_close frees the link later */
     }
     vxc_secrets_free(&c->secrets);
     vxc_buffer_free(&c->compressed);
@@ -375,7 +375,7 @@ void vxc_cluster_set_replica(struct vxc_cluster *c, struct vxc_replica *replica,
     c->fsm = fsm;
     c->look_ms = 0;
     for (int i = 0; i < PEERS_MAX; i++) {
-        /* it knows nothing of what the one before has sent */
+        /* The new replica does not know what the previous one sent. */
         if (c->peers[i].used && c->peers[i].out != NULL && c->peers[i].out->state == LINK_OPEN) {
             vxc_replica_disconnected(replica, c->peers[i].id);
         }

@@ -1,39 +1,36 @@
-/* The cluster as one node sees it: who the other members are, where they live, and the connections
- * that carry the replicas' messages.
+/* One node's view of the cluster: the other members, their addresses, and the connections that
+ * carry the replicas' messages.
  *
- * Every node dials every other member and sends on that connection. What it receives comes on the
- * connection that the other one dialed. So each direction has one connection, frames keep their
- * order, and a new connection of a node ends its old one before its first frame is looked at.
+ * Every node dials every other member and sends on that connection. It receives on the connection
+ * that the other member dialed. Each direction thus has one connection, and frames stay in order. A
+ * node's new connection closes its old one before any frame is processed.
  *
- *   dialer                                acceptor
- *   peer_hello (who I am, whom I mean) →
- *                                      ←  peer_challenge (who I am, proof of the secret)
- *   peer_proof (and my founders)       →
- *                                      ←  peer_welcome
- *   peer_append, peer_vote, …          →
+ *   dialer                                  acceptor
+ *   peer_hello (identity, target id)  ->
+ *                                     <-    peer_challenge (identity, proof of the secret)
+ *   peer_proof (proof, founders)      ->
+ *                                     <-    peer_welcome
+ *   peer_append, peer_vote, ...       ->
  *
- * The proofs are HMAC-SHA-256, keyed by the shared secret, of all that was said (proof.h). Nothing
- * of a connection reaches the replica before the proof is accepted, and until then its frames are
- * small. The engine checks what a peer says once more (vxc_engine_receive). A node without a secret
- * has peers only on loopback (cluster_trust.c).
+ * A proof is an HMAC-SHA-256 of the handshake so far, keyed by the shared secret (proof.h). Until
+ * it is accepted, frames must be small and none reaches the replica. The engine validates messages
+ * again (vxc_engine_receive). A node without a secret has peers only on loopback (cluster_trust.c).
  *
- * Who may take part: a member of the configuration, and any node that knows the cluster's id,
- * because it may be a member by a configuration that this node has yet to get. It has to be of this
- * cluster or of none yet, and to have the incarnation that the replicated table of members has for
- * it. Any node that knows the secret may connect to a node that joins. A member with another
- * incarnation has lost its disk. A member with an earlier life, with another life of the same
- * number, or with a shorter log than it has acknowledged runs on an old copy of its disk. Both are
- * refused and told why and what to do, and the log says so. Until a cluster has an id, its founders
- * must agree on who they are (cluster_identity.c).
+ * A node accepts members of its configuration, and any node with the cluster's id, which may be a
+ * member in a newer configuration. A joining node accepts any node that knows the secret. The peer
+ * must have this cluster's id or none, and the incarnation recorded in the replicated member table;
+ * otherwise it has lost its disk. A member with a lower start count, a different run id with the
+ * same count, or a shorter log than it has acknowledged runs on an old copy of its disk. Both cases
+ * are refused and logged, with the cause and the remedy. Until a cluster has an id, its founders
+ * must agree on the list of founders (cluster_identity.c).
  *
- * A peer says in its hello where it is. Until it has, options, other members and the replicated
- * table do (cluster_address.c).
+ * A peer advertises its address in its hello. Until then, the address comes from options, other
+ * members or the member table (cluster_address.c).
  *
- * What waits for a peer waits in the replica, as ranges of the log. At most
- * VXC_PEER_OUTBOUND_BYTES_MAX wait in a connection. A peer that reads nothing for
- * VXC_PEER_SILENCE_MS is disconnected and dialed anew, and so is one whose machine does not answer
- * for two election timeouts. A peer that is heard again after a silence, on its own connection, is
- * dialed at once if our connection waits for the network.
+ * A peer's backlog stays in the replica, as log ranges; a connection buffers at most
+ * VXC_PEER_OUTBOUND_BYTES_MAX. A peer is redialed if it reads nothing for VXC_PEER_SILENCE_MS, or
+ * if its host does not respond for two election timeouts. When a silent peer sends again, a stalled
+ * outgoing connection is replaced immediately.
  *
  * Loop thread only.
  */
@@ -55,7 +52,7 @@
 struct vxc_cluster;
 struct vxc_message;
 
-/* "ID=host:port," of all members, with its NUL */
+/* "ID=host:port," for every member, plus the NUL */
 enum { VXC_PLACES_TEXT_MAX = VXC_CONFIGURATION_MEMBERS_MAX * (VXC_ADDRESS_TEXT_MAX + 12) };
 
 enum {
@@ -64,12 +61,13 @@ enum {
     VXC_MEMBER_IDS_TEXT_SIZE = 21 * VXC_CONFIGURATION_MEMBERS_MAX, /* 20 digits and a separator */
 };
 
-/* In hexadecimal, as vxc status shows it. */
+/* Formats a cluster id in hexadecimal, as vxc status shows it. */
 void vxc_cluster_id_text(const uint8_t id[VXC_CLUSTER_ID_SIZE],
                          char text[VXC_CLUSTER_ID_TEXT_SIZE]);
-/* The reverse. VXC_EINVAL, also for all zeros, which a node shows before it has an id. */
+/* Parses a cluster id. VXC_EINVAL if malformed or all zeros, which a node shows before it has an
+ * id. */
 int vxc_cluster_parse_id(const char *text, uint8_t id[VXC_CLUSTER_ID_SIZE], struct vxc_error *err);
-/* "1,2,3" */
+/* Formats the ids as "1,2,3". */
 void vxc_member_ids_text(const struct vxc_configuration *members,
                          char text[VXC_MEMBER_IDS_TEXT_SIZE]);
 /* Ignores order and roles. */
@@ -79,28 +77,28 @@ bool vxc_member_ids_equal(const struct vxc_configuration *a, const struct vxc_co
 struct vxc_cluster_spec {
     uint32_t count;
     struct vxc_cluster_address {
-        uint64_t id; /* 0: not known (--join) */
+        uint64_t id; /* 0 = unknown (--join) */
         char address[VXC_ADDRESS_TEXT_MAX];
     } members[VXC_CONFIGURATION_MEMBERS_MAX];
 };
 
-/* "1=host:port,2=host:port,…": ids and addresses each once. VXC_EINVAL says what is wrong where. */
+/* Parses "1=host:port,2=host:port,...". Ids and addresses must be unique. On VXC_EINVAL, `err`
+ * names the invalid item. */
 int vxc_cluster_parse_initial(const char *text, struct vxc_cluster_spec *spec,
                               struct vxc_error *err);
-/* "host:port,host:port,…" */
+/* Parses "host:port,host:port,...". */
 int vxc_cluster_parse_join(const char *text, struct vxc_cluster_spec *spec, struct vxc_error *err);
 
-/* "host,host:port,…", as in --discover; `port` is for the hosts without one. */
+/* Parses --discover, "host,host:port,...". `port` is the default port. */
 int vxc_cluster_parse_discover(const char *text, uint16_t port, struct vxc_cluster_spec *spec,
                                struct vxc_error *err);
 
-/* "HOST" or "HOST:PORT", as in --advertise: the host as it stands before a port, and the port; 0 =
- * not given. */
+/* Parses --advertise, "HOST" or "HOST:PORT". An IPv6 `host` gets brackets. *port is 0 if not
+ * given. */
 int vxc_cluster_parse_advertised(const char *text, char host[VXC_ADDRESS_TEXT_MAX], uint16_t *port,
                                  struct vxc_error *err);
 
-/* Do the two, "host:port", lead to the same place, as far as one can see without looking names
- * up? */
+/* Whether two "host:port" addresses are equivalent, without resolving names. */
 bool vxc_address_is_same(const char *a, const char *b);
 
 /* An address that is too long becomes "". */
@@ -110,38 +108,39 @@ bool vxc_address_is_loopback(const char *address);
 int vxc_address_check_network(const char *address, uint64_t voter_id, const char *voter_address,
                               struct vxc_error *err);
 
-/* Where `id` is to be reached; NULL: it is not in there. */
+/* Returns the address listed for `id`, or NULL. */
 const char *vxc_cluster_spec_address(const struct vxc_cluster_spec *spec, uint64_t id);
 
 struct vxc_cluster_options {
     uint64_t node_id;
-    uint64_t incarnation; /* of the data directory: never the same again */
-    uint64_t life; /* this start of it: which one in the upper half, a random number in the lower */
+    uint64_t incarnation; /* unique id of the data directory */
+    uint64_t life; /* the start count in the upper 32 bits, a random number in the lower 32 */
     uint32_t election_timeout_ms;
     const char *address;   /* where this node can be reached; "" = not known; copied */
-    bool address_is_guess; /* what others say of it counts more */
+    bool address_is_guess; /* the address that peers report takes precedence */
     const char *site;      /* NULL or "" = the recorded one; copied */
     uint32_t expect;       /* --expect, which the primary needs to know; 0 = none */
     unsigned held_format;  /* the newest state format advertised to peers; 0 = no hold */
     const struct vxc_cluster_spec *spec; /* NULL = none; copied */
-    const struct vxc_cluster_spec *kept; /* of an earlier life, by on_places; NULL = none; copied */
-    const uint8_t *pinned_id;            /* --cluster-id; NULL = none; copied */
-    struct vxc_slice secret;             /* size 0 = none; copied, wiped at the end */
-    const char *secret_file; /* where it is looked for again; NULL = nowhere; borrowed */
-    bool refuses_anonymous;  /* without a secret, peers need a node certificate on loopback too */
-    struct vxc_listener *listener; /* borrowed; dials go through it too */
+    /* saved by on_addresses_changed in an earlier run; NULL = none; copied */
+    const struct vxc_cluster_spec *kept;
+    const uint8_t *pinned_id; /* --cluster-id; NULL = none; copied */
+    struct vxc_slice secret;  /* size 0 = none; copied, and wiped when freed */
+    const char *secret_file;  /* checked for changes; NULL = none; borrowed */
+    bool refuses_anonymous;   /* without a secret, peers need a node certificate on loopback too */
+    struct vxc_listener *listener; /* borrowed; also used for dialing */
     const struct vxc_clock *clock;
     const struct vxc_logger *logger;
 
     void *data;
     /* The id of this node's cluster, valid until the next turn; NULL = it has none yet. */
     const uint8_t *(*cluster_id)(void *data);
-    /* Messages about images (kinds 320 to 323) of a peer that has proved itself. Slices are
+    /* Receives snapshot transfer messages (kinds 320 to 323) from an authenticated peer. Slices are
      * borrowed during the call. */
     void (*on_image_message)(void *data, uint64_t peer, const struct vxc_message *message);
-    /* May be NULL. Where the others are has changed: as vxc_cluster_parse_initial() reads it, for
-     * the next life, which may begin without having any of it from the log. Borrowed during the
-     * call. */
+    /* May be NULL. Called when the other members' addresses change, so that they can be saved for
+     * the next run, whose log may lack them. The text is in the format of
+     * vxc_cluster_parse_initial(), and is borrowed during the call. */
     void (*on_places)(void *data, const char *places);
     /* May be NULL. Reads the configuration of entry 1; leaves it empty if that is not known. */
     void (*read_founders)(void *data, struct vxc_configuration *founders);
@@ -149,25 +148,25 @@ struct vxc_cluster_options {
 
 int vxc_cluster_create(const struct vxc_cluster_options *options, struct vxc_cluster **cluster,
                        struct vxc_error *err);
-/* Closes all its connections. NULL is fine. */
+/* Closes all connections. Accepts NULL. */
 void vxc_cluster_free(struct vxc_cluster *cluster);
 
-/* Both are borrowed until the next call of this function or the following one. */
+/* Borrows `replica` and `fsm` until the next call of this function or
+ * vxc_cluster_clear_replica(). */
 void vxc_cluster_set_replica(struct vxc_cluster *cluster, struct vxc_replica *replica,
                              struct vxc_fsm *fsm);
-/* The node has no replica. It stays connected, so that it can fetch a snapshot, and introduces
- * itself with the last index and the newest configuration of its log, which are copied. */
+/* Continues without a replica. The node stays connected, so that it can fetch a snapshot. Its
+ * handshakes use the given last index and newest configuration of its log, which are copied. */
 void vxc_cluster_set_stand_in(struct vxc_cluster *cluster, uint64_t last_index,
                               const struct vxc_configuration *members);
 
-/* This node has no list and no one to join, and its directory was empty, at latest a moment ago: it
- * begins a cluster of its own, or it is a member whose disk is not there. Until then a member of a
- * cluster that expects this very node here, and knows the secret, can say so, and then this node is
- * refused. Before there is a replica it lets nobody in. 0 takes it back. */
+/* Marks a node that recently started with an empty directory and no member list or --join. It is
+ * either founding its own cluster, or is a member whose disk is missing. Until `until_ms` (0
+ * cancels), an authenticated member of a cluster that expects this node at this address stops it,
+ * and while it has no replica it accepts no peers. */
 void vxc_cluster_set_alone(struct vxc_cluster *cluster, uint64_t until_ms);
 
-/* The first frame of a connection was a peer_hello: the connection is the cluster's from now on.
- * Also answers it. */
+/* Takes over a connection whose first frame is a peer_hello, and responds to it. */
 void vxc_cluster_accept(struct vxc_cluster *cluster, struct vxc_conn *conn,
                         const struct vxc_frame *frame);
 
@@ -179,29 +178,29 @@ void vxc_peer_send_error(struct vxc_conn *conn, uint32_t request_id, int code, c
 void vxc_cluster_discovered(struct vxc_cluster *cluster, uint64_t node_id,
                             const uint8_t cluster_id[VXC_CLUSTER_ID_SIZE], const char *address);
 
-/* Part of each turn, behind the replica's: dials who is due, moves the replica's messages into the
- * connections, announces what the member table lacks (as primary). Returns ms until it wants the
- * next turn. */
+/* Runs in each turn, after the replica: dials peers that are due, moves the replica's messages into
+ * the connections and, on the primary, updates the member table. Returns the ms until the next turn
+ * is due. */
 uint64_t vxc_cluster_turn(struct vxc_cluster *cluster);
 
-/* Sends a message about an image. VXC_ECLOSED: no connection; VXC_EBUSY: it is full. */
+/* Sends a snapshot transfer message. VXC_ECLOSED: no connection; VXC_EBUSY: its buffer is full. */
 int vxc_cluster_send(struct vxc_cluster *cluster, uint64_t peer, const struct vxc_message *message);
 
 /* Whether vxc_cluster_send() would return VXC_EBUSY. */
 bool vxc_cluster_is_full(struct vxc_cluster *cluster, uint64_t peer);
 
-/* Where a member can be reached; "" when nobody knows. Lives until the next turn. */
+/* A member's address; "" if unknown. Valid until the next turn. */
 const char *vxc_cluster_address(const struct vxc_cluster *cluster, uint64_t id);
 
-/* Is there a proved connection to it, at present? */
+/* Whether an outgoing connection to the member is open. */
 bool vxc_cluster_is_connected(const struct vxc_cluster *cluster, uint64_t id);
-/* When that connection was opened; UINT64_MAX if there is none. */
+/* When the outgoing connection was opened; UINT64_MAX if there is none. */
 uint64_t vxc_cluster_connected_ms(const struct vxc_cluster *cluster, uint64_t id);
 
-/* Whether a frame from it has begun to arrive. */
+/* Whether a frame from the member is partly received. */
 bool vxc_cluster_is_receiving(struct vxc_cluster *cluster, uint64_t id);
 
-/* Whether it is known to be in another site than this node. */
+/* Whether the member is known to be in another site than this node. */
 bool vxc_cluster_is_remote(const struct vxc_cluster *cluster, uint64_t id);
 
 /* The peers in this site that are connected in both directions; returns their number. *is_complete
@@ -209,7 +208,7 @@ bool vxc_cluster_is_remote(const struct vxc_cluster *cluster, uint64_t id);
 uint32_t vxc_cluster_neighbors(const struct vxc_cluster *cluster,
                                uint64_t ids[VXC_CONFIGURATION_MEMBERS_MAX], bool *is_complete);
 
-/* Appends sent to other sites, before and after compression. */
+/* Bytes of appends sent to other sites, before and after compression. */
 struct vxc_wan_stats {
     uint64_t append_raw_bytes_total, append_sent_bytes_total;
 };
@@ -220,37 +219,38 @@ uint32_t vxc_cluster_members(const struct vxc_cluster *cluster,
                              struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX]);
 /* The id of the primary; 0 = not known. */
 uint64_t vxc_cluster_primary(const struct vxc_cluster *cluster);
-/* The peers that can be sent to; returns their number. */
+/* Lists the peers with an open outgoing connection; returns their number. */
 uint32_t vxc_cluster_connected(const struct vxc_cluster *cluster,
                                uint64_t ids[VXC_CONFIGURATION_MEMBERS_MAX]);
-/* Members of the newest configuration, and how many of the others can be sent to. */
+/* Counts the members of the newest configuration, and the peers with an open outgoing
+ * connection. */
 void vxc_cluster_count(const struct vxc_cluster *cluster, uint64_t *members, uint64_t *connected);
 
-/* The version of the protocol between nodes that all members speak, as far as this node does, too.
- * A member that was not heard since this node began counts as one of version 1. */
+/* The highest peer protocol version that all members support, including this node. A member that
+ * has not connected since this node started counts as version 1. */
 uint8_t vxc_cluster_version(const struct vxc_cluster *cluster);
 
-/* The version spoken with a member; 0 = it was not heard since this node began. */
+/* The version negotiated with a member; 0 if it has not connected since this node started. */
 uint8_t vxc_cluster_version_of(const struct vxc_cluster *cluster, uint64_t id);
 
 /* The --expect of a member; 0 = none, or not known. */
 uint32_t vxc_cluster_expect_of(struct vxc_cluster *cluster, uint64_t id);
 
-/* The site that a member claims, else the recorded one. Lives until the next turn. */
+/* The site that a member claims, or else the recorded one. Valid until the next turn. */
 const char *vxc_cluster_site(const struct vxc_cluster *cluster, uint64_t id);
 
 /* A failover that has removed this node. */
 struct vxc_fence {
     uint64_t epoch;
     char site[VXC_SITE_TEXT_SIZE];
-    uint64_t index, term; /* of the last entry that it kept */
+    uint64_t index, term; /* the last entry that the failover kept */
 };
-/* NULL unless that is why this node is refused. */
+/* The failover that removed this node, or NULL. */
 const struct vxc_fence *vxc_cluster_fence(const struct vxc_cluster *cluster);
-/* Sets and returns VXC_EFOREIGN. */
+/* Describes the fence in `err` and returns VXC_EFOREIGN. */
 int vxc_fence_explain(const struct vxc_fence *fence, struct vxc_error *err);
 
-/* This node was told by a member that it may not take part: why; NULL = it was not. */
+/* Why the cluster has refused this node, or NULL if it has not. */
 const struct vxc_error *vxc_cluster_refused(const struct vxc_cluster *cluster);
 
 /* The number of peers that belong to another cluster or list other founders. *reason describes one

@@ -1,24 +1,23 @@
-/* Where a member is: now, not when somebody wrote it down.
+/* Tracks the current address of each member.
  *
- * Several know something about it, and any of them may be out of date: the member itself, the
- * others, the options of this node, the member table. So each has a place of its own here, and
- * places are tried one after the other until the member answers at one:
+ * Any source of an address may be outdated, so a peer has one slot per source. The addresses are
+ * tried in this order until the member responds:
  *
- *   SAID     by the member, in its proven hello: what it says now comes first
- *   TOLD     by another member, which has reached it there
- *   LISTED   in --initial-cluster: who started this node says where to look
- *   STORED   in the replicated member table
- *   KEPT     the number at which it answered last, also in an earlier life of this node; it counts
- *            when no name server answers
- *   GIVEN    in --join, or found by --discover
- *   SEEN     where its own connection comes from, with the port that it says
+ *   ADVERTISED  by the member, in its authenticated hello
+ *   RELAYED     by another member, which has reached it there
+ *   LISTED      in --initial-cluster
+ *   STORED      in the replicated member table
+ *   CACHED      the IP address at which it last responded, also in an earlier run of this
+ *               node; useful when DNS is down
+ *   SEED        in --join, or found by --discover
+ *   OBSERVED    the source host of its incoming connection, with the advertised port
  *
- * One that failed comes behind those that did not. A name beats a number of the same port: it leads
- * to the member also when the number has changed. The handshake names whom it means, so a place
- * where somebody else is by now costs an attempt and no more.
+ * Addresses that have failed are tried last. A host name is preferred to an IP address with the
+ * same port, because it stays valid when the IP address changes. The handshake names the expected
+ * node, so an address that now belongs to another node costs only one attempt.
  *
- * What leads there is news for everybody: it is passed on (peer_members), and the primary writes it
- * into the member table.
+ * A working address is sent to the peers (peer_members), and the primary records it in the member
+ * table.
  */
 #include "base/text/endpoint.h"
 #include "cluster/cluster_internal.h"
@@ -29,7 +28,7 @@
 #include <string.h>
 #include <strings.h>
 
-/* ---- places of a peer ---- */
+/* ---- a peer's addresses ---- */
 
 void vxc_peer_place(struct peer *peer, enum place_of which, const char *address)
 {
@@ -38,7 +37,7 @@ void vxc_peer_place(struct peer *peer, enum place_of which, const char *address)
     if (strcmp(place->address, address) != 0) {
         (void)snprintf(place->address, sizeof place->address, "%s", address);
         place->failed_ms = 0;
-        if (address[0] != '\0') { /* somebody learned something: that is worth an attempt */
+        if (address[0] != '\0') { /* try a new address immediately */
             peer->delay_ms = 0;
             peer->dial_ms = 0;
         }
@@ -91,15 +90,15 @@ bool vxc_peer_is_elsewhere(const struct peer *peer)
 {
     const char *said = peer->places[PLACE_SAID].address;
 
-    /* where it was not found before, nobody goes for that word alone */
+    /* An advertised address that has already failed is no reason to reconnect. */
     return said[0] != '\0' && peer->places[PLACE_SAID].failed_ms == 0 &&
            !vxc_address_is_same(said, peer->address) &&
            !vxc_address_outlives(peer->address, said) &&
            (vxc_address_is_loopback(peer->address) || !vxc_address_is_loopback(said));
 }
 
-/* Where its connection comes from, with the port that it says: who listens on all addresses, or is
- * behind a translation that keeps ports, may not know its own address. */
+/* Records the connection's source host with the advertised port. A peer that listens on all
+ * interfaces, or is behind a port-preserving NAT, may not know its own address. */
 static void place_seen(struct peer *peer, const char *from)
 {
     struct vxc_endpoint source;
@@ -122,9 +121,10 @@ void vxc_peer_said(struct peer *peer, const char *from)
     vxc_peer_place(peer, PLACE_SAID, peer->said.address);
     place_seen(peer, from);
     if (peer->out != NULL && peer->out->state == LINK_OPEN) {
-        return; /* how it was found says more */
+        return; /* an address already works */
     }
-    /* it is there now, whatever was before; so its name may lead there again */
+    /* The peer is up, so retry its advertised address and any host name that refused a
+     * connection. */
     peer->places[PLACE_SAID].failed_ms = 0;
     for (int i = 0; i < PLACE_COUNT; i++) {
         struct peer_place *place = &peer->places[i];
@@ -135,9 +135,9 @@ void vxc_peer_said(struct peer *peer, const char *from)
     }
 }
 
-/* ---- where this node is ---- */
+/* ---- this node's address ---- */
 
-/* Is there a peer that reaches this node at the address? With NULL: at any. */
+/* Whether a peer reaches this node at `address`, or at any address if that is NULL. */
 static bool is_reached_at(const struct vxc_cluster *c, const char *address)
 {
     for (int i = 0; i < PEERS_MAX; i++) {
@@ -151,7 +151,7 @@ static bool is_reached_at(const struct vxc_cluster *c, const char *address)
     return false;
 }
 
-/* The best of what the others say: an address of loopback means nothing on other machines. */
+/* This node's address as reported by peers, preferably not loopback; "" if none. */
 static const char *best_told(const struct vxc_cluster *c)
 {
     const char *best = "";
@@ -168,7 +168,7 @@ static const char *best_told(const struct vxc_cluster *c)
     return best;
 }
 
-/* A name by which a peer reaches this node at `own`, a number; NULL = there is none. */
+/* A host name by which a peer reaches this node, to replace the IP address `own`; NULL if none. */
 static const char *name_told(const struct vxc_cluster *c, const char *own)
 {
     for (int i = 0; i < PEERS_MAX; i++) {
@@ -189,7 +189,8 @@ void vxc_cluster_find_self(struct vxc_cluster *c)
     const char *told;
 
     if (!c->address_is_guess) {
-        /* a name that still leads here stays, whatever number it leads to */
+        /* Keep a stored host name while it still leads to this node, even if the IP address has
+         * changed. */
         if (vxc_address_outlives(stored, own) &&
             (!is_reached_at(c, NULL) || is_reached_at(c, stored))) {
             own = stored;
@@ -210,10 +211,10 @@ void vxc_cluster_find_self(struct vxc_cluster *c)
     }
 }
 
-/* ---- for the next life ---- */
+/* ---- addresses saved for the next run ---- */
 
-/* A name is in the member table too, if it was in the cluster for more than a moment: then the
- * number is kept, for a start without a name server. */
+/* If the member table has the peer's address, which may be a host name, saves the IP address
+ * instead, for a start without DNS. */
 static const char *address_to_keep(struct vxc_cluster *c, uint64_t id)
 {
     const struct peer *peer = vxc_cluster_peer(c, id);
@@ -246,7 +247,7 @@ void vxc_cluster_keep_places(struct vxc_cluster *c)
     }
 }
 
-/* ---- what this node is told, and tells ---- */
+/* ---- peer_members ---- */
 
 void vxc_link_take_members(struct link *link, struct vxc_slice payload)
 {
@@ -300,7 +301,7 @@ void vxc_link_tell_members(struct link *link)
     struct vxc_cluster *c = link->cluster;
     struct vxc_message m = {.kind = VXC_KIND_PEER_MEMBERS};
     struct vxc_buffer raw = {0};
-    /* the other side hears in any case where it was found: it may not know that itself */
+    /* Always send the peer the address at which we reached it, which it may not know. */
     int rv = put_member(&m, &raw, link->peer->id, link->peer->address);
 
     for (uint32_t i = 0; i < c->member_count && rv == 0; i++) {
@@ -311,7 +312,7 @@ void vxc_link_tell_members(struct link *link)
     m.peer_members.members.raw = vxc_buffer_slice(&raw);
     m.peer_members.cluster_id = vxc_cluster_id(c);
     if (rv == 0 && m.peer_members.members.count > 0) {
-        (void)vxc_link_send(link, &m, VXC_FRAME_EVENT); /* it hears of them by the log as well */
+        (void)vxc_link_send(link, &m, VXC_FRAME_EVENT); /* the log also carries the addresses */
     }
     link->told = c->moves;
     vxc_buffer_free(&raw);

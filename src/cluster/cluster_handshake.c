@@ -1,15 +1,14 @@
-/* How a connection comes to be proved, and refusals on both sides.
+/* The peer handshake: mutual authentication, and refusals on both sides.
  *
- * Each side proves that it knows the secret (proof.h). Both hellos hold a nonce of their side, so
- * neither an old proof nor one that was made for somebody else is of use; a word for the direction
- * keeps one side from handing the other its own proof back. Without a secret a proof is empty.
+ * Each side proves that it knows the secret (proof.h). Both contribute a nonce, so a proof cannot
+ * be replayed, and a label for the direction prevents reflecting it. Without a secret, a proof is
+ * empty.
  *
- * While the secret is being changed a node knows two. The one that was dialed proves its own, and
- * the dialer answers by the same.
+ * During a secret rotation a node knows two secrets. The acceptor proves its own, and the dialer
+ * responds with the same one.
  *
- * What concerns the disk and the membership of a node is judged, and told, only behind its proof.
- * So nobody learns who the members are without the secret, and a node believes only a member that
- * it may not take part any more.
+ * A node's data directory and membership are checked only after its proof. An outsider therefore
+ * cannot learn who the members are, and only an authenticated peer can evict a node.
  */
 #include "base/check.h"
 #include "base/text/endpoint.h"
@@ -20,10 +19,10 @@
 
 /* ---- versions ---- */
 
-/* Before it, a byte order mark and white space in the file are part of the secret. */
+/* In earlier versions, a byte order mark and white space in the file are part of the secret. */
 enum { VERSION_OF_TRIMMED_SECRETS = 4 };
 
-/* Is the transcript one of this connection alone? */
+/* Whether the transcript has a TLS channel binding. */
 static bool is_bound(const struct link *link)
 {
     static const uint8_t in_the_clear[VXC_BINDING_SIZE];
@@ -31,8 +30,8 @@ static bool is_bound(const struct link *link)
     return memcmp(link->transcript.binding, in_the_clear, sizeof in_the_clear) != 0;
 }
 
-/* Release 0.1.0 encrypts nothing. Who speaks version 1 on an encrypted connection passes on what he
- * has read. */
+/* Version 1 is refused over TLS: release 0.1.0 has no TLS, so such a peer could only be relaying a
+ * plaintext handshake. */
 static uint8_t lowest_version(const struct link *link)
 {
     return is_bound(link) && VXC_PEER_VERSION_MIN < 2 ? 2 : VXC_PEER_VERSION_MIN;
@@ -67,7 +66,7 @@ static int check_proof(struct link *link, enum vxc_prover prover, const struct v
     return vxc_transcript_verify(&link->transcript, prover, secrets, frame, proof, &link->secret);
 }
 
-/* ---- refusing and being refused ---- */
+/* ---- refusals ---- */
 
 static void refuse(struct link *link, int code, const char *text)
 {
@@ -77,7 +76,7 @@ static void refuse(struct link *link, int code, const char *text)
     vxc_link_end(link, code, text, true);
 }
 
-/* What came does not belong here. */
+/* Logs the error and closes the link without sending a response. */
 static void give_up(struct link *link, int code, const char *text)
 {
     vxc_cluster_log_refusal(link->cluster, link->peer, VXC_LOGGED_PEER_CONNECTION_ENDED, code,
@@ -107,7 +106,7 @@ static void on_refused(struct link *link, const struct vxc_msg_error_reply *m)
     vxc_peer_read_text(m->message, text, sizeof text);
     vxc_cluster_log_refusal(c, link->peer, VXC_LOGGED_REFUSED_BY_PEER, code,
                             vxc_conn_address(link->conn), text);
-    /* it proved that it is of our cluster, and judged who we are */
+    /* Only a trusted peer's refusal can stop this node. */
     if (code == VXC_EFOREIGN && vxc_link_may_stop_node(link)) {
         vxc_cluster_take_refusal(c, code, vxc_conn_address(link->conn), text);
     } else if (code == VXC_ECONFLICT && vxc_link_may_stop_node(link)) {
@@ -171,8 +170,6 @@ void vxc_link_greet(struct link *link)
     link->state = LINK_HELLO;
 }
 
-/* Where it says that it can be reached; "" when that is nothing to go by: loopback is another
- * machine here than there. */
 void vxc_peer_read_address(struct vxc_slice said, const char *from,
                            char address[VXC_ADDRESS_TEXT_MAX])
 {
@@ -186,7 +183,7 @@ void vxc_peer_read_address(struct vxc_slice said, const char *from,
     }
 }
 
-/* Who says hello, as far as it can be taken before anything is proved. */
+/* Validates a hello, as far as possible before the proof, and stores the peer's identity. */
 static int take_hello(struct link *link, const struct vxc_msg_peer_hello *m, struct vxc_error *err)
 {
     struct vxc_cluster *c = link->cluster;
@@ -229,7 +226,8 @@ static int take_hello(struct link *link, const struct vxc_msg_peer_hello *m, str
     }
     link->expects_us = m->target_id == c->node_id && m->cluster_id.size != 0 &&
                        !vxc_slice_equal(m->cluster_id, vxc_cluster_id(c));
-    /* a cluster that expects this node here is a conflict, which only its proof can confirm */
+    /* Another cluster that expects this node here is a conflict, but only once its proof confirms
+     * it. */
     return link->expects_us || same_cluster(c, m->cluster_id) ? 0
                                                               : vxc_cluster_check_id(c, who, err);
 }
@@ -301,7 +299,8 @@ static int take_challenge(struct link *link, const struct vxc_msg_peer_challenge
     return 0;
 }
 
-/* An address of --join has a name now. false: there is a peer of that id, which is enough. */
+/* Gives a --join address the id of the node that responded. Returns false if a peer with that id
+ * already exists. */
 static bool name_peer(struct link *link)
 {
     struct vxc_cluster *c = link->cluster;
@@ -322,7 +321,7 @@ static bool name_peer(struct link *link)
     return false;
 }
 
-/* VXC_ENOMEM. */
+/* Fails only with VXC_ENOMEM. */
 static int send_proof(struct link *link)
 {
     const struct vxc_configuration *founders = vxc_cluster_founders(link->cluster);
@@ -341,18 +340,19 @@ static int send_proof(struct link *link)
     return rv;
 }
 
-/* The node that was meant is there, but on another disk, and it may not know that anybody misses
- * it: the proof alone tells it that (end_alone). */
+/* Rejects the expected node because it has a different data directory. Our proof is still sent, so
+ * that it learns that a cluster expects it (refuse_empty_start). */
 static void warn_off(struct link *link, const char *text)
 {
     vxc_cluster_log_refusal(link->cluster, link->peer, VXC_LOGGED_PEER_CONNECTION_ENDED,
                             VXC_EFOREIGN, vxc_conn_address(link->conn), text);
-    (void)send_proof(link); /* else with the next attempt */
+    (void)send_proof(link); /* if this fails, the next attempt sends it */
     vxc_link_end(link, VXC_EFOREIGN, text, true);
 }
 
 /* The acceptor has proved the secret, and belongs to another cluster. If both have an id, our proof
- * lets it report the conflict too. The link is not `proved`, so its refusal stops nothing. */
+ * lets it report the conflict too. proof_accepted stays false, so its refusal cannot stop this
+ * node. */
 static void on_other_cluster(struct link *link, const char *text)
 {
     vxc_cluster_report_conflict(link->cluster, link->other.id, text);
@@ -409,8 +409,8 @@ static void on_challenge(struct link *link, const struct vxc_frame *frame)
 
 /* ---- the acceptor's side ---- */
 
-/* A cluster expects this node here, and this node began one of its own, or was about to: it has
- * lost its disk, or somebody forgot to say whom it joins. */
+/* Stops this node, which has founded or is about to found its own cluster although an existing one
+ * expects it here. Either its disk is missing, or the operator omitted --join. */
 static void end_alone(struct link *link)
 {
     struct vxc_cluster *c = link->cluster;
@@ -437,7 +437,7 @@ static void end_alone(struct link *link)
     vxc_link_end(link, VXC_EBUSY, "this node is shutting down", false);
 }
 
-/* The dialer has proved the secret. */
+/* Checks the cluster id, history, membership and founders of an authenticated dialer. */
 static int admit_dialer(struct link *link, struct vxc_slice founders, struct vxc_error *err)
 {
     struct vxc_cluster *c = link->cluster;
@@ -445,7 +445,7 @@ static int admit_dialer(struct link *link, struct vxc_slice founders, struct vxc
 
     if (vxc_cluster_check_id(c, &link->other, err) != 0) {
         vxc_cluster_report_dialer(c, &link->other, err->text);
-        /* a dialer that saw no other id in the challenge would stop for VXC_EFOREIGN */
+        /* If our challenge had no cluster id, VXC_EFOREIGN would stop the dialer. */
         return link->sent_id ? VXC_EFOREIGN : VXC_EADDRESS;
     }
     rv = vxc_cluster_check_history(c, &link->other, err);

@@ -1,14 +1,15 @@
-/* One cluster, one history: decides whether a peer belongs to the same cluster as this node.
+/* Decides whether a peer belongs to the same cluster as this node.
  *
  * A cluster has an id once its first primary has committed a bootstrap entry, and from then on the
  * id alone decides. Before that, a founder has only entry 1, which it wrote itself. Raft assumes
  * that entries with the same index and term are equal, so founders compare entry 1 in the
  * handshake. Addresses are not part of it.
  *
- * An authenticated peer that disagrees is a conflict. Both sides refuse the connection and report
- * it. A founder that conflicts with an existing cluster stops. Founders that conflict with each
- * other hold no election, because each group could be a majority of its own list. An anonymous
- * peer that dials this node is only reported (cluster_trust.c). */
+ * An authenticated peer that disagrees causes a conflict. Both sides refuse the connection and
+ * report it. A founder that conflicts with an existing cluster stops. Founders that conflict with
+ * each other hold no election, because each group could be a majority of its own list. An anonymous
+ * peer that dials this node is only reported (cluster_trust.c).
+ */
 #include "cluster/cluster_internal.h"
 
 #include <inttypes.h>
@@ -26,7 +27,7 @@ static void report(struct vxc_cluster *c, uint64_t peer, bool blocks_election, c
         conflict++;
     }
     if (conflict == c->conflicts + VXC_CONFIGURATION_MEMBERS_MAX) {
-        return; /* the others already raise the alarm */
+        return; /* full, so the alert is already raised */
     }
     if (conflict == c->conflicts + c->conflict_count) {
         c->conflict_count++;
@@ -223,7 +224,7 @@ const struct vxc_configuration *vxc_cluster_founders(struct vxc_cluster *c)
     return &c->founders;
 }
 
-/* Whether this node wrote entry 1 itself and has not seen its cluster begin. */
+/* Whether this node is a founder and its cluster has no id yet. */
 static bool is_founding(struct vxc_cluster *c)
 {
     return !has_id(c) && vxc_configuration_find(vxc_cluster_founders(c), c->node_id) >= 0;
@@ -280,15 +281,15 @@ int vxc_cluster_check_founders(struct vxc_cluster *c, const struct introduction 
     bool peer_is_founding;
 
     if (founders.size == 0) {
-        return 0; /* it joins, no longer has entry 1, or runs a release that does not send it */
+        return 0; /* the peer is joining, has compacted entry 1, or runs an older release */
     }
     if (vxc_configuration_decode(founders, &theirs) != 0) {
         return vxc_error_set(err, VXC_EPROTO,
                              "node %" PRIu64 " sent an invalid list of founding members", who->id);
     }
     peer_is_founding = !who->has_cluster_id && vxc_configuration_find(&theirs, who->id) >= 0;
-    /* Without entry 1 this node can only send an image, which replaces the peer's log. So a member
-     * is safe whatever it lists, and any other founder is about to begin a second cluster. */
+    /* Without entry 1 this node can only send a snapshot, which replaces the peer's log. A member
+     * is therefore safe with any list, but any other founder is about to start a second cluster. */
     if (ours.count == 0 && peer_is_founding && vxc_cluster_knows_members(c) &&
         !vxc_cluster_has_member(c, who->id)) {
         for (; ours.count < c->member_count; ours.count++) {
@@ -300,7 +301,7 @@ int vxc_cluster_check_founders(struct vxc_cluster *c, const struct introduction 
         return 0;
     }
     describe_mismatch(c, who, &theirs, &ours, err);
-    if (who->is_anonymous) { /* if it is one of our founders, its answer to our own call counts */
+    if (who->is_anonymous) { /* a founder is checked when we dial it */
         vxc_cluster_report_dialer(c, who, err->text);
     } else {
         take_founding_conflict(c, who, err->text);
@@ -316,7 +317,7 @@ void vxc_cluster_take_founding_refusal(struct vxc_cluster *c, const struct intro
 
     if (code == VXC_EINVAL) {
         take_founding_conflict(c, who, text);
-    } else if (code == VXC_ENOTFOUND && is_founding(c)) { /* older releases compare no lists */
+    } else if (code == VXC_ENOTFOUND && is_founding(c)) { /* older releases do not compare lists */
         vxc_member_ids_text(&c->founders, ids);
         (void)vxc_error_set(&err, VXC_EINVAL,
                             "--initial-cluster differs: node %" PRIu64
@@ -333,7 +334,8 @@ void vxc_cluster_take_founding_refusal(struct vxc_cluster *c, const struct intro
 bool vxc_link_blocks_election(const struct link *link, uint16_t kind)
 {
     const struct vxc_cluster *c = link->cluster;
-    /* The founders may be the wiped first site of a cluster, which is about to dial them. */
+    /* Wait briefly after the start: the founders may be the wiped first site of a cluster that is
+     * about to dial them. */
     const bool is_listening =
         vxc_cluster_has_secret(c) && vxc_cluster_now_ms(c) < c->created_ms + VXC_ALONE_WAIT_MS;
     const bool must_not_found = c->is_pinned || is_listening || has_blocking_conflict(c);

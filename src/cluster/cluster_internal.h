@@ -1,20 +1,22 @@
-/* What the files of the cluster share:
+/* Internal types and functions shared by the files that manage peer connections:
  *
- *   cluster.c            the life of the cluster's part of a node, and its turns
- *   peer.c               the other members
- *   link.c               connections to and from them: how they begin, open and end
- *   link_traffic.c       what an open connection carries
- *   cluster_handshake.c  how both sides of a connection prove who they are (by proof.h, secret.h)
- *   cluster_trust.c      which connections a node without a secret accepts
- *   cluster_members.c  who may take part, and what the primary writes into the table of members
- *   cluster_identity.c   whether a peer is of the same cluster: ids, founders, conflicts
- *   address.c            addresses as text
- *   cluster_address.c    where each member is
- *   cluster_message.c    messages of the replicas as frames
- *   cluster_site.c       the sites of the peers, and fencing after a failover
- *   cluster_wan.c        how connections to other sites differ
- *   cluster_spec.c       --initial-cluster, --join, --discover and --advertise as addresses
- *   discovery/           how empty nodes found or join a cluster */
+ *   cluster.c               creation, teardown and the work of each turn
+ *   peer.c                  the table of peers
+ *   link.c                  dialing, opening and closing connections
+ *   link_traffic.c          traffic on open connections
+ *   cluster_handshake.c     mutual authentication (with proof.h and secret.h)
+ *   cluster_trust.c         which connections a node without a secret accepts
+ *   cluster_members.c       membership checks, and updates of the member table
+ *   cluster_identity.c      cluster ids, founders and conflicts
+ *   address.c               addresses as text
+ *   cluster_address.c       tracking each member's address
+ *   cluster_message.c       encoding and decoding of replica messages
+ *   cluster_message_site.c  encoding and decoding of lag and failover messages
+ *   cluster_site.c          the sites of the peers, and fencing after a failover
+ *   cluster_wan.c           connections to other sites
+ *   cluster_spec.c          parsing of --initial-cluster, --join, --discover and --advertise
+ *   discovery/              how empty nodes found or join a cluster
+ */
 #ifndef VXC_CLUSTER_CLUSTER_INTERNAL_H
 #define VXC_CLUSTER_CLUSTER_INTERNAL_H
 
@@ -25,72 +27,75 @@
 #include "fsm/format.h"
 #include "wire/message.h"
 
-/* Of the protocol between nodes. Two nodes speak the highest one that both know. Nodes without a
- * common version refuse each other, so that they never misunderstand. The tests build a node of the
- * next one. */
+/* Supported peer protocol versions. Two nodes use their highest common version, and refuse each
+ * other if there is none. Tests override these to build a future version. */
 #ifndef VXC_PEER_VERSION_MIN
-#define VXC_PEER_VERSION_MIN 1 /* that of release 0.1.0 */
-/* 2: proofs cover whole messages, and the connection; 3: state format 2; 4: format 3; 5: sites;
- * 6: format 5; 7: format 6; 8: format 7 */
+#define VXC_PEER_VERSION_MIN 1 /* the version of release 0.1.0 */
+/* Version 2: proofs cover whole messages and the TLS channel; 3: state format 2; 4: format 3; 5:
+ * sites; 6: format 5; 7: format 6; 8: format 7. */
 #define VXC_PEER_VERSION_MAX 8
 #endif
 
 enum {
     NONCE_SIZE = 16,
-    /* members, and as many addresses of --join behind which a member may be */
+    /* the members, plus as many --join addresses */
     PEERS_MAX = 2 * VXC_CONFIGURATION_MEMBERS_MAX,
 };
 
-/*                outgoing                                  incoming
- * DIALING        until on_open                             -
- * HELLO          hello sent, waits for the challenge       -
- * PROOF          proof sent, waits for the welcome         challenge sent, waits for the proof
- * OPEN           messages go out                           messages come in
- * CLOSING        on_close is all that still comes          the same
+/* The states of a link:
+ *
+ *                outgoing                                  incoming
+ *   DIALING      until on_open                             -
+ *   HELLO        hello sent, waits for the challenge       -
+ *   PROOF        proof sent, waits for the welcome         challenge sent, waits for the proof
+ *   OPEN         sends messages                            receives messages
+ *   CLOSING      waits for on_close                        waits for on_close
  */
 enum link_state { LINK_DIALING, LINK_HELLO, LINK_PROOF, LINK_OPEN, LINK_CLOSING };
 
-/* What a node says of itself in its hello or challenge. */
+/* What a node reports about itself in the handshake. */
 struct introduction {
     uint64_t id, incarnation, life;
-    uint8_t version;   /* of the protocol, spoken with it */
-    bool of_cluster;   /* it has an id of a cluster, which is not another one */
+    uint8_t version;   /* negotiated peer protocol version */
+    bool of_cluster;   /* its hello has a cluster id, and ours is equal or unset */
     bool is_anonymous; /* admitted on loopback with neither a secret nor a node certificate */
     bool has_cluster_id;
     uint8_t cluster_id[VXC_CLUSTER_ID_SIZE];
-    uint64_t last_index;                /* of a hello */
-    char address[VXC_ADDRESS_TEXT_MAX]; /* of a hello; "" = it does not say */
-    char site[VXC_SITE_TEXT_SIZE];      /* of a proof; likewise */
-    uint32_t expect;                    /* of a proof: its --expect; 0 = none */
+    uint64_t last_index;                /* from the hello */
+    char address[VXC_ADDRESS_TEXT_MAX]; /* from the hello; "" = not given */
+    char site[VXC_SITE_TEXT_SIZE];      /* from the proof; "" = not given */
+    uint32_t expect;                    /* its --expect, from the proof; 0 = none */
 };
 
-/* One connection, from its first moment until on_close. */
+/* One peer connection. It is freed in on_close. */
 struct link {
-    struct vxc_cluster *cluster; /* NULL: the cluster is gone */
-    struct peer *peer;           /* NULL: incoming and not yet proved, or CLOSING */
+    struct vxc_cluster *cluster; /* NULL after vxc_cluster_free() */
+    struct peer *peer;           /* NULL if incoming and not yet open, or CLOSING */
     struct vxc_conn *conn;
-    struct vxc_conn_hooks hooks; /* of this connection; data = the link */
+    struct vxc_conn_hooks hooks; /* their `data` is this link */
     bool outgoing;
-    bool proved;          /* the other side knows the secret */
-    bool is_remote;       /* outgoing, to another site: appends are compressed */
-    bool is_asynchronous; /* … and one end is no voter, so no write or election waits for it */
+    bool proved;    /* the other side has proved the secret */
+    bool is_remote; /* outgoing, to another site: appends are compressed */
+    /* remote, and one end is a standby, so no write or election waits for it */
+    bool is_asynchronous;
     enum link_state state;
-    struct introduction other; /* incoming: as its hello says; outgoing: as its challenge */
+    struct introduction other; /* from its hello if incoming, else its challenge */
     struct vxc_transcript transcript;
-    enum vxc_secret_of secret; /* the one that both sides know */
-    bool expects_us;      /* incoming: it means this node, and has a cluster that is not ours */
+    enum vxc_secret_of secret; /* which of our secrets both sides know */
+    /* incoming: the hello has our node id as its target, but a cluster id that is not ours */
+    bool expects_us;
     bool sent_id;         /* our hello or challenge had a cluster id */
-    uint64_t deadline_ms; /* of the handshake */
-    uint64_t opened_ms;   /* when that was complete */
+    uint64_t deadline_ms; /* handshake deadline */
+    uint64_t opened_ms;   /* when the handshake completed */
     uint64_t watch_ms;    /* when progress is checked next */
-    uint64_t taken_bytes; /* acknowledged by the other side, as last seen … */
-    uint64_t taken_ms;    /* … to grow */
-    uint64_t heard_ms;    /* incoming: of its last frame */
-    uint64_t told;        /* outgoing: as many of the cluster's `moves` */
-    struct link *next;    /* of the cluster */
+    uint64_t taken_bytes; /* bytes acknowledged, at the last check */
+    uint64_t taken_ms;    /* when acked_bytes last grew or nothing was queued */
+    uint64_t heard_ms;    /* incoming: when data last arrived */
+    uint64_t told;        /* outgoing: address_version at the last peer_members */
+    struct link *next;    /* in the cluster's `links` */
 };
 
-/* Who says where a peer is (cluster_address.c); of equal ones the first counts. */
+/* The sources of a peer's address, in order of preference (see cluster_address.c). */
 enum place_of {
     PLACE_SAID,
     PLACE_TOLD,
@@ -104,33 +109,33 @@ enum place_of {
 
 struct peer_place {
     char address[VXC_ADDRESS_TEXT_MAX]; /* "" = none */
-    uint64_t failed_ms; /* when the peer was not found there; 0 = it was, or may be */
-    bool refused;       /* nobody listened: it may only have been down */
+    uint64_t failed_ms; /* time of the last failed attempt; 0 = reachable or untried */
+    bool refused;       /* connection refused: the peer may only have been down */
 };
 
-/* What was logged last of one kind of refusal. Several take turns when a peer is looked for at
- * several places, and each is told for itself. */
+/* Rate-limit state for logging refusals with one error code. Codes can alternate when a peer is
+ * dialed at several addresses, so each has its own entry. */
 enum { REFUSALS = 8 };
 struct refusal {
     int code; /* 0 = none */
     uint64_t logged_ms;
-    uint64_t kept_back; /* lines since */
+    uint64_t kept_back; /* log lines suppressed since logged_ms */
 };
 
-/* Another node, or an address where one may be. */
+/* Another node, or a --join address that has not responded yet. */
 struct peer {
     bool used;
-    uint64_t id; /* 0: an address of --join, nobody has answered there yet */
+    uint64_t id; /* 0 = a --join address that has not responded yet */
     struct peer_place places[PLACE_COUNT];
-    char address[VXC_ADDRESS_TEXT_MAX];    /* where it is, or was looked for last; "" = unknown */
-    char found[VXC_ADDRESS_TEXT_MAX];      /* where it answered last; "" = it never did */
-    char reaches_us[VXC_ADDRESS_TEXT_MAX]; /* where it found this node; "" = it has not said */
-    struct introduction said;              /* proved; incarnation 0 = it said nothing yet */
+    char address[VXC_ADDRESS_TEXT_MAX];    /* the address last dialed; "" = none */
+    char found[VXC_ADDRESS_TEXT_MAX];      /* where it last responded; "" = never */
+    char reaches_us[VXC_ADDRESS_TEXT_MAX]; /* where it reaches this node; "" = not reported */
+    struct introduction said;              /* authenticated; incarnation 0 = no handshake yet */
     struct link *out, *in;
-    uint64_t secured_life; /* of the peer, when a call in the clear was last made again by TLS */
-    uint64_t dial_ms;      /* when it is to be dialed */
-    uint64_t delay_ms;     /* the pause before that */
-    uint64_t announce_ms;  /* not announced again before */
+    uint64_t secured_life; /* the peer's run_id when a plaintext link was last redialed for TLS */
+    uint64_t dial_ms;      /* when to dial next */
+    uint64_t delay_ms;     /* current redial backoff */
+    uint64_t announce_ms;  /* earliest time to update its row in the member table */
     struct refusal refusals[REFUSALS];
 };
 
@@ -144,16 +149,16 @@ struct conflict {
 
 struct vxc_cluster {
     uint64_t node_id, incarnation, life;
-    uint32_t patience_ms;               /* with a machine that does not answer */
-    char address[VXC_ADDRESS_TEXT_MAX]; /* of this node, as it was told; "" = that is not known */
+    uint32_t patience_ms;               /* TCP timeout for an unresponsive host */
+    char address[VXC_ADDRESS_TEXT_MAX]; /* this node's configured address; "" = unknown */
     bool address_is_guess;
     struct vxc_cluster_spec spec;
-    struct vxc_cluster_spec kept;     /* of an earlier life */
-    char places[VXC_PLACES_TEXT_MAX]; /* as on_places was told last */
+    struct vxc_cluster_spec kept;     /* peer addresses saved by an earlier run */
+    char places[VXC_PLACES_TEXT_MAX]; /* as last passed to on_addresses_changed */
     struct vxc_secrets secrets;
     bool refuses_anonymous;
-    unsigned held_format; /* 0 = none */
-    uint64_t secrets_ms;  /* when their files are looked at again */
+    unsigned held_format; /* the newest state format advertised; 0 = no hold */
+    uint64_t secrets_ms;  /* when the secret files are checked next */
     struct vxc_listener *listener;
     const struct vxc_clock *clock;
     const struct vxc_logger *logger;
@@ -165,198 +170,201 @@ struct vxc_cluster {
 
     bool is_pinned;
     uint8_t pinned_id[VXC_CLUSTER_ID_SIZE];
-    bool id_shared;                    /* with the peers that connected before there was one */
+    bool id_shared; /* the cluster id was sent to peers that connected before it existed */
     struct vxc_configuration founders; /* count 0 = not known */
     struct conflict conflicts[VXC_CONFIGURATION_MEMBERS_MAX];
     uint32_t conflict_count;
 
-    struct vxc_replica *replica; /* NULL: there is none at present */
+    struct vxc_replica *replica; /* NULL while the node has no replica */
     struct vxc_fsm *fsm;
     struct {
         uint64_t last_index;
         struct vxc_configuration members;
-    } stand_in;                                                       /* without a replica */
-    struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX]; /* as of the last look */
+    } stand_in; /* used while there is no replica */
+    struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX]; /* as of the last refresh */
     uint32_t member_count;
-    uint64_t look_ms; /* when configuration and member table are looked at again */
+    uint64_t look_ms; /* when the configuration and the member table are read next */
     struct peer peers[PEERS_MAX];
     uint64_t created_ms;
-    uint64_t alone_until_ms; /* vxc_cluster_set_alone() */
-    struct peer self;        /* only for where it is, and what is announced of it */
-    uint64_t moves;          /* how often a peer was found at another address than before */
+    uint64_t alone_until_ms; /* see vxc_cluster_set_alone() */
+    struct peer self;        /* this node's own address and identity */
+    uint64_t moves;          /* incremented when peer_members must be sent again */
     struct link *links;
-    struct vxc_engine_entry entries[VXC_PEER_ENTRIES_MAX]; /* of the frame that is looked at */
+    struct vxc_engine_entry entries[VXC_PEER_ENTRIES_MAX]; /* entries of the frame being decoded */
     struct vxc_buffer compressed, decompressed;            /* scratch space for appends */
     struct vxc_wan_stats wan;
-    struct refusal strangers[REFUSALS]; /* as of a peer, for those who are nobody's */
-    struct vxc_error refused;           /* code 0 = we were not */
+    struct refusal strangers[REFUSALS]; /* rate limits for logging refusals of unknown peers */
+    struct vxc_error refused;           /* why this node must stop; code 0 = not refused */
     struct vxc_fence fence;             /* epoch 0 = none */
-    uint64_t sites_due_ms;              /* no site is proposed before */
+    uint64_t sites_due_ms;              /* earliest time to propose a member's site */
 };
 
 /* ---- cluster.c ---- */
 
-/* The highest peer protocol version that this node announces. */
+/* The highest peer protocol version that this node advertises. */
 static inline uint8_t vxc_cluster_version_max(const struct vxc_cluster *c)
 {
     return c->held_format != 0 ? vxc_format_peer_version(c->held_format) : VXC_PEER_VERSION_MAX;
 }
 
-/* False while the node awaits peers or repairs its state; there is then no state either. */
+/* False while the node awaits peers or repairs its state. `fsm` is then NULL too. */
 static inline bool vxc_cluster_has_replica(const struct vxc_cluster *c)
 {
     return c->replica != NULL;
 }
 
-/* 16 bytes, or none when the cluster has no id yet. */
+/* Returns the 16-byte cluster id, or an empty slice if there is none yet. */
 struct vxc_slice vxc_cluster_id(const struct vxc_cluster *c);
 uint64_t vxc_cluster_now_ms(const struct vxc_cluster *c);
 bool vxc_cluster_has_member(const struct vxc_cluster *c, uint64_t id);
 /* Reads a row of the member table. False if there is none, or no state. */
 bool vxc_cluster_read_member(const struct vxc_cluster *c, uint64_t id, struct vxc_member_view *row);
 
-/* Reads the files of the secrets if they have changed, and logs that. */
+/* Reloads the secret files if they have changed, and logs the change. */
 void vxc_cluster_look_at_secrets(struct vxc_cluster *c);
 
 /* ---- peer.c ---- */
 
-/* The peer with this id; NULL when there is none. */
+/* Returns the peer with this id, or NULL. */
 struct peer *vxc_cluster_peer(struct vxc_cluster *c, uint64_t id);
-/* The same, made when it is new; NULL when PEERS_MAX are there. */
+/* Finds or creates the peer. Returns NULL if the table is full. */
 struct peer *vxc_cluster_add_peer(struct vxc_cluster *c, uint64_t id);
-/* A new peer; id 0 for an address of --join. NULL when PEERS_MAX are there. */
+/* Creates a peer; id 0 is for a --join address. Returns NULL if the table is full. */
 struct peer *vxc_peer_create(struct vxc_cluster *c, uint64_t id);
-/* Decides when the peer is dialed next: soon after a connection that was good, later and later
- * after failures, and never at the same moment as everybody else. */
+/* Schedules the next dial, with exponential backoff and jitter. */
 void vxc_peer_plan_dial(struct vxc_cluster *c, struct peer *peer);
-/* Is the configuration that this node knows one that it is in? One that joins has none yet, or gets
- * old ones with the log. */
+/* Whether this node is in its own latest configuration. A joining node has no configuration yet, or
+ * replays old ones. */
 bool vxc_cluster_knows_members(const struct vxc_cluster *c);
-/* Makes the peers those of the newest configuration, and whoever has come in without being a member
- * of it: that configuration may be older than the one by which the other side is a member. */
+/* Updates the peer table from the newest configuration. Non-members with an incoming connection
+ * stay, because they may be members in a configuration that this node lacks. */
 void vxc_cluster_refresh_peers(struct vxc_cluster *c);
-/* Looks up what options and member table say of each peer's address. */
+/* Updates each peer's addresses from the options and the member table. */
 void vxc_cluster_refresh_addresses(struct vxc_cluster *c);
 
 /* ---- link.c ---- */
 
-/* Begins a connection to the peer, or plans the next attempt. */
+/* Starts a connection to the peer, or schedules the next attempt. */
 void vxc_peer_dial(struct vxc_cluster *c, struct peer *peer);
-/* Ends the link, which has no peer from now on. flush: what was appended leaves before. */
+/* Closes the link and detaches it from its peer. With `flush`, buffered data is sent first. */
 void vxc_link_end(struct link *link, int code, const char *reason, bool flush);
-/* Both sides have proved who they are. */
+/* Completes a successful handshake. */
 void vxc_link_opened(struct link *link);
 
 /* ---- link_traffic.c ---- */
 
 void vxc_link_on_frame(void *data, struct vxc_conn *conn, const struct vxc_frame *frame);
 void vxc_link_on_part(void *data, struct vxc_conn *conn);
-/* Incoming and open: sends the replica's urgent message in the direction that has no backlog. */
+/* Sends the replica's urgent message on an open incoming link, whose reverse direction has no
+ * backlog. */
 void vxc_link_send_urgent(struct link *link);
 /* Appends a message to the connection. */
 int vxc_link_send(struct link *link, const struct vxc_message *message, uint8_t flags);
 int vxc_peer_send(struct vxc_conn *conn, const struct vxc_message *message, uint8_t flags);
-/* Bytes that may be appended before the link's limit of waiting bytes is reached. */
+/* How many more bytes fit below the link's send buffer limit. */
 size_t vxc_link_room(const struct link *link);
-/* Moves what the replica has for the peer into the connection, as much as there is room for. */
+/* Moves the replica's messages for the peer into the connection, until it is full. */
 void vxc_link_pump(struct link *link);
-/* Ends the link when the other side takes nothing of what is sent. */
+/* Closes the link if the peer has stopped acknowledging sent data. */
 void vxc_link_watch(struct link *link, uint64_t now_ms);
-/* The peer is heard, so the network between both is whole, at least in one direction: a connection
- * that waits for the other direction to show signs of life is begun anew at once. */
+/* Called when the peer is reachable again. Redials immediately unless the outgoing link is
+ * connected and not stalled. */
 void vxc_peer_hurry(struct peer *peer, int code);
 
 /* ---- address.c ---- */
 
-/* Is `a` a name, and `b` a number of the same port? */
+/* Whether `a` is a host name and `b` is a numeric address with the same port. The name is then
+ * preferred, because it survives a change of IP address. */
 bool vxc_address_outlives(const char *a, const char *b);
-/* A socket for both versions of IP shows those of version 4 as ::ffff:10.0.0.1. */
+/* Strips the prefix from an IPv4-mapped address such as ::ffff:10.0.0.1. */
 const char *vxc_host_unmapped(const char *host);
 
 /* ---- cluster_address.c ---- */
 
-/* Somebody says where the peer is; "" = nowhere any more. */
+/* Sets the peer's address from one source; "" clears it. */
 void vxc_peer_place(struct peer *peer, enum place_of which, const char *address);
-/* Its proven hello was taken; `from` is where that connection comes from. */
+/* Records the addresses from an authenticated hello; `from` is the connection's source address. */
 void vxc_peer_said(struct peer *peer, const char *from);
-/* Where to look for it next; "" = nobody knows. */
+/* The address to dial next; "" if none is known. */
 const char *vxc_peer_next_address(const struct peer *peer);
-/* It was found at its `address` (code 0), or was not. */
+/* Records the result of dialing peer->address; code 0 = success. */
 void vxc_peer_was_tried(struct peer *peer, int code, uint64_t now_ms);
-/* Does it say that it is not where our connection to it leads? */
+/* Whether the peer advertises a usable address other than the one that we dialed. */
 bool vxc_peer_is_elsewhere(const struct peer *peer);
 
-/* Decides where this node says that it is: self.address. */
+/* Chooses the address that this node advertises, and stores it in self.address. */
 void vxc_cluster_find_self(struct vxc_cluster *c);
-/* Tells on_places when there is something to tell. */
+/* Calls on_addresses_changed if the members' addresses have changed. */
 void vxc_cluster_keep_places(struct vxc_cluster *c);
-/* PEER_MEMBERS, of a peer and to one. May end the link. */
+/* Receive and send peer_members. Receiving may close the link. */
 void vxc_link_take_members(struct link *link, struct vxc_slice payload);
 void vxc_link_tell_members(struct link *link);
 
 /* ---- cluster_handshake.c ---- */
 
-void vxc_link_greet(struct link *link); /* outgoing, the connection is there */
-/* A frame of a link that is not open yet. */
+void vxc_link_greet(struct link *link); /* once an outgoing link has connected */
+/* Handles a frame on a link that is not open yet. */
 void vxc_link_on_handshake(struct link *link, const struct vxc_frame *frame);
-/* One line of a peer's text, safe for a quoted field of the log. */
+/* Copies a peer's text, sanitized for a quoted log field. */
 void vxc_peer_read_text(struct vxc_slice from, char *to, size_t size);
-/* An address that a peer has sent on a connection with `from`; "" if it is of no use here. */
+/* Copies the address that a peer advertised on a connection from `from`. Yields "" if it is
+ * invalid, a wildcard, or another host's loopback address. */
 void vxc_peer_read_address(struct vxc_slice said, const char *from,
                            char address[VXC_ADDRESS_TEXT_MAX]);
-/* Incoming: its peer_hello. */
+/* Handles the peer_hello of an incoming link. */
 void vxc_link_on_hello(struct link *link, const struct vxc_frame *frame);
 
 /* ---- cluster_trust.c ---- */
 
 bool vxc_cluster_has_secret(const struct vxc_cluster *c);
-/* May the handshake begin on this connection? Sets other.is_anonymous. VXC_ESECRET. */
+/* Returns 0 if the handshake may begin, or VXC_ESECRET. Sets other.is_anonymous. */
 int vxc_link_check_trust(struct link *link, struct vxc_error *err);
-/* The same for any connection of a node without a secret. */
+/* Like vxc_link_check_trust(), for any connection of a node without a secret. */
 int vxc_conn_check_secretless(const struct vxc_conn *conn, bool outgoing, bool refuses_anonymous,
                               bool *is_anonymous, struct vxc_error *err);
-/* Outgoing: may a refusal on this link stop the node? */
+/* Whether a refusal on this link is trusted enough to stop the node. */
 bool vxc_link_may_stop_node(const struct link *link);
-/* Logs an incoming link that ends before its proof. */
+/* Logs an incoming link that closes before sending its proof. */
 void vxc_link_log_unproved(const struct link *link, int code);
 
 /* ---- cluster_members.c ---- */
 
-/* May a node that has proved to know the secret take part as who it says it is? 0; VXC_EFOREIGN:
- * never again; else not now. The text says why and what to do. Of an outgoing link the last index
- * is not known, and not judged. */
+/* Checks whether an authenticated node may participate under the identity that it claims.
+ * VXC_EFOREIGN is permanent; other errors are temporary. `err` has the cause and the remedy. The
+ * last index is checked only for incoming links. */
 int vxc_cluster_admit(struct vxc_cluster *c, const struct introduction *who, bool incoming,
                       struct vxc_error *err);
-/* As primary: writes down what the member table lacks. true: something was proposed. */
+/* On the primary, proposes missing updates to the member table. Returns true if it proposed any. */
 bool vxc_cluster_announce(struct vxc_cluster *c, uint64_t now_ms);
-/* Is this a node of our cluster that has another data directory than it had? */
+/* Whether the member table records a different data directory for this node id. */
 bool vxc_cluster_has_lost_disk(struct vxc_cluster *c, const struct introduction *who);
-/* May another cluster end this one, which is hardly there yet? */
+/* Whether this node is a new single-node cluster, which an existing cluster may still stop. */
 bool vxc_cluster_is_alone(const struct vxc_cluster *c);
-/* We are told, or read, that we may not take part. */
+/* Records that this node may not participate, which stops it. The first reason is kept. */
 void vxc_cluster_take_refusal(struct vxc_cluster *c, int code, const char *by, const char *text);
-/* One line per peer, code and VXC_PEER_REFUSAL_LOG_MS at most; peer NULL: nobody we know. */
+/* Logs at most one line per peer and code every VXC_PEER_REFUSAL_LOG_MS. `peer` is NULL if
+ * unknown. */
 void vxc_cluster_log_refusal(struct vxc_cluster *c, struct peer *peer, enum vxc_logged event,
                              int code, const char *address, const char *text);
 
 /* ---- cluster_identity.c ---- */
 
-/* Notes the cluster id that a peer has sent; an empty one means that it has none yet. */
+/* Stores the cluster id that a peer sent; an empty one means that it has none yet. */
 void vxc_introduce_cluster(struct introduction *who, struct vxc_slice id);
 /* VXC_EFOREIGN: the peer's cluster is not the one that this node has, is pinned to, or is already
  * connected to. */
 int vxc_cluster_check_id(const struct vxc_cluster *c, const struct introduction *who,
                          struct vxc_error *err);
-/* The peer of an open link has sent its cluster id. Ends the link if that is another cluster's. */
+/* Handles a cluster id received on an open link. Closes the link if it is another cluster's. */
 void vxc_link_take_cluster_id(struct link *link, struct vxc_slice id);
-/* Once this node has a cluster id, sends it on the open links and checks these against it. */
+/* Once this node has a cluster id, sends it on the open links and checks their ids against it. */
 void vxc_cluster_share_id(struct vxc_cluster *c);
 
-/* VXC_ECONFLICT, and the conflict is reported: the peer has the id of this cluster, but not the
- * data directory that the cluster has recorded for it. */
+/* Reports a conflict and returns VXC_ECONFLICT if the peer has this cluster's id, but not the data
+ * directory that the cluster has recorded for it. */
 int vxc_cluster_check_history(struct vxc_cluster *c, const struct introduction *who,
                               struct vxc_error *err);
-/* An authenticated peer has refused this node for that reason. */
+/* Handles an authenticated peer's VXC_ECONFLICT refusal, from vxc_cluster_check_history(). */
 void vxc_cluster_take_history_refusal(struct vxc_cluster *c, const struct introduction *who,
                                       const char *text);
 
@@ -366,31 +374,33 @@ const struct vxc_configuration *vxc_cluster_founders(struct vxc_cluster *c);
  * conflict is reported; VXC_EPROTO. */
 int vxc_cluster_check_founders(struct vxc_cluster *c, const struct introduction *who,
                                struct vxc_slice founders, struct vxc_error *err);
-/* An authenticated peer has refused this node; reports a conflict if that is over the founders. */
+/* Handles an authenticated peer's refusal, and reports a conflict if the founders differ. */
 void vxc_cluster_take_founding_refusal(struct vxc_cluster *c, const struct introduction *who,
                                        int code, const char *text);
 /* Whether a message of this kind must be dropped because it could found a second cluster. */
 bool vxc_link_blocks_election(const struct link *link, uint16_t kind);
-/* This node is about to found a cluster, and the peer is not in its list. It never dials that peer,
- * so it would not learn of a refusal. */
+/* Whether this node is about to found a cluster without the peer. It never dials that peer, so it
+ * would not learn of a refusal. */
 bool vxc_cluster_founds_without(struct vxc_cluster *c, uint64_t peer);
 
 /* Begins a conflict with the peer, or extends it for VXC_PEER_CONFLICT_MS. */
 void vxc_cluster_report_conflict(struct vxc_cluster *c, uint64_t peer, const char *text);
-/* The same for a peer that has dialed this node. An anonymous one blocks no election. */
+/* Reports a conflict with a peer that dialed this node. An anonymous one blocks no election. */
 void vxc_cluster_report_dialer(struct vxc_cluster *c, const struct introduction *who,
                                const char *text);
-/* Clears the expired conflicts, and that with a peer that has just been accepted (0 = none). */
+/* Clears expired conflicts, and any conflict with `accepted_peer` (0 = none). */
 void vxc_cluster_clear_conflicts(struct vxc_cluster *c, uint64_t accepted_peer);
 
 /* ---- cluster_site.c ---- */
 
-/* As primary: records the sites that the members claim. true: something was proposed. */
+/* On the primary, proposes the sites that members claim. Returns true if it proposed any. */
 bool vxc_cluster_announce_sites(struct vxc_cluster *c, uint64_t now_ms);
-/* Incoming and authenticated. true: a failover has removed the dialer, and the link has ended. */
+/* If a failover has removed the authenticated dialer, sends peer_fence, closes the link and returns
+ * true. */
 bool vxc_link_fence_dialer(struct link *link);
 void vxc_link_take_fence(struct link *link, struct vxc_slice payload);
-/* Handles what vxc_replica_receive() says of another epoch; returns any other code. */
+/* Handles the epoch errors of vxc_replica_receive() and returns 0. Returns other codes
+ * unchanged. */
 int vxc_link_on_other_epoch(struct link *link, int code);
 
 /* ---- cluster_wan.c ---- */
@@ -407,10 +417,10 @@ int vxc_site_message_take(const struct vxc_message *message, struct vxc_peer_mes
 
 /* ---- cluster_message.c ---- */
 
-/* Appends the message as a frame; on failure nothing: VXC_ENOMEM, VXC_ETOOBIG. */
+/* Appends the message as a frame. Appends nothing on VXC_ENOMEM or VXC_ETOOBIG. */
 int vxc_peer_message_encode(const struct vxc_peer_message *message, struct vxc_buffer *out);
-/* The other way; `message` borrows from the payload and from `entries`, which has room for
- * VXC_PEER_ENTRIES_MAX. VXC_EKIND: not one of these; VXC_EPROTO: no node of ours sends it. */
+/* Decodes a frame. `message` borrows from the payload and from `entries`, which must hold
+ * VXC_PEER_ENTRIES_MAX. VXC_EKIND: not a replica message; VXC_EPROTO: malformed. */
 int vxc_peer_message_decode(uint16_t kind, struct vxc_slice payload, uint64_t peer,
                             struct vxc_engine_entry *entries, struct vxc_peer_message *message);
 

@@ -1,4 +1,4 @@
-/* Who may take part, and what the primary writes down about members so that all others know it. */
+/* Checks whether a peer may participate, and keeps the replicated member table up to date. */
 #include "cluster/cluster_internal.h"
 
 #include <inttypes.h>
@@ -16,7 +16,8 @@ static uint64_t life_number(uint64_t life)
     return life >> 32;
 }
 
-/* A copy that is started as often as the original was has the same number, but another life. */
+/* Rejects an outdated copy of a data directory. A copy that was started as often as the original
+ * has the same start count, but a different run id. */
 static int judge_life(const struct introduction *who, uint64_t seen, struct vxc_error *err)
 {
     if (who->life == seen || life_number(who->life) > life_number(seen)) {
@@ -30,7 +31,7 @@ static int judge_life(const struct introduction *who, uint64_t seen, struct vxc_
                          who->id, life_number(who->life), life_number(seen));
 }
 
-/* What the replicated member table says against it. */
+/* Checks the peer against the replicated member table. */
 static int judge_by_table(struct vxc_cluster *c, const struct introduction *who,
                           struct vxc_error *err)
 {
@@ -46,7 +47,7 @@ static int judge_by_table(struct vxc_cluster *c, const struct introduction *who,
             " was removed from the cluster and its id cannot be reused: " START_ANEW,
             who->id);
     }
-    if (member.incarnation == 0) { /* announced, and not seen yet */
+    if (member.incarnation == 0) { /* added, but has not connected yet */
         return 0;
     }
     if (member.incarnation != who->incarnation) {
@@ -74,7 +75,8 @@ bool vxc_cluster_is_alone(const struct vxc_cluster *c)
     return vxc_cluster_now_ms(c) < c->alone_until_ms && c->member_count <= 1;
 }
 
-/* What this node itself has seen of it, and the primary has heard of its log. */
+/* Checks the peer against its previous handshake and, on the primary, against its acknowledged log
+ * index. */
 static int judge_by_memory(struct vxc_cluster *c, const struct introduction *who,
                            struct vxc_error *err)
 {
@@ -95,7 +97,7 @@ static int judge_by_memory(struct vxc_cluster *c, const struct introduction *who
         }
     }
     if (vxc_cluster_has_replica(c) && vxc_replica_is_primary(c->replica)) {
-        count = vxc_replica_members(c->replica, members); /* at this moment */
+        count = vxc_replica_members(c->replica, members); /* c->members may be stale */
     }
     for (uint32_t i = 0; i < count; i++) {
         const struct vxc_replica_member *m = &members[i];
@@ -122,12 +124,12 @@ int vxc_cluster_admit(struct vxc_cluster *c, const struct introduction *who, boo
         return vxc_error_set(err, VXC_EBUSY, "node %" PRIu64 " is still starting", c->node_id);
     }
     if (!incoming) {
-        judged.last_index = UINT64_MAX; /* it did not say */
+        judged.last_index = UINT64_MAX; /* a challenge has no last index */
     }
     rv = judge_by_table(c, &judged, err);
     rv = rv != 0 ? rv : judge_by_memory(c, &judged, err);
-    /* Who has the cluster's id was made a member once, and may be one by a configuration that this
-     * node has yet to hear of, from that very member perhaps. Who joins takes whoever finds it. */
+    /* A peer with the cluster's id may be a member in a newer configuration, which this node may
+     * need to receive from that very peer. A joining node accepts any peer. */
     if (rv == 0 && incoming && !who->of_cluster && vxc_cluster_knows_members(c) &&
         !vxc_cluster_has_member(c, who->id)) {
         rv = vxc_error_set(err, VXC_ENOTFOUND,
@@ -146,7 +148,7 @@ void vxc_cluster_take_refusal(struct vxc_cluster *c, int code, const char *by, c
     }
 }
 
-/* That of the code, else the one that was logged longest ago, for it. */
+/* Returns the entry for `code`, or else resets and returns an unused or the oldest entry. */
 static struct refusal *refusal_of(struct refusal refusals[REFUSALS], int code)
 {
     struct refusal *oldest = &refusals[0];
@@ -181,8 +183,7 @@ void vxc_cluster_log_refusal(struct vxc_cluster *c, struct peer *peer, enum vxc_
 
 /* ---- the member table ---- */
 
-/* What the member table is to say of where the peer is: where it answers. "" = what it says
- * already. */
+/* The peer's address to record in the member table; "" to keep the stored one. */
 static const char *address_to_store(const struct vxc_cluster *c, const struct peer *peer)
 {
     const char *stored = peer->places[PLACE_STORED].address;
@@ -194,18 +195,19 @@ static const char *address_to_store(const struct vxc_cluster *c, const struct pe
     if (peer->out == NULL || peer->out->state != LINK_OPEN) {
         return stored[0] != '\0' ? "" : said;
     }
-    /* who shares our machine is reached by loopback, which tells the others nothing */
+    /* A loopback address is useless to members on other hosts. */
     if (vxc_address_is_loopback(peer->address) && stored[0] != '\0' &&
         !vxc_address_is_loopback(stored)) {
         return "";
     }
-    /* a name may only have no name server at present: it goes when the peer itself says a number */
+    /* DNS may be only temporarily down, so replace a stored host name only if the peer itself
+     * advertises the IP address. */
     return vxc_address_outlives(stored, peer->address) && !vxc_address_is_same(said, peer->address)
                ? ""
                : peer->address;
 }
 
-/* Does the table lack what is known of the node? */
+/* Whether the node's row in the member table is missing or outdated. */
 static bool is_news(struct vxc_cluster *c, const struct introduction *who, const char *address)
 {
     struct vxc_member_view member;
@@ -224,7 +226,7 @@ static bool is_news(struct vxc_cluster *c, const struct introduction *who, const
            (address[0] != '\0' && !vxc_slice_equal(member.address, vxc_slice_of_string(address)));
 }
 
-/* Somebody else than `id` that the table has at the address; 0 = nobody. */
+/* A search for a member other than `id` at `address`; `found` is its id, or 0. */
 struct neighbour {
     const char *address;
     uint64_t id;
@@ -241,7 +243,8 @@ static void look_for_neighbour(void *data, const struct vxc_member_view *view)
     }
 }
 
-/* Two members never have one address: whoever was there before is not there any more. */
+/* Addresses are unique, so clears the address of any other member that has it. Returns false if
+ * that proposal fails. */
 static bool make_place(struct vxc_cluster *c, uint64_t id, const char *address)
 {
     struct neighbour n = {.address = address, .id = id};
@@ -271,11 +274,11 @@ static bool announce(struct vxc_cluster *c, struct peer *peer, uint64_t now_ms)
     vxc_store_u64(life, peer->said.life);
     command.a = (int64_t)peer->said.id;
     command.b = peer->said.incarnation;
-    if (address[0] != '\0') { /* else what is known stands */
+    if (address[0] != '\0') { /* an empty name keeps the stored address */
         command.name = vxc_slice_of_string(address);
     }
     command.value = vxc_slice(life, sizeof life);
-    /* refused now (busy, no longer primary) it is tried again; committed it is no news any more */
+    /* Check again later, in case the proposal is refused or lost. */
     peer->announce_ms = now_ms + ANNOUNCE_AGAIN_MS;
     return make_place(c, peer->said.id, address) &&
            vxc_replica_propose(c->replica, &command, NULL) == 0;
@@ -285,7 +288,7 @@ bool vxc_cluster_announce(struct vxc_cluster *c, uint64_t now_ms)
 {
     bool proposed;
 
-    /* a node alone need not be found by others */
+    /* A single node has no peers that need its address. */
     if (c->member_count < 2 || !vxc_cluster_has_replica(c) || !vxc_replica_is_ready(c->replica)) {
         return false;
     }

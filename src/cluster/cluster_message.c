@@ -1,6 +1,7 @@
-/* What replicas say to each other, as frames of kinds 310 to 320 and back.
+/* Encodes and decodes the messages between replicas. Lag and failover messages are in
+ * cluster_message_site.c.
  *
- *   entries of an append   count × (term u64 | type u16 | size u32 | payload)
+ *   entries of an append   count x (term u64 | type u16 | size u32 | payload)
  */
 #include "base/check.h"
 #include "cluster/cluster_internal.h"
@@ -13,9 +14,9 @@ static_assert(VXC_FRAME_HEADER_SIZE + 4 * 8 + 4 + 4 + ENTRY_HEAD_SIZE + VXC_ENTR
                   VXC_PEER_FRAME_SIZE_MAX,
               "the largest entry fits a frame between nodes");
 
-/* ---- out ---- */
+/* ---- encoding ---- */
 
-/* The other messages go through the general codec; these bytes are many, and are copied once. */
+/* Bypasses the general codec, so that the entries are copied only once. */
 static int encode_append(uint16_t kind, const struct vxc_engine_message *m, struct vxc_buffer *out)
 {
     size_t size = 0;
@@ -31,7 +32,7 @@ static int encode_append(uint16_t kind, const struct vxc_engine_message *m, stru
         return VXC_ENOMEM;
     }
     at = vxc_frame_begin(out, VXC_FRAME_EVENT, kind, 0);
-    /* the room is there: none of these fails */
+    /* The space is reserved, so none of these can fail. */
     (void)vxc_buffer_put_u64(out, m->term);
     (void)vxc_buffer_put_u64(out, m->append.prev_index);
     (void)vxc_buffer_put_u64(out, m->append.prev_term);
@@ -152,11 +153,11 @@ int vxc_peer_message_encode(const struct vxc_peer_message *message, struct vxc_b
     default:
         return vxc_site_message_encode(message, out);
     }
-    vxc_check(m.kind != 0); /* the replica knows no others */
+    vxc_check(m.kind != 0); /* the replica produces no other types */
     return vxc_message_frame(&m, VXC_FRAME_EVENT, 0, out);
 }
 
-/* ---- in ---- */
+/* ---- decoding ---- */
 
 static int decode_entries(struct vxc_slice bytes, uint32_t count, struct vxc_engine_entry *entries)
 {
@@ -202,7 +203,7 @@ static void take_image(const struct vxc_msg_peer_image *m, struct vxc_engine_mes
     out->image.configuration = m->configuration;
 }
 
-/* One of a later release counts as the most severe. */
+/* An unknown impairment, from a later release, counts as the most severe. */
 static enum vxc_impairment take_impairment(uint8_t number)
 {
     return number < VXC_IMPAIRMENT_COUNT ? (enum vxc_impairment)number : VXC_IMPAIRED_STOPPING;

@@ -1,4 +1,4 @@
-/* The replicas' messages about lag and failover, kinds 331 to 337, as frames and back. */
+/* Encodes and decodes the replicas' lag and failover messages, kinds 331 to 337. */
 #include "cluster/cluster_internal.h"
 
 static uint64_t number_of(vxc_field_OPT_U64 optional)

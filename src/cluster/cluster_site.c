@@ -1,7 +1,9 @@
 /* The sites of the peers, and how the members that a failover removed learn of it.
  *
- * Those keep dialing the members of the new epoch, which respond to their proof with peer_fence.
- * The first to get one forwards it, so a single restored connection stops the whole site. */
+ * Removed members keep dialing the members of the new epoch, which respond to their proof with
+ * peer_fence. The first to get one forwards it, so a single restored connection stops the whole
+ * site.
+ */
 #include "cluster/cluster_internal.h"
 
 #include <inttypes.h>
@@ -19,8 +21,8 @@ static const struct peer *find_peer(const struct vxc_cluster *c, uint64_t id)
     return id == c->node_id ? &c->self : NULL;
 }
 
-/* What a peer said counts only while it is connected, since it may have moved, and only while a
- * primary can record it, since a failover goes by the recorded sites. */
+/* A peer's claimed site counts only while it is connected, since it may have moved, and only while
+ * a primary can record it, since a failover uses the recorded sites. */
 const char *vxc_cluster_site(const struct vxc_cluster *c, uint64_t id)
 {
     const struct peer *peer = find_peer(c, id);
@@ -73,7 +75,7 @@ bool vxc_link_fence_dialer(struct link *link)
     uint8_t ids[VXC_MEMBERS_MAX * 4];
     char text[VXC_ERROR_TEXT_MAX];
 
-    /* An empty node with that id has nothing to fence, and is told to choose another id. */
+    /* An empty node with that id needs no fence; the membership check refuses it. */
     if (f == NULL || !link->other.of_cluster || link->other.version < VXC_PEER_VERSION_SITES) {
         return false;
     }
@@ -90,7 +92,7 @@ bool vxc_link_fence_dialer(struct link *link)
                    link->other.id, f->site);
     vxc_cluster_log_refusal(c, NULL, VXC_LOGGED_PEER_REFUSED, VXC_EFOREIGN,
                             vxc_conn_address(link->conn), text);
-    (void)vxc_link_send(link, &m, VXC_FRAME_EVENT); /* else at its next attempt */
+    (void)vxc_link_send(link, &m, VXC_FRAME_EVENT); /* if this fails, it is sent at the next dial */
     vxc_link_end(link, VXC_EFOREIGN, text, true);
     return true;
 }

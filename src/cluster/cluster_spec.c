@@ -1,10 +1,11 @@
-/* --initial-cluster and --join: who is in the cluster and where, as people write it.
+/* Parses the member lists and addresses of --initial-cluster, --join, --discover and --advertise,
+ * and formats and parses ids.
  *
  *   1=10.0.0.1:7400,2=node-b.example:7400,3=[fd00::3]:7400
  *
- * Every node of a new cluster has to be given the same text, and a restore derives the new
- * cluster's id from it (restore.c). So one thing has one spelling: no leading zeros, version 6 in
- * brackets. Only blanks around the commas mean nothing. Names are not looked up here.
+ * Every node of a new cluster must be given the same text, and a restore derives the new cluster's
+ * id from it (restore.c). The syntax is therefore strict: no leading zeros, and IPv6 addresses in
+ * brackets. Only spaces around the commas are ignored. Names are not resolved here.
  */
 #include "cluster/cluster.h"
 
@@ -17,20 +18,20 @@
 #include <string.h>
 #include <strings.h>
 
-#define SHOWN_MAX 80 /* characters of a wrong part that a message repeats */
+#define SHOWN_MAX 80 /* characters of an invalid item quoted in an error */
 
 static_assert(VXC_MEMBER_ADDRESS_SIZE_MAX == VXC_ADDRESS_TEXT_MAX - 1,
               "the member table keeps every address");
 static_assert(VXC_MEMBERS_MAX >= 2 * VXC_CONFIGURATION_MEMBERS_MAX,
               "the member table has room for a configuration and for those who come and go");
 
-enum { HOST_SIZE_MAX = 253 }; /* bytes; longest host name of DNS */
+enum { HOST_SIZE_MAX = 253 }; /* bytes; the longest DNS name */
 
-/* One part of the list, and which one it is. */
+/* One item of a comma-separated list. */
 struct part {
     const char *text;
     size_t size;
-    uint32_t position; /* from 1 */
+    uint32_t position; /* 1-based */
     bool port_is_optional;
 };
 
@@ -41,7 +42,7 @@ static int wrong(const struct part *part, const char *what, struct vxc_error *er
                          part->size < SHOWN_MAX ? "" : "…", what);
 }
 
-/* Reads a decimal number without leading zeros. False when it is none or over `max`. */
+/* Reads a decimal number without leading zeros. Returns false if it is invalid or above `max`. */
 static bool read_number(const char *text, size_t size, uint64_t max, uint64_t *number)
 {
     uint64_t value = 0;
@@ -98,10 +99,10 @@ static bool is_of_a_name(char c)
     return is_digit(c) || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '-' || c == '_';
 }
 
-/* Labels of letters, digits, '-' and '_', with dots between. */
+/* Whether `host` consists of dot-separated labels of letters, digits, '-' and '_'. */
 static bool is_name(const char *host, size_t size)
 {
-    size_t label = 0; /* where it begins */
+    size_t label = 0; /* offset of the current label */
 
     if (size == 0 || size > HOST_SIZE_MAX) {
         return false;
@@ -112,7 +113,7 @@ static bool is_name(const char *host, size_t size)
                 return false;
             }
         } else if (i == label || i - label > 63) {
-            return false; /* no label, or one that DNS has no room for */
+            return false; /* the label is empty, or too long for DNS */
         } else if (i < size) {
             label = i + 1;
         }
@@ -120,7 +121,7 @@ static bool is_name(const char *host, size_t size)
     return true;
 }
 
-/* A last label of digits alone is no name: that was meant to be an address. */
+/* A host whose last label is all digits must be an IPv4 address. */
 static bool ends_in_a_number(const char *host, size_t size)
 {
     size_t at = size;
@@ -139,7 +140,7 @@ static bool is_host(const char *host, size_t size)
     return ends_in_a_number(host, size) ? is_version_4(host, size) : is_name(host, size);
 }
 
-/* ---- parts ---- */
+/* ---- list items ---- */
 
 static int read_address(const struct part *part, const char *text, size_t size,
                         struct vxc_cluster_address *member, struct vxc_error *err)
@@ -168,7 +169,7 @@ static int read_address(const struct part *part, const char *text, size_t size,
                      "invalid host; expected a host name or IP address that other nodes can reach",
                      err);
     }
-    memcpy(member->address, text, size); /* a host and a port have room in it */
+    memcpy(member->address, text, size); /* a valid host and port always fit */
     member->address[size] = '\0';
     return 0;
 }
@@ -181,7 +182,7 @@ static int read_id(const struct part *part, size_t size, uint64_t *id, struct vx
     return 0;
 }
 
-/* "ID=HOST:PORT", or only "HOST:PORT". */
+/* Parses "ID=HOST:PORT", or "HOST:PORT" if `with_id` is false. */
 static int read_part(const struct part *part, bool with_id, struct vxc_cluster_address *member,
                      struct vxc_error *err)
 {
@@ -218,7 +219,7 @@ static int check_unique(const struct part *part, const struct vxc_cluster_spec *
     return 0;
 }
 
-/* default_port 0: every item needs a port. */
+/* If default_port is 0, every item needs a port. */
 static int parse(const char *text, bool with_id, uint16_t default_port,
                  struct vxc_cluster_spec *spec, struct vxc_error *err)
 {
@@ -272,7 +273,7 @@ int vxc_cluster_parse_advertised(const char *text, char host[VXC_ADDRESS_TEXT_MA
                                  struct vxc_error *err)
 {
     const size_t size = strlen(text);
-    const bool bare = is_version_6(text, size); /* then its last colon is not that of a port */
+    const bool bare = is_version_6(text, size); /* IPv6 without brackets has no port */
     const char *colon = bare || size == 0 || text[size - 1] == ']' ? NULL : strrchr(text, ':');
     const size_t host_size = colon == NULL ? size : (size_t)(colon - text);
     uint64_t number = 0;
@@ -294,10 +295,10 @@ int vxc_cluster_parse_advertised(const char *text, char host[VXC_ADDRESS_TEXT_MA
     return 0;
 }
 
-/* One number has several spellings, above all in IP version 6. */
+/* Compares hosts, allowing for "localhost" and different spellings of an IPv6 address. */
 static bool is_same_host(const char *a, const char *b)
 {
-    struct in6_addr first = {0}; /* room for either version */
+    struct in6_addr first = {0};
     struct in6_addr second = {0};
 
     a = strcasecmp(a, "localhost") == 0 ? "127.0.0.1" : a;

@@ -1,12 +1,13 @@
-/* Which peers are authenticated, and what the others may do.
+/* Which peers are authenticated, and what anonymous peers may do.
  *
  *   with a secret      the proof of the secret decides, on any address
  *   without a secret   only loopback, in both directions. A node certificate authenticates a peer.
  *                      A peer without TLS, or with another certificate of a trusted authority, is
- *                      anonymous: it is admitted only where an anonymous client is the operator.
+ *                      anonymous: accepted only if anonymous clients have operator permission.
  *
  * Anonymous peers may be nodes of another cluster that reuses a port. They cannot stop this node by
- * dialing it, and once it has a cluster id, they must have the same id to stop it at all. */
+ * dialing it, and once it has a cluster id, they must have the same id to stop it at all.
+ */
 #include "cluster/cluster_internal.h"
 #include "tls/stream.h"
 
@@ -17,7 +18,8 @@ bool vxc_cluster_has_secret(const struct vxc_cluster *c)
     return c->secrets.of[VXC_SECRET_OWN].bytes.size > 0;
 }
 
-/* Is the certificate missing or of an unknown authority, rather than just not one for a node? */
+/* Whether the certificate is missing or from an unknown CA, rather than just not a node
+ * certificate. */
 static bool is_untrusted(const struct vxc_tls_stream *tls, const char *problem)
 {
     return !vxc_tls_stream_has_peer(tls) || strcmp(problem, vxc_tls_stream_problem(tls)) == 0;
@@ -29,7 +31,7 @@ int vxc_conn_check_secretless(const struct vxc_conn *conn, bool outgoing, bool r
     const struct vxc_tls_stream *tls = vxc_conn_tls(conn);
     const char *problem;
 
-    /* The other direction was checked before dialing. */
+    /* An outgoing connection's address was checked before dialing. */
     if (!outgoing && !vxc_address_is_loopback(vxc_conn_address(conn))) {
         return vxc_error_set(err, VXC_ESECRET,
                              "a node without a secret accepts peers only on loopback: give all "
@@ -58,7 +60,7 @@ int vxc_link_check_trust(struct link *link, struct vxc_error *err)
 
 bool vxc_link_may_stop_node(const struct link *link)
 {
-    /* `proved` includes that the ids are equal if both sides have one. */
+    /* proof_accepted implies that the cluster ids are equal if both sides have one. */
     return link->proved && (!link->other.is_anonymous || link->other.has_cluster_id ||
                             vxc_cluster_id(link->cluster).size == 0);
 }
@@ -72,7 +74,7 @@ void vxc_link_log_unproved(const struct link *link, int code)
     }
     if (code == VXC_ECLOSED && vxc_cluster_peer(c, link->other.id) != NULL &&
         vxc_cluster_check_id(c, &link->other, NULL) == 0) {
-        return; /* a member that gave up; the connection to it reports what is wrong */
+        return; /* a known peer hung up; our outgoing link logs the cause */
     }
     vxc_cluster_log_refusal(c, NULL, VXC_LOGGED_PEER_REFUSED, code, vxc_conn_address(link->conn),
                             "the peer did not complete the handshake: it may belong to another "

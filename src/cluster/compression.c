@@ -11,7 +11,7 @@ enum {
     FIELDS_SIZE = 4 + 4, /* bytes of peer_append_lz4 before the block */
     RAW_SIZE_MIN = 128,  /* bytes; heartbeats and the smallest entries gain almost nothing */
     RAW_SIZE_MAX = VXC_PEER_FRAME_SIZE_MAX - VXC_FRAME_HEADER_SIZE,
-    RATIO_MAX = 255, /* of the LZ4 format; a small frame cannot claim a large buffer */
+    RATIO_MAX = 255, /* LZ4's maximum, so a small frame cannot claim a large buffer */
 };
 
 void vxc_append_compress(struct vxc_buffer *out, size_t at, struct vxc_buffer *scratch)

@@ -8,7 +8,7 @@
 #include "base/bytes.h"
 
 /* Replaces the peer_append frame from offset `at` to the end of `out` with a peer_append_lz4 frame.
- * It stays as it is if that would not be smaller, or if there is no memory. */
+ * Does nothing if that would not be smaller, or if memory runs out. */
 void vxc_append_compress(struct vxc_buffer *out, size_t at, struct vxc_buffer *scratch);
 
 /* Replaces the contents of `raw` with the peer_append payload that the payload of a peer_append_lz4

@@ -1,4 +1,4 @@
-/* A link is one connection between two nodes: how it begins, opens and ends. */
+/* Dials, accepts, opens and closes links. A link is one connection between two nodes. */
 #include "base/check.h"
 #include "base/memory.h"
 #include "base/text/endpoint.h"
@@ -10,7 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Proofs of this connection are of no use on another one. False: out of memory. */
+/* Sets the handshake deadline and the TLS channel binding. Returns false if out of memory. */
 static bool begin_handshake(struct link *link)
 {
     const struct vxc_tls_stream *tls = vxc_conn_tls(link->conn);
@@ -20,7 +20,8 @@ static bool begin_handshake(struct link *link)
     return tls == NULL || vxc_tls_stream_binding(tls, link->transcript.binding);
 }
 
-/* It is nobody's any more; what is lost with it is told. */
+/* Detaches the link from its peer, schedules a redial if it was outgoing, and reports the
+ * disconnect. */
 static void leave_peer(struct link *link, int code, const char *reason)
 {
     struct vxc_cluster *c = link->cluster;
@@ -34,7 +35,7 @@ static void leave_peer(struct link *link, int code, const char *reason)
     }
     if (peer->out == link) {
         peer->out = NULL;
-        if (!was_open && !link->proved && code != VXC_ECANCELED) { /* by us, for something better */
+        if (!was_open && !link->proved && code != VXC_ECANCELED) { /* not canceled by us */
             vxc_peer_was_tried(peer, code, vxc_cluster_now_ms(c));
         }
         vxc_peer_plan_dial(c, peer);
@@ -75,7 +76,8 @@ static void *on_open(void *data, struct vxc_conn *conn)
     return link;
 }
 
-/* A member that is there tells where the others are. Without any, only the administrator knows. */
+/* Logs an unreachable peer. With no open link, no member can supply its address, so the operator
+ * must. */
 static void log_unreached(struct vxc_cluster *c, struct peer *peer, int code, const char *reason)
 {
     char text[VXC_ERROR_TEXT_MAX];
@@ -102,12 +104,12 @@ static void on_close(void *data, struct vxc_conn *conn, int code, const char *re
         struct link **at = &c->links;
 
         if (link->peer != NULL && link->state == LINK_DIALING &&
-            link->peer->delay_ms == VXC_PEER_REDIAL_MS_MAX) { /* not for a moment only */
+            link->peer->delay_ms == VXC_PEER_REDIAL_MS_MAX) { /* only after repeated failures */
             log_unreached(c, link->peer, code, reason);
         }
         if (link->state == LINK_OPEN && !link->outgoing && code == VXC_ECLOSED &&
             vxc_cluster_has_replica(
-                c)) { /* not by us: a process that ends closes what it has open */
+                c)) { /* closed by the peer, whose process has probably exited */
             vxc_replica_peer_gone(c->replica, link->peer->id);
         }
         vxc_link_log_unproved(link, code);
@@ -139,7 +141,7 @@ static struct link *new_link(struct vxc_cluster *c, bool outgoing)
         .on_close = on_close,
         .frame_size_max = VXC_PEER_HANDSHAKE_FRAME_SIZE_MAX,
     };
-    link->deadline_ms = UINT64_MAX; /* the listener bounds the dialing */
+    link->deadline_ms = UINT64_MAX; /* the listener has its own dial timeout */
     link->next = c->links;
     c->links = link;
     return link;
@@ -147,7 +149,8 @@ static struct link *new_link(struct vxc_cluster *c, bool outgoing)
 
 void vxc_cluster_accept(struct vxc_cluster *c, struct vxc_conn *conn, const struct vxc_frame *frame)
 {
-    static const struct vxc_conn_hooks dead = {0}; /* none is called of a cut one without a user */
+    /* never called for a cut connection without user data */
+    static const struct vxc_conn_hooks dead = {0};
     struct link *link = new_link(c, false);
 
     if (link == NULL) {
@@ -180,7 +183,7 @@ static void remember(struct peer *peer, const struct link *link)
     }
 }
 
-/* Our connection to the peer ends, and another one begins at once. */
+/* Closes the outgoing link and redials immediately. */
 static void dial_anew(struct peer *peer, const char *reason)
 {
     vxc_link_end(peer->out, VXC_ECANCELED, reason, false);
@@ -188,8 +191,8 @@ static void dial_anew(struct peer *peer, const char *reason)
     peer->dial_ms = 0;
 }
 
-/* It says that it can be reached elsewhere than where our connection to it leads, be that there or
- * on its way: what it says now counts, and if it is wrong the other places are still known. */
+/* Redials if the peer now advertises a different address than that of the outgoing link, open or
+ * not. If the new address fails, the others are still tried. */
 static void follow(struct vxc_cluster *c, struct peer *peer)
 {
     if (peer->out == NULL || !vxc_peer_is_elsewhere(peer)) {
@@ -200,9 +203,9 @@ static void follow(struct vxc_cluster *c, struct peer *peer)
     dial_anew(peer, "the peer's address changed");
 }
 
-/* While a cluster moves to TLS, a call in the clear may reach a member that has just got TLS. It
- * calls us by TLS, and then we call it so as well. Once per life of it: if its certificate will not
- * do, clear text has to. */
+/* Redials a plaintext link once the peer has connected to us over TLS, which happens while a
+ * cluster migrates to TLS. Only once per run of the peer, so that plaintext remains if its
+ * certificate is unusable. */
 static void secure(struct peer *peer)
 {
     struct link *out = peer->out, *in = peer->in;
@@ -215,7 +218,7 @@ static void secure(struct peer *peer)
     dial_anew(peer, "the peer now supports TLS; reconnecting");
 }
 
-/* A peer answers where we looked for it: the others may want to know. */
+/* Records the address at which the peer responded, and shares it with the other peers. */
 static void found(struct link *link, struct peer *peer)
 {
     struct vxc_cluster *c = link->cluster;
@@ -224,7 +227,8 @@ static void found(struct link *link, struct peer *peer)
     vxc_conn_dialed_number(link->conn, number);
     if (!vxc_address_is_same(peer->address, peer->places[PLACE_KEPT].address) ||
         vxc_address_is_same(peer->address, peer->places[PLACE_STORED].address)) {
-        vxc_peer_place(peer, PLACE_KEPT, number); /* else a name is known from there alone */
+        /* unless that would overwrite the only copy of a host name */
+        vxc_peer_place(peer, PLACE_KEPT, number);
     }
     vxc_peer_was_tried(peer, 0, 0);
     if (strcmp(peer->found, peer->address) != 0) {
@@ -239,7 +243,7 @@ void vxc_link_opened(struct link *link)
     struct vxc_cluster *c = link->cluster;
     struct peer *peer = link->outgoing ? link->peer : vxc_cluster_peer(c, link->other.id);
 
-    vxc_check(peer != NULL); /* the handshake made sure */
+    vxc_check(peer != NULL); /* the handshake created it */
     if (!link->outgoing) {
         if (peer->in != NULL) {
             vxc_link_end(peer->in, VXC_ECLOSED, "the peer opened a new connection", false);
@@ -249,7 +253,7 @@ void vxc_link_opened(struct link *link)
         link->heard_ms = vxc_cluster_now_ms(c);
         vxc_conn_set_apart(link->conn);
         vxc_peer_hurry(peer,
-                       VXC_ECANCELED); /* where we look for it may be right: it begins just now */
+                       VXC_ECANCELED); /* it may have just started, so its address has not failed */
     }
     link->state = LINK_OPEN;
     link->opened_ms = vxc_cluster_now_ms(link->cluster);
@@ -304,7 +308,7 @@ void vxc_peer_dial(struct vxc_cluster *c, struct peer *peer)
     rv = vxc_listener_dial(c->listener, peer->address, c->patience_ms, &link->hooks, &link->conn,
                            &err);
     if (rv != 0) {
-        c->links = link->next; /* it is the first */
+        c->links = link->next; /* new_link() put it first */
         vxc_free(link);
         vxc_peer_plan_dial(c, peer);
         return;

@@ -1,4 +1,4 @@
-/* What an open link carries: messages of the replicas, and of images. */
+/* Traffic on open links: replica messages and snapshot transfers. */
 #include "cluster/cluster_internal.h"
 
 #include "cluster/compression.h"
@@ -43,10 +43,12 @@ void vxc_peer_send_error(struct vxc_conn *conn, uint32_t request_id, int code, c
 
     m.error_reply.code = code;
     m.error_reply.message = vxc_slice_of_string(text);
-    (void)send_frame(conn, &m, VXC_FRAME_RESPONSE, request_id); /* else it only sees the close */
+    /* if this fails, the peer sees only the close */
+    (void)send_frame(conn, &m, VXC_FRAME_RESPONSE, request_id);
 }
 
-/* Image messages are for the owner; one that announces an image is also the engine's. */
+/* Passes a snapshot message to on_snapshot_message. Returns true if it is consumed; a snapshot
+ * announcement also goes to the engine. */
 static bool take_image_message(struct link *link, const struct vxc_frame *frame)
 {
     struct vxc_cluster *c = link->cluster;
@@ -56,12 +58,12 @@ static bool take_image_message(struct link *link, const struct vxc_frame *frame)
         return false;
     }
     if (vxc_message_decode(frame->kind, frame->payload, &m) != 0) {
-        return false; /* and is told so as any other that does not parse */
+        return false; /* the caller rejects it as malformed */
     }
     if (c->on_image_message != NULL) {
         c->on_image_message(c->data, link->peer->id, &m);
     }
-    /* in no term is what was asked for by peer_image_want */
+    /* A peer_image with term 0 is a response to peer_image_want, not an announcement. */
     return frame->kind != VXC_KIND_PEER_IMAGE || m.peer_image.term == 0;
 }
 
@@ -91,7 +93,7 @@ static void note_heard(struct link *link)
     }
 }
 
-/* After a large entry, a scratch buffer does not keep its size. */
+/* Frees a scratch buffer that a large entry has inflated. */
 static void shrink(struct vxc_buffer *scratch)
 {
     if (scratch->capacity > 4 * VXC_ENTRY_SIZE_TARGET) {
@@ -137,7 +139,7 @@ static void on_peer_message(struct link *link, const struct vxc_frame *frame)
     rv = decode(link, frame, &message);
     if (rv == VXC_EKIND && frame->kind > VXC_KIND_PEER_WELCOME &&
         frame->kind <= VXC_KIND_PEER_LAST) {
-        return; /* of a later release; and whatever it is, it might have been lost */
+        return; /* from a later release; safe to ignore, since any message may be lost */
     }
     if (rv == 0 && vxc_cluster_has_replica(c) && !vxc_link_blocks_election(link, frame->kind)) {
         rv = vxc_link_on_other_epoch(link, vxc_replica_receive(c->replica, &message));
@@ -169,7 +171,7 @@ void vxc_link_on_frame(void *data, struct vxc_conn *conn, const struct vxc_frame
     } else if (link->other.version >= URGENT_VERSION &&
                (frame->kind == VXC_KIND_PEER_PROBE || frame->kind == VXC_KIND_PEER_TIMEOUT_NOW)) {
         on_peer_message(link, frame);
-    } else if (frame->kind != VXC_KIND_ERROR_REPLY) { /* the reason of an end that follows */
+    } else if (frame->kind != VXC_KIND_ERROR_REPLY) { /* an error reply precedes a close */
         vxc_link_end(link, VXC_EPROTO, "the peer sent data on a send-only connection", false);
     }
 }
@@ -238,7 +240,7 @@ void vxc_link_pump(struct link *link)
             return;
         }
         rv = send_peer_message(link, &message);
-        if (rv != 0) { /* it is lost, and with it the order */
+        if (rv != 0) { /* later messages would leave a gap */
             vxc_link_end(link, rv, vxc_strerror(rv), false);
         }
     }
@@ -250,7 +252,7 @@ void vxc_link_send_urgent(struct link *link)
 
     if (link->other.version >= URGENT_VERSION && vxc_conn_outbound_bytes(link->conn) == 0 &&
         vxc_replica_next_urgent(link->cluster->replica, link->peer->id, &message)) {
-        (void)send_peer_message(link, &message); /* it is repeated */
+        (void)send_peer_message(link, &message); /* the replica repeats it */
     }
 }
 

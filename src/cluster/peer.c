@@ -1,4 +1,4 @@
-/* The peers of a node: the other members, and the addresses at which one may be. */
+/* The table of a node's peers: the other members, and --join addresses. */
 #include "base/text/endpoint.h"
 #include "base/timing/backoff.h"
 #include "cluster/cluster_internal.h"
@@ -22,7 +22,7 @@ struct peer *vxc_peer_create(struct vxc_cluster *c, uint64_t id)
 
         if (!peer->used) {
             memset(peer, 0, sizeof *peer);
-            c->look_ms = 0; /* for its address */
+            c->look_ms = 0; /* load its addresses in the next turn */
             peer->used = true;
             peer->id = id;
             return peer;
@@ -59,7 +59,7 @@ void vxc_peer_plan_dial(struct vxc_cluster *c, struct peer *peer)
     peer->dial_ms = vxc_cluster_now_ms(c) + vxc_backoff_jitter(peer->delay_ms, random);
 }
 
-/* What options and member table say of the peer at present. */
+/* Updates the peer's addresses from the options, the member table and the saved addresses. */
 static void look_up(struct vxc_cluster *c, struct peer *peer)
 {
     struct vxc_member_view member;
@@ -101,16 +101,16 @@ void vxc_cluster_refresh_peers(struct vxc_cluster *c)
             drop(peer, "the peer is no longer a member");
         }
     }
-    /* an empty node with a pinned cluster id has no entry 1, and only its list to go by */
+    /* An empty node with a pinned cluster id has no entry 1, so it uses its --initial-cluster
+     * list. */
     for (uint32_t i = 0; c->member_count == 0 && i < c->spec.count; i++) {
         if (c->spec.members[i].id != 0 && c->spec.members[i].id != c->node_id) {
-            (void)vxc_cluster_add_peer(c, c->spec.members[i].id); /* as below */
+            (void)vxc_cluster_add_peer(c, c->spec.members[i].id); /* retried at the next refresh */
         }
     }
     for (uint32_t i = 0; i < c->member_count; i++) {
         if (c->members[i].id != c->node_id) {
-            (void)vxc_cluster_add_peer(c,
-                                       c->members[i].id); /* no room: with one of the next looks */
+            (void)vxc_cluster_add_peer(c, c->members[i].id); /* retried at the next refresh */
         }
     }
 }

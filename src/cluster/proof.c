@@ -19,7 +19,7 @@ static const char *const WORDS_2[] = {
     [VXC_PROVER_RESPONDER] = "vxc discovery: response",
 };
 
-/* Where the proof lies in the payload; size 0: there is none. VXC_EPROTO. */
+/* Finds the proof within the payload; size 0 if it has none. VXC_EPROTO. */
 static int find_proof(uint16_t kind, struct vxc_slice payload, struct vxc_slice *proof)
 {
     struct vxc_message m;
@@ -59,7 +59,7 @@ int vxc_transcript_add(struct vxc_transcript *t, uint16_t kind, struct vxc_slice
     }
     at = proof.size == 0 ? payload.size : (size_t)(proof.data - payload.data);
     if (t->version == 1 && proof.size > 0) {
-        payload.size = at - 4; /* the length of the proof */
+        payload.size = at - 4; /* stop before the proof's length field */
     }
     rv = vxc_buffer_append(&t->bytes, payload.data, payload.size);
     if (rv == 0) {
@@ -71,7 +71,7 @@ int vxc_transcript_add(struct vxc_transcript *t, uint16_t kind, struct vxc_slice
     return rv;
 }
 
-/* What the secret is the key of. VXC_ENOMEM. */
+/* Builds the input of the HMAC. VXC_ENOMEM. */
 static int write_down(const struct vxc_transcript *t, enum vxc_prover prover,
                       struct vxc_buffer *out)
 {
@@ -96,7 +96,7 @@ int vxc_transcript_prove(const struct vxc_transcript *t, enum vxc_prover prover,
 
     if (rv == 0 && HMAC(EVP_sha256(), secret.data, (int)secret.size, all.data, all.size, proof,
                         &size) == NULL) {
-        rv = VXC_ENOMEM; /* all else it could say is a mistake of ours */
+        rv = VXC_ENOMEM; /* any other failure would be a bug here */
     }
     vxc_buffer_free(&all);
     vxc_check(rv != 0 || size == VXC_PROOF_SIZE);
@@ -114,7 +114,7 @@ int vxc_transcript_sign(struct vxc_transcript *t, enum vxc_prover prover, struct
     if (secret.size == 0) {
         return 0;
     }
-    memset(out, 0, VXC_PROOF_SIZE); /* until it is known */
+    memset(out, 0, VXC_PROOF_SIZE); /* the transcript has zeros for the proof */
     rv = vxc_message_encode(m, &payload);
     rv = rv != 0 ? rv : vxc_transcript_add(t, m->kind, vxc_buffer_slice(&payload));
     vxc_buffer_free(&payload);

@@ -1,15 +1,16 @@
-/* Proofs that a node knows the secret of its cluster: HMAC-SHA-256, keyed by the secret, of what
- * both sides of a connection have said until then.
+/* Proofs that a node knows the cluster secret: an HMAC-SHA-256 of the handshake so far, keyed by
+ * the secret. Its input is:
  *
- *   version 2   a word for who proves, with its zero byte
- *               32 bytes of the connection (binding)
- *               the sizes of the payloads of peer_hello, peer_challenge and peer_proof, u32 each;
- *                 0: not said yet
- *               these payloads as they were sent, with zeros for the bytes of their proofs
- *   version 1   another word for who proves, with its zero byte
- *               the payloads of peer_hello and peer_challenge, up to the length of a proof
+ *   version 2   a label for the prover's role, with its NUL
+ *               the 32-byte TLS channel binding
+ *               the payload sizes of peer_hello, peer_challenge and peer_proof, u32 each;
+ *                 0 = not sent yet
+ *               these payloads as sent, with their proofs zeroed
+ *   version 1   a different label for the prover's role, with its NUL
+ *               the payloads of peer_hello and peer_challenge, up to the proof's length field
  *
- * No message of one version is one of the other, because their words differ. */
+ * The labels differ, so a proof of one version is never valid in the other.
+ */
 #ifndef VXC_CLUSTER_PROOF_H
 #define VXC_CLUSTER_PROOF_H
 
@@ -24,7 +25,8 @@ enum {
     VXC_PROOF_MESSAGES = 3, /* hello, challenge, proof */
 };
 
-/* The last two belong to discovery, whose request and response take the first two places. */
+/* REQUESTER and RESPONDER are for discovery, whose request and response use the transcript's first
+ * two slots. */
 enum vxc_prover {
     VXC_PROVER_DIALER,
     VXC_PROVER_ACCEPTOR,
@@ -32,10 +34,10 @@ enum vxc_prover {
     VXC_PROVER_RESPONDER
 };
 
-/* What was said on a connection. Zero-initialise; free `bytes`. */
+/* The handshake messages of a connection. Zero-initialize it, and free `bytes`. */
 struct vxc_transcript {
-    uint8_t version; /* of the protocol between nodes; set when it is chosen, behind peer_hello */
-    uint8_t binding[VXC_BINDING_SIZE]; /* of this connection alone; zero in the clear; set first */
+    uint8_t version; /* peer protocol version; set once negotiated, after peer_hello */
+    uint8_t binding[VXC_BINDING_SIZE]; /* TLS channel binding; zero in plaintext; set first */
     uint32_t sizes[VXC_PROOF_MESSAGES];
     uint32_t count;
     struct vxc_buffer bytes;
@@ -45,17 +47,17 @@ struct vxc_transcript {
  * peer_discover and its reply. VXC_EPROTO: it is none of these; VXC_ENOMEM. */
 int vxc_transcript_add(struct vxc_transcript *transcript, uint16_t kind, struct vxc_slice payload);
 
-/* The proof of all that was added. VXC_ENOMEM. */
+/* Computes the proof of the transcript so far. VXC_ENOMEM. */
 int vxc_transcript_prove(const struct vxc_transcript *transcript, enum vxc_prover prover,
                          struct vxc_slice secret, uint8_t proof[VXC_PROOF_SIZE]);
 
-/* Adds a message that is about to be sent, and proves it and all before it. `proof` is its field,
- * which then points to `out`; it is empty without a secret. VXC_ENOMEM. */
+/* Adds a message that is about to be sent, and computes the proof of the transcript. `proof` is the
+ * message's field; it is set to `out`, or is empty without a secret. VXC_ENOMEM. */
 int vxc_transcript_sign(struct vxc_transcript *transcript, enum vxc_prover prover,
                         struct vxc_slice secret, const struct vxc_message *message,
                         struct vxc_slice *proof, uint8_t out[VXC_PROOF_SIZE]);
-/* Adds a received frame, whose field `proof` must prove one of the secrets: *which. Without an own
- * secret it must be empty. VXC_ESECRET, VXC_ENOMEM. */
+/* Adds a received frame and verifies its `proof` field. *which is the secret that matched. If this
+ * node has no secret, the proof must be empty. VXC_ESECRET, VXC_ENOMEM. */
 int vxc_transcript_verify(struct vxc_transcript *transcript, enum vxc_prover prover,
                           const struct vxc_slice secrets[VXC_SECRET_COUNT],
                           const struct vxc_frame *frame, struct vxc_slice proof,

@@ -11,7 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Whether the file's directory hands the file's group to everything in it. */
+/* Whether the file is in a setgid directory and has its group. */
 static bool is_in_group_directory(const char *path, const struct stat *file)
 {
     const char *slash = strrchr(path, '/');
@@ -23,9 +23,10 @@ static bool is_in_group_directory(const char *path, const struct stat *file)
     return stat(parent, &s) == 0 && (s.st_mode & S_ISGID) != 0 && s.st_gid == file->st_gid;
 }
 
-/* With fsGroup, Kubernetes mounts a secret as a read-only file of root that the pod's group may
- * read. On a writable volume, it gives that group access to every file at each mount, and sets the
- * setgid bit of every directory. In other places, a user's own file needs no group access. */
+/* Whether group access is acceptable. With fsGroup, Kubernetes mounts a secret as a read-only file
+ * of root that the pod's group may read. On a writable volume, it gives that group access to every
+ * file at each mount, and sets the setgid bit of every directory. Elsewhere, a user's own file
+ * needs no group access. */
 static bool is_given_by_group(const char *path, const struct stat *s)
 {
     return (s->st_mode & 07) == 0 &&
@@ -52,7 +53,7 @@ static int check_file(int fd, const char *path, struct vxc_error *err)
     return 0;
 }
 
-/* What an editor or `openssl rand -hex 32 >file` puts behind the last line. */
+/* The size without the trailing newlines that editors and `openssl rand -hex 32 >file` add. */
 static size_t without_line_end(const uint8_t *bytes, size_t size)
 {
     while (size > 0 && (bytes[size - 1] == '\n' || bytes[size - 1] == '\r')) {
@@ -71,7 +72,7 @@ int vxc_secret_read(const char *path, struct vxc_buffer *secret, struct vxc_erro
     uint8_t raw[VXC_PEER_SECRET_SIZE_MAX + 3];
     ssize_t size = 0;
     size_t count;
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK); /* does not wait at a pipe */
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK); /* do not block on a FIFO */
     int rv;
 
     if (fd < 0) {
@@ -83,7 +84,7 @@ int vxc_secret_read(const char *path, struct vxc_buffer *secret, struct vxc_erro
         rv = vxc_error_set(err, VXC_EIO, "cannot read the secret file %s: %s", path,
                            strerror(errno));
     }
-    (void)close(fd); /* only read from */
+    (void)close(fd);
     count = rv == 0 ? without_line_end(raw, (size_t)size) : 0;
     if (vxc_secret_trim(vxc_slice(raw, count)).size == 0) {
         count = 0; /* a blank file */
@@ -111,21 +112,21 @@ void vxc_secret_free(struct vxc_buffer *secret)
     vxc_buffer_free(secret);
 }
 
-/* ---- secrets that change ---- */
+/* ---- reloading ---- */
 
 static bool is_same_time(struct timespec a, struct timespec b)
 {
     return a.tv_sec == b.tv_sec && a.tv_nsec == b.tv_nsec;
 }
 
-/* Was nothing written, replaced or made readable since? */
+/* Whether the file is unchanged, including its permissions. */
 static bool is_same_file(const struct stat *a, const struct stat *b)
 {
     return a->st_dev == b->st_dev && a->st_ino == b->st_ino && a->st_size == b->st_size &&
            is_same_time(a->st_mtim, b->st_mtim) && is_same_time(a->st_ctim, b->st_ctim);
 }
 
-/* What the file holds takes the place of what was there. */
+/* Replaces the secret with the file's contents. */
 static int renew(struct vxc_secret *secret, const char *path, bool *changed, struct vxc_error *err)
 {
     struct vxc_buffer bytes = {0};
@@ -144,7 +145,7 @@ int vxc_secrets_look(struct vxc_secrets *secrets, enum vxc_secret_of which, bool
                      struct vxc_error *err)
 {
     struct vxc_secret *secret = &secrets->of[which];
-    struct stat now = {0}; /* also of a file that is not there */
+    struct stat now = {0}; /* stays zero if the file is missing */
     char path[PATH_MAX];
     bool is_new;
     int size;
@@ -156,7 +157,7 @@ int vxc_secrets_look(struct vxc_secrets *secrets, enum vxc_secret_of which, bool
     }
     size = snprintf(path, sizeof path, "%s%s", secrets->path,
                     which == VXC_SECRET_OTHER ? ".other" : "");
-    if (size >= (int)sizeof path) { /* no file has so long a name */
+    if (size >= (int)sizeof path) { /* no such file can exist */
         return 0;
     }
     if (stat(path, &now) != 0 && which == VXC_SECRET_OTHER && errno == ENOENT) {
@@ -172,7 +173,7 @@ int vxc_secrets_look(struct vxc_secrets *secrets, enum vxc_secret_of which, bool
     }
     secret->seen = now;
     rv = renew(secret, path, changed, err);
-    secret->failed = rv != 0; /* for want of memory, perhaps */
+    secret->failed = rv != 0; /* retried, as the failure may be transient */
     return is_new ? rv : 0;
 }
 

@@ -1,4 +1,5 @@
-/* The secret that the nodes of a cluster share, from its file, and the one that takes its place. */
+/* Loads the cluster secret from its file, and the second secret that is accepted during a rotation.
+ */
 #ifndef VXC_CLUSTER_SECRET_H
 #define VXC_CLUSTER_SECRET_H
 
@@ -8,31 +9,33 @@
 #include <stdbool.h>
 #include <sys/stat.h>
 
-/* Appends what the file holds, less the line's end behind it. VXC_EINVAL: it is not there, or not a
- * file, or others may read it (its group may when the file is somebody else's, or nobody may write
- * it), or it is shorter than VXC_PEER_SECRET_SIZE_MIN or longer than VXC_PEER_SECRET_SIZE_MAX;
- * or it is blank; VXC_EIO, VXC_ENOMEM. */
+/* Appends the file's contents, without trailing newlines. VXC_EINVAL if the file is missing, not a
+ * regular file, blank, outside VXC_PEER_SECRET_SIZE_MIN to VXC_PEER_SECRET_SIZE_MAX bytes, or
+ * accessible to other users. Group access is allowed if the file is another user's, is read-only,
+ * or has the group of its setgid directory. Also VXC_EIO, VXC_ENOMEM. */
 int vxc_secret_read(const char *path, struct vxc_buffer *secret, struct vxc_error *err);
-/* What was read, without a UTF-8 byte order mark and surrounding white space. Never empty. */
+/* Strips a UTF-8 byte order mark and surrounding white space. Never empty for a secret from
+ * vxc_secret_read(). */
 struct vxc_slice vxc_secret_trim(struct vxc_slice secret);
-/* Frees it and leaves no copy in memory. */
+/* Wipes and frees the secret. */
 void vxc_secret_free(struct vxc_buffer *secret);
 
-/* Of FILE, by which a node proves itself, and of FILE.other, which others may prove as well. */
+/* OWN is from FILE, and is the one that this node proves. OTHER is from FILE.other, and is also
+ * accepted from peers. */
 enum vxc_secret_of { VXC_SECRET_OWN, VXC_SECRET_OTHER, VXC_SECRET_COUNT };
 
 struct vxc_secrets {
-    const char *path; /* FILE, borrowed; NULL: the secrets stay as they are */
+    const char *path; /* FILE, borrowed; NULL = never reloaded */
     struct vxc_secret {
         struct vxc_buffer bytes; /* size 0 = none */
-        struct stat seen;        /* the file, as it was when it was read last … */
-        bool failed;             /* … or could not be */
+        struct stat seen;        /* the file's status at the last read */
+        bool failed;             /* the last read failed */
     } of[VXC_SECRET_COUNT];
 };
 
-/* Reads the file when it is another one than last time. `changed`: its secret is another one now,
- * or gone. FILE.other may be absent. A file that cannot be used leaves the secret that was there,
- * and is told once: as vxc_secret_read(). */
+/* Rereads the file if it has changed, and sets *changed if the secret is now different or gone.
+ * FILE.other may be absent. An unusable file leaves the old secret in place, and its
+ * vxc_secret_read() error is returned only once. */
 int vxc_secrets_look(struct vxc_secrets *secrets, enum vxc_secret_of which, bool *changed,
                      struct vxc_error *err);
 void vxc_secrets_free(struct vxc_secrets *secrets);

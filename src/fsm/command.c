@@ -5,7 +5,7 @@
 enum {
     COMMAND_HEAD_SIZE = 2 + 2, /* op, present */
     U64_FIELD_COUNT = VXC_FIELD_NAME,
-    FIELD_COUNT = VXC_FIELD_EXPECT + 1, /* without the fence */
+    FIELD_COUNT = VXC_FIELD_EXPECT + 1, /* excludes the fence and the ordered flag */
     ITEM_HEAD_SIZE = 4,
 };
 
@@ -34,7 +34,7 @@ const char *vxc_op_format_error(uint16_t op)
     }
 }
 
-/* A transaction's three lists and the one of a resync or a state sync hold encoded commands. */
+/* Whether the operation's byte fields contain lists of encoded commands. */
 static bool holds_lists(uint16_t op)
 {
     return op == VXC_OP_TRANSACTION || op == VXC_OP_REGISTRATION_RESYNC || op == VXC_OP_STATE_SYNC;
@@ -54,7 +54,7 @@ static size_t field_size_max(uint16_t op, int field)
 
 /* ---- decoding ---- */
 
-/* Lists are not looked into. Only a whole command is written to *command. */
+/* Does not validate nested lists. Writes *command only on success. */
 static int decode_fields(struct vxc_slice bytes, struct vxc_command *command)
 {
     struct vxc_reader reader = vxc_reader(bytes);
@@ -79,7 +79,7 @@ static int decode_fields(struct vxc_slice bytes, struct vxc_command *command)
         if ((present & 1u << field) != 0) {
             words[field] = vxc_reader_u64(&reader);
             if (words[field] == 0) {
-                return VXC_ECORRUPT; /* a zero is not written: one command has one encoding */
+                return VXC_ECORRUPT; /* zero fields are omitted, so the encoding is canonical */
             }
         }
     }
@@ -122,7 +122,7 @@ static int decode_fields(struct vxc_slice bytes, struct vxc_command *command)
     return 0;
 }
 
-/* Every item must be a command without lists of its own, so that nothing nests deeper than one. */
+/* Checks that every item is a command without nested lists or a fence. */
 static int check_list(struct vxc_slice list)
 {
     struct vxc_slice rest;
@@ -186,7 +186,7 @@ static uint8_t *write_bytes(uint8_t *at, struct vxc_slice bytes)
     return at + ITEM_HEAD_SIZE + bytes.size;
 }
 
-/* Which fields are there, and how many bytes all takes. VXC_ETOOBIG. */
+/* Computes the `present` bitmap and the encoded size, or returns VXC_ETOOBIG. */
 static int measure(const struct vxc_command *command, uint16_t *present, size_t *size)
 {
     const uint64_t words[] = {command->flags,    command->namespace_id, command->session,
@@ -220,14 +220,14 @@ static int measure(const struct vxc_command *command, uint16_t *present, size_t 
         total += 8 + ITEM_HEAD_SIZE + command->fence.lock.size;
     }
     if (total > VXC_ENTRY_SIZE_MAX - VXC_ENTRY_HEAD_SIZE - ITEM_HEAD_SIZE) {
-        return VXC_ETOOBIG; /* it must fit an entry of its own */
+        return VXC_ETOOBIG; /* a command must fit in one entry */
     }
     *present = (uint16_t)bits;
     *size = total;
     return 0;
 }
 
-/* Appends `head_size` bytes for the caller, then the command; *at is where they begin. */
+/* Appends `head_size` bytes for the caller to fill, then the command. */
 static int encode_after(const struct vxc_command *command, struct vxc_buffer *out, size_t head_size,
                         size_t *command_size)
 {
@@ -263,8 +263,8 @@ static int encode_after(const struct vxc_command *command, struct vxc_buffer *ou
     at = write_bytes(at, command->expect);
     if (command->fence.token != 0) {
         at = write_u64(at, command->fence.token);
-        vxc_store_u32(at, 0);                       /* the length of a name without data */
-        (void)write_bytes(at, command->fence.lock); /* the last field */
+        vxc_store_u32(at, 0); /* length 0, in case the lock name is NULL */
+        (void)write_bytes(at, command->fence.lock);
     }
     out->size += head_size + size;
     *command_size = size;

@@ -1,4 +1,4 @@
-/* What the state formats (command.h) mean for the members and releases of a cluster. */
+/* Maps state formats (command.h) to releases, peer protocol versions and error messages. */
 #ifndef VXC_FSM_FORMAT_H
 #define VXC_FSM_FORMAT_H
 
@@ -7,12 +7,12 @@
 #include <assert.h>
 #include <stdint.h>
 
-/* Ends the error for a feature whose state format the cluster does not have yet. */
+/* Suffix of the error message for a feature that needs a newer state format. */
 #define VXC_TEXT_FORMAT_REMEDY                                                                     \
     ", but a member holds an older format with --state-format, runs an older release or is "       \
     "unreachable: remove the option, or upgrade or start the member (see vxc status)"
 
-/* The error for an operation in a state format below its own. */
+/* The error message for an operation that needs a newer state format. */
 const char *vxc_op_format_error(uint16_t op);
 
 /* The highest peer protocol version of a member that supports this format and no later one. */

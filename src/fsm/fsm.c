@@ -21,7 +21,7 @@
 #include "fsm/task.h"
 #include "fsm/tenants/usage.h"
 
-/* ---- birth and death ---- */
+/* ---- creation and teardown ---- */
 
 int vxc_fsm_create(struct vxc_table *table, struct vxc_fsm **created, struct vxc_error *err)
 {
@@ -115,11 +115,11 @@ void vxc_fsm_set_hooks(struct vxc_fsm *fsm, const struct vxc_fsm_hooks *hooks)
     fsm->hooks = *hooks;
 }
 
-/* First damage met by rows or table: 0 or the code, with text. */
+/* Returns the first error that the table or a module has reported, or 0. */
 static int check_damage(const struct vxc_fsm *fsm, struct vxc_error *err)
 {
-    /* a read that failed also looks like damage to the modules, and the table knows file and
-     * place */
+    /* Prefer the table's error: it names the file and position, and modules mistake failed reads
+     * for corruption. */
     int rv = vxc_table_error(fsm->table, err);
 
     if (rv == 0 && fsm->damage.code != 0) {
@@ -130,7 +130,8 @@ static int check_damage(const struct vxc_fsm *fsm, struct vxc_error *err)
 
 /* ---- commands ---- */
 
-/* value: the cluster id; a: the wall clock in µs, which becomes the first fencing token. */
+/* BOOTSTRAP: value = cluster id, a = wall clock in microseconds, used as the first fencing
+ * token. */
 static void bootstrap(struct vxc_fsm *fsm, const struct vxc_command *command,
                       struct vxc_result *result)
 {
@@ -157,7 +158,7 @@ static void apply_to_cluster(struct vxc_fsm *fsm, const struct vxc_command *comm
     if (command->op == VXC_OP_BOOTSTRAP) {
         bootstrap(fsm, command, result);
     } else if (command->op == VXC_OP_CHECKPOINT) {
-        fsm->checkpoint_index = fsm->index; /* changes nothing: the nodes freeze here */
+        fsm->checkpoint_index = fsm->index; /* no state change; members freeze the table here */
     } else if (command->op == VXC_OP_EXPIRE) {
         vxc_deadlines_apply(fsm, command, result);
     } else if (command->op == VXC_OP_RECLAIM) {
@@ -215,7 +216,7 @@ void vxc_fsm_execute(struct vxc_fsm *fsm, const struct vxc_command *command,
     execute(fsm, command, result);
 }
 
-/* Completes a command that was admitted, unless its task has paused. */
+/* Sets the result's index and, unless the command has paused, caches the reply. */
 static void complete(struct vxc_fsm *fsm, const struct vxc_command *command,
                      struct vxc_result *result)
 {
@@ -225,7 +226,7 @@ static void complete(struct vxc_fsm *fsm, const struct vxc_command *command,
     }
 }
 
-/* Its rows could never be found or removed. */
+/* Rows added to a removed namespace could never be found or deleted. */
 static bool adds_to_removed_namespace(struct vxc_fsm *fsm, const struct vxc_command *command)
 {
     return vxc_op_info(command->op)->write_class != VXC_WRITE_REMOVAL &&
@@ -233,7 +234,7 @@ static bool adds_to_removed_namespace(struct vxc_fsm *fsm, const struct vxc_comm
            !vxc_namespace_is_current(fsm, command->namespace_id);
 }
 
-/* One command behind the exactly-once gate. */
+/* Applies one command, unless it is a retry with a cached reply. */
 static void apply_command(struct vxc_fsm *fsm, const struct vxc_command *command,
                           struct vxc_result *result)
 {
@@ -277,8 +278,8 @@ static void apply_command(struct vxc_fsm *fsm, const struct vxc_command *command
 
 /* ---- entries ---- */
 
-/* Looks at all commands before the first is applied, so that an entry with one that this version
- * does not know is left alone as a whole. */
+/* Validates all commands first, so that an entry with an unknown operation is not partly
+ * applied. */
 static int check_commands(struct vxc_slice rest, uint32_t count, struct vxc_error *err)
 {
     for (uint32_t i = 0; i < count; i++) {
@@ -315,13 +316,13 @@ static void begin_entry(struct vxc_fsm *fsm, const struct vxc_entry_head *head)
 {
     fsm->position = 0;
     fsm->ordinal = 0;
-    if (head->stamp_ms > fsm->stamp_ms) { /* time never goes back, whatever a stamp says */
+    if (head->stamp_ms > fsm->stamp_ms) { /* time never decreases */
         fsm->stamp_ms = head->stamp_ms;
     }
     vxc_deadlines_reap(fsm, head->flags);
 }
 
-/* Head and commands of the entry, before anything of it is applied. */
+/* Validates the entry before any of it is applied. */
 static int check_entry(struct vxc_slice entry, bool own, uint32_t skip, struct vxc_entry_head *head,
                        struct vxc_slice *rest, struct vxc_error *err)
 {
@@ -340,14 +341,13 @@ static int check_entry(struct vxc_slice entry, bool own, uint32_t skip, struct v
     return own ? 0 : check_commands(*rest, head->count, err);
 }
 
-/* The commands of an entry, decoded some ahead of being applied, so that what they will look at is
- * on its way from memory meanwhile. */
+/* Decodes commands ahead of applying them, so that their memory can be prefetched. */
 struct pipeline {
     struct vxc_slice rest; /* not yet decoded */
-    uint32_t count;        /* commands of the entry */
+    uint32_t count;        /* total commands in the entry */
     uint32_t decoded;
     struct vxc_command ring[VXC_FSM_EXPECT_AHEAD];
-    struct vxc_slice after[VXC_FSM_EXPECT_AHEAD]; /* the rest of the entry after each of them */
+    struct vxc_slice after[VXC_FSM_EXPECT_AHEAD]; /* the rest of the entry after each command */
 };
 
 static void look_ahead(struct vxc_fsm *fsm, struct pipeline *p, uint32_t position)
@@ -357,7 +357,7 @@ static void look_ahead(struct vxc_fsm *fsm, struct pipeline *p, uint32_t positio
         struct vxc_command *command = &p->ring[slot];
         struct vxc_slice bytes;
 
-        /* as check_commands() found, or as vxc_entry_add() wrote it */
+        /* Already validated by check_commands() or vxc_entry_add(). */
         vxc_check(vxc_entry_next(&p->rest, &bytes) == 0);
         vxc_check(vxc_command_decode(bytes, command) == 0);
         p->after[slot] = p->rest;
@@ -365,7 +365,7 @@ static void look_ahead(struct vxc_fsm *fsm, struct pipeline *p, uint32_t positio
     }
 }
 
-/* Gives out the result of the current command, unless what it read was damaged. */
+/* Delivers the current command's result, unless it has paused or found corruption. */
 static int give_result(struct vxc_fsm *fsm, const struct vxc_result *result, struct vxc_error *err)
 {
     const struct vxc_entry_progress *entry = &fsm->entry;
@@ -379,7 +379,7 @@ static int give_result(struct vxc_fsm *fsm, const struct vxc_result *result, str
         fsm->hooks.on_result(fsm->hooks.data, fsm->position, result);
     }
     fsm->applied_position = done;
-    if (done == entry->count) { /* the last commit of an entry is that of the entry */
+    if (done == entry->count) { /* so that after_each commits a complete entry */
         finish_entry(fsm, fsm->index, entry->term);
     }
     if (entry->after_each != NULL) {
@@ -393,7 +393,7 @@ static bool is_finished(const struct vxc_fsm *fsm)
     return fsm->applied_index == fsm->index;
 }
 
-/* One step of the reading that a command needs but cannot pause for. True if it can run now. */
+/* Does one step of the reads that a command cannot pause for. True if it can run now. */
 static bool prepare(struct vxc_fsm *fsm, const struct vxc_command *command)
 {
     const bool has_many_rows = command->op == VXC_OP_TRANSACTION ||
@@ -435,7 +435,7 @@ static int apply_rest(struct vxc_fsm *fsm, struct vxc_error *err)
     return rv;
 }
 
-/* Ends a call of apply or continue. */
+/* Epilogue of vxc_fsm_apply() and vxc_fsm_continue(). On a pause, copies the remaining commands. */
 static int pause_or_finish(struct vxc_fsm *fsm, int rv, struct vxc_error *err)
 {
     struct vxc_entry_progress *entry = &fsm->entry;
@@ -542,19 +542,20 @@ bool vxc_fsm_can_read(const struct vxc_fsm *fsm, bool data)
 
 bool vxc_fsm_is_long(struct vxc_fsm *fsm, const struct vxc_command *command)
 {
-    enum { WORK_PER_ITEM = 8, BYTES_PER_ITEM = 64 }; /* of a registration or a lock, roughly */
+    enum { WORK_PER_ITEM = 8, BYTES_PER_ITEM = 64 }; /* estimates per registration or lock */
     const uint64_t session =
         command->op == VXC_OP_SESSION_EXPIRE ? (uint64_t)command->a : command->session;
     uint64_t items = command->value.size / BYTES_PER_ITEM;
 
-    /* The disk reserve covers one batch per entry. */
+    /* A batch of removals starts its own entry, because the disk reserve covers one batch per
+     * entry. */
     if (command->op == VXC_OP_EXPIRE || command->op == VXC_OP_RECLAIM) {
         return command->value.size != 0;
     }
     if (command->op == VXC_OP_NAMESPACE_PRUNE) {
         return true;
     }
-    if (command->op == VXC_OP_LIMIT_SET) { /* it may have to measure a namespace */
+    if (command->op == VXC_OP_LIMIT_SET) { /* may have to measure a whole namespace */
         return fsm->work_limit != 0 && command->a == VXC_RESOURCE_NAMESPACE_BYTES;
     }
     if (command->op != VXC_OP_SESSION_CLOSE && command->op != VXC_OP_SESSION_EXPIRE &&
@@ -581,7 +582,7 @@ void vxc_fsm_expect(struct vxc_fsm *fsm, const struct vxc_command *command)
     const struct vxc_op_info *op = vxc_op_info(command->op);
 
     if ((op->effect & (VXC_EFFECT_GET | VXC_EFFECTS_ITEM)) == 0) {
-        return; /* others are rare, or look at little */
+        return; /* other operations are rare or touch little memory */
     }
     if (op->object == VXC_OBJECT_MAP || op->object == VXC_OBJECT_SET) {
         vxc_element_expect(fsm, op->object, command);
@@ -615,7 +616,7 @@ void vxc_fsm_query(struct vxc_fsm *fsm, const struct vxc_command *query, struct 
     result->index = fsm->applied_index;
 }
 
-/* ---- writing back ---- */
+/* ---- write-back ---- */
 
 void vxc_fsm_write_back(struct vxc_fsm *fsm)
 {

@@ -1,4 +1,4 @@
-/* uthash with the memory of this project. Out of memory is fatal here: see vxc_fsm_keep(). */
+/* Configures uthash to use our allocator. Allocation failure is fatal (see memory.h). */
 #ifndef VXC_FSM_HASH_H
 #define VXC_FSM_HASH_H
 

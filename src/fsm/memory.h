@@ -1,5 +1,5 @@
-/* Memory that applying cannot do without. The state machine must not answer "out of memory": a node
- * that carries out less than the others has lost its state, so it ends instead and replays its log.
+/* Allocation helpers that abort on failure. A member that failed a command for lack of memory would
+ * diverge from the others, so it exits instead and replays its log on restart.
  */
 #ifndef VXC_FSM_MEMORY_H
 #define VXC_FSM_MEMORY_H
@@ -17,7 +17,6 @@ static inline void vxc_must(int rv)
     }
 }
 
-/* Zeroed. */
 static inline void *vxc_must_calloc(size_t count, size_t size)
 {
     void *memory = vxc_calloc(count == 0 ? 1 : count, size == 0 ? 1 : size);
@@ -37,7 +36,7 @@ static inline void *vxc_must_realloc(void *old, size_t count, size_t size)
     return memory;
 }
 
-/* An owned copy; data is never NULL, so that "given, but empty" survives. */
+/* Returns an owned copy. Its data is never NULL, so an empty value stays distinct from none. */
 static inline struct vxc_slice vxc_must_copy(struct vxc_slice bytes)
 {
     uint8_t *copy = vxc_must_calloc(1, bytes.size);
@@ -48,7 +47,7 @@ static inline struct vxc_slice vxc_must_copy(struct vxc_slice bytes)
     return vxc_slice(copy, bytes.size);
 }
 
-/* Frees what vxc_must_copy() gave and leaves an empty slice. */
+/* Frees a slice from vxc_must_copy() and resets it. */
 static inline void vxc_slice_free(struct vxc_slice *owned)
 {
     vxc_free((void *)(uintptr_t)owned->data);

@@ -1,4 +1,4 @@
-/* Row "fsm" of the meta database; the store keeps rows of its own beside it. */
+/* The row's key in the meta database is "fsm"; the store has its own rows there. */
 #include "fsm/meta.h"
 
 #include "base/planted.h"
@@ -14,7 +14,7 @@ static struct vxc_slice row_key(void)
     return vxc_slice_of_string("fsm");
 }
 
-/* The 64-bit words of the row, in their order. */
+/* Lists the row's 64-bit fields in storage order. */
 static void words_of(struct vxc_fsm *fsm, uint64_t *words[META_WORD_COUNT])
 {
     uint64_t *const all[META_WORD_COUNT] = {

@@ -1,17 +1,17 @@
-/* The meta row of the state machine: what is replicated besides the rows of the modules. */
+/* The meta row: the state machine's replicated scalars, such as the applied index and next id. */
 #ifndef VXC_FSM_META_H
 #define VXC_FSM_META_H
 
 #include "fsm/state.h"
 
-/* The format of a stored state, even of one that is newer than this release. */
+/* Reads the format of a stored state, even one newer than this release. */
 int vxc_meta_read_format(struct vxc_store *store, unsigned *format, struct vxc_error *err);
 
-/* The state before the first entry. */
+/* Sets the initial values, for an empty state. */
 void vxc_meta_begin(struct vxc_fsm *fsm);
-/* Reads the row, when there is one. VXC_ECORRUPT, VXC_EVERSION. */
+/* Loads the row if it exists. VXC_ECORRUPT, VXC_EVERSION. */
 int vxc_meta_load(struct vxc_fsm *fsm, struct vxc_error *err);
-/* Writes the row when something in it has changed. */
+/* Writes the row if it has changed. */
 void vxc_meta_flush(struct vxc_fsm *fsm);
 
 #endif

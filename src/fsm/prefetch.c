@@ -8,15 +8,15 @@
 #include "fsm/prefetch_step.h"
 
 enum {
-    /* About this many uncached rows pass unnoticed. A prime, because workloads are periodic. */
+    /* One row in this many is sampled. A prime, because workloads are periodic. */
     SAMPLE_INTERVAL = 31,
-    /* After a stall, this many rows are all read. That bridges those of a busy cached tenant. */
+    /* Rows read without sampling after a stall; enough to outlast a burst of cached rows. */
     COLD_ROWS = 16384,
-    /* A range of fewer rows usually has only a few pages. */
+    /* Smaller ranges usually span only a few pages. */
     RANGE_ROWS_MIN = 256,
-    /* Bytes of a range. No response is larger, and more might not stay in the page cache. */
+    /* Bytes to prefetch per range. No response is larger, and more might not stay cached. */
     RANGE_SIZE_MAX = 2 * VXC_FRAME_SIZE_MAX,
-    DEADLINES_PER_PAGE = VXC_EXPIRY_SCAN_ROWS_PER_ENTRY / VXC_REAP_ROWS_PER_ENTRY, /* or more */
+    DEADLINES_PER_PAGE = VXC_EXPIRY_SCAN_ROWS_PER_ENTRY / VXC_REAP_ROWS_PER_ENTRY, /* lower bound */
 };
 
 uint64_t vxc_fsm_stalls(const struct vxc_fsm *fsm)
@@ -65,7 +65,7 @@ static bool is_enabled(const struct vxc_fsm *fsm)
     return vxc_table_has_meter(fsm->table) && !VXC_PLANTED(cold_rows_are_not_prefetched);
 }
 
-/* Whether the next item belongs to this step. The first new one always does. */
+/* Whether this step handles the next item. It always handles at least one. */
 static bool takes_item(struct vxc_prefetch_step *step)
 {
     if (step->is_stopped || step->item++ < step->progress->done) {
@@ -97,7 +97,7 @@ static void read_item(struct vxc_fsm *fsm, const struct vxc_command *command)
     if (kind != VXC_OBJECT_LOCK && !vxc_op_is_on_data(command->op)) {
         return;
     }
-    /* A probe of a whole map would count its expired entries. */
+    /* Only read the header: probing a whole map would count its expired entries. */
     if (vxc_op_does(command->op, VXC_EFFECTS_OBJECT | VXC_EFFECT_SIZE)) {
         (void)vxc_object_find(fsm, kind, command->namespace_id, command->name, &object);
     } else {
@@ -221,7 +221,8 @@ bool vxc_fsm_prefetch(struct vxc_fsm *fsm, const struct vxc_command *command,
         return true;
     }
     if (command->fence.token != 0 && takes_item(&step)) {
-        (void)vxc_lock_fence_holds(fsm, command->namespace_id, command->fence); /* reads the lock */
+        /* prefetches the lock */
+        (void)vxc_lock_fence_holds(fsm, command->namespace_id, command->fence);
     }
     switch (command->op) {
     case VXC_OP_TRANSACTION:

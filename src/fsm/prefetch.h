@@ -1,34 +1,35 @@
-/* Prefetching: reading the rows of a command from the disk in steps, before it runs as a whole.
+/* Prefetching: reads a command's rows from disk in steps, before the command runs atomically.
  *
- * It changes nothing but the caches, so members need not agree on it. While reads do not stall
- * (storage/state/table/stall.h), it reads only a sample of the rows, in order to notice when they do. */
+ * It affects only caches, so members need not agree on it. While reads do not stall
+ * (storage/state/table/stall.h), it only samples rows, to detect when stalls begin.
+ */
 #ifndef VXC_FSM_PREFETCH_H
 #define VXC_FSM_PREFETCH_H
 
 #include "fsm/fsm.h"
 
 enum {
-    /* A step is complete after this, so that several connections share a turn. */
+    /* Work limit of one step, small enough for several connections to share a turn. */
     VXC_WORK_PER_STEP = VXC_READ_WORK_PER_TURN / 4,
     VXC_STALL_US_PER_STEP = VXC_WORK_PER_STEP / VXC_WORK_PER_STALLED_US,
-    /* µs of stalls after which a page of a scan is complete: well above a client's round trip. */
+    /* A scan ends its page after stalling this long; well above a client's round trip. */
     VXC_STALL_US_PER_PAGE = 10000,
 };
 
-/* The progress for one command. All zero before the first step and after the last. */
+/* Prefetch progress of one command. All zero before the first step and after the last. */
 struct vxc_prefetch {
-    uint32_t done;          /* operations or deadlines */
-    uint32_t range_size;    /* bytes that were read of the next operation's range of rows … */
-    struct vxc_buffer last; /* … and the last key. The owner frees it if it abandons the command. */
+    uint32_t done;          /* operations or deadlines prefetched */
+    uint32_t range_size;    /* bytes read of the current row range */
+    struct vxc_buffer last; /* last key read; the owner frees it if it abandons the command */
 };
 
-/* One step; true if it was the last. A multimap's query counts as a read of all its pages. */
+/* Does one step; true if it was the last. For a multimap query, it reads all pages. */
 bool vxc_fsm_prefetch(struct vxc_fsm *fsm, const struct vxc_command *command,
                       struct vxc_prefetch *progress);
-/* True if the next command on a single row is outside the sample. It then counts as prefetched, so
- * the caller need not build it. */
+/* True if the next single-row command is not sampled. It then counts as prefetched, so the caller
+ * need not build it. */
 bool vxc_fsm_skip_prefetch(struct vxc_fsm *fsm);
-/* One step for the rows that expire at the start of the next log entry. */
+/* Does one prefetch step for the rows that expire when `entry` starts; true if done. */
 bool vxc_fsm_prefetch_entry(struct vxc_fsm *fsm, struct vxc_slice entry);
 
 /* Continues the search of a MULTIMAP_CONTAINS_VALUE query. True if the rest may still be too long

@@ -1,6 +1,7 @@
 /* One step of prefetching, for the modules that know which rows a command needs.
  *
- * Each step enumerates the command's items from the first, and passes those of earlier steps. */
+ * Each step enumerates the command's items from the start, skipping those already prefetched.
+ */
 #ifndef VXC_FSM_PREFETCH_STEP_H
 #define VXC_FSM_PREFETCH_STEP_H
 
@@ -9,16 +10,16 @@
 struct vxc_prefetch_step {
     struct vxc_fsm *fsm;
     struct vxc_prefetch *progress;
-    uint32_t item;   /* the next one */
-    uint64_t end_us; /* the value of vxc_fsm_stalled_us() at which it stops */
+    uint32_t item;   /* index of the next item */
+    uint64_t end_us; /* the step stops when vxc_fsm_stalled_us() reaches this */
     bool is_stopped;
 };
 
-/* The next item is a deadline, and perhaps the row that it refers to. */
+/* Counts a deadline as the next item and, if `needs_row`, prefetches its row. */
 void vxc_prefetch_deadline(struct vxc_prefetch_step *step, const struct vxc_deadline *deadline,
                            bool needs_row);
 
-/* The deadlines of vxc_deadlines_reap(), vxc_horizon_advance() and vxc_deadlines_apply(). */
+/* These prefetch for vxc_deadlines_reap(), vxc_horizon_advance() and vxc_deadlines_apply(). */
 void vxc_deadlines_prefetch_entry(struct vxc_prefetch_step *step,
                                   const struct vxc_entry_head *head);
 void vxc_horizon_prefetch(struct vxc_prefetch_step *step, const struct vxc_entry_head *head);

@@ -1,4 +1,3 @@
-/* What every module of the state machine draws from (state.h). */
 #include "fsm/state.h"
 
 #include "base/check.h"
@@ -28,10 +27,10 @@ struct vxc_slice vxc_fsm_keep(struct vxc_fsm *fsm, struct vxc_slice bytes)
 {
     size_t start = fsm->scratch.size;
 
-    /* One byte more, so that an empty slice has an address too: it is there, not absent. */
+    /* The extra byte gives even an empty slice a non-NULL address. */
     if (vxc_buffer_reserve(&fsm->scratch, bytes.size + 1) != 0) {
         vxc_fatal("out of memory for a result of %zu bytes", bytes.size);
     }
-    (void)vxc_buffer_append(&fsm->scratch, bytes.data, bytes.size); /* there is room */
+    (void)vxc_buffer_append(&fsm->scratch, bytes.data, bytes.size); /* reserved above */
     return vxc_slice(fsm->scratch.data + start, bytes.size);
 }

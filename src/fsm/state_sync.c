@@ -1,15 +1,14 @@
-/* State sync: operations of another server's state, as one unit, once per sync id.
+/* State sync: applies a batch of operations from another server atomically, once per sync id.
  *
- *   STATE_SYNC  a sync id, value list of encoded commands
- *               → found = applied now; replayed = it had been applied; number = operations
+ *   STATE_SYNC  a = sync id, value = list of encoded commands
+ *               -> found = applied now; replayed = applied before; number = operations
  *
- * The operations are writes to maps, sets, multimaps and counters, and LOCK_CREATE and
- * LOCK_DESTROY; a counter is set by destroying it and adding. Their namespace, session and sequence
- * are those of the sync, whatever they say themselves. What refuses one of them refuses all, with
- * nothing changed, and then the id counts as not seen. The ids of the last VXC_STATE_SYNCS_KEPT
- * syncs are kept; one that is older is applied again.
+ * The operations are writes to maps, sets, multimaps and counters, LOCK_CREATE and LOCK_DESTROY. A
+ * counter is set by destroying it and adding. Their own namespace, session and sequence are
+ * ignored. If one is rejected, nothing changes and the id is not recorded. Only the last
+ * VXC_STATE_SYNCS_KEPT ids are kept; an older sync is applied again.
  *
- * Rows.  's' order(8)   sync id u64 | index u64      order: 1, 2, … in the order of applying
+ * Rows.  's' order(8)   sync id u64 | index u64      order: 1, 2, ... as applied
  */
 #include "base/check.h"
 #include "fsm/memory.h"
@@ -20,7 +19,7 @@ enum { TAG = 's', KEY_SIZE = 1 + 8, BODY_SIZE = 8 + 8 };
 struct vxc_state_syncs {
     uint64_t next_order;
     uint64_t count;
-    uint64_t ids[VXC_STATE_SYNCS_KEPT]; /* of order n at n modulo VXC_STATE_SYNCS_KEPT */
+    uint64_t ids[VXC_STATE_SYNCS_KEPT]; /* ring buffer, indexed by order */
 };
 
 static void row_key_of(uint64_t order, struct vxc_row_key *key)
@@ -30,9 +29,9 @@ static void row_key_of(uint64_t order, struct vxc_row_key *key)
     vxc_row_key_u64(key, order);
 }
 
-/* ---- birth and death ---- */
+/* ---- creation and teardown ---- */
 
-/* Rows come in the order of applying, without gaps. */
+/* Rows must have consecutive order numbers. */
 static int load(struct vxc_state_syncs *syncs, struct vxc_slice key, struct vxc_slice body)
 {
     uint64_t order;
@@ -74,11 +73,11 @@ void vxc_state_syncs_free(struct vxc_fsm *fsm)
     fsm->state_syncs = NULL;
 }
 
-/* ---- work ---- */
+/* ---- applying ---- */
 
 static bool was_applied(const struct vxc_state_syncs *syncs, uint64_t id)
 {
-    for (uint64_t i = 1; i <= syncs->count; i++) { /* a retry is of a late one, mostly */
+    for (uint64_t i = 1; i <= syncs->count; i++) { /* newest first: most retries are recent */
         if (syncs->ids[(syncs->next_order - i) % VXC_STATE_SYNCS_KEPT] == id) {
             return true;
         }
@@ -114,7 +113,7 @@ void vxc_state_sync_apply(struct vxc_fsm *fsm, const struct vxc_command *command
     struct vxc_slice rest;
     uint32_t count;
 
-    vxc_check(vxc_list_read_head(command->value, &count, &rest) == 0); /* encode() looked at it */
+    vxc_check(vxc_list_read_head(command->value, &count, &rest) == 0); /* validated when encoded */
     if (was_applied(fsm->state_syncs, id)) {
         result->replayed = true;
         result->number = count;

@@ -6,16 +6,16 @@
 
 #include "fsm/state.h"
 
-/* The first member of a task's own struct. */
+/* Embed this as the first member of a task's own struct. */
 struct vxc_task {
     /* Returns true after the last step, which is the only one that may set *result. */
     bool (*step)(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_result *result);
     void (*free)(struct vxc_task *task);
-    bool changes_data; /* maps, sets, multimaps or counters: reads of them must wait */
+    bool changes_data; /* changes maps, sets, multimaps or counters, so reads must wait */
 };
 
 /* Takes ownership of the task and runs it. If the work limit is reached first, the task is left in
- * fsm->entry.task. Nothing else in a command may follow this call. */
+ * fsm->entry.task. This must be a command's last action. */
 void vxc_task_run(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_result *result);
 
 static inline bool vxc_fsm_must_pause(const struct vxc_fsm *fsm)

@@ -10,7 +10,7 @@
 
 #include <string.h>
 
-/* ---- birth and death ---- */
+/* ---- creation and teardown ---- */
 
 int vxc_gateway_create(const struct vxc_gateway_options *options, struct vxc_gateway **out)
 {
@@ -116,11 +116,11 @@ uint64_t vxc_gateway_applied_index(const struct vxc_gateway *g)
     return vxc_gateway_has_state(g) ? vxc_fsm_applied_index(g->options.fsm) : 0;
 }
 
-/* ---- who asks ---- */
+/* ---- namespace and session ---- */
 
 uint64_t vxc_caller_namespace(struct vxc_caller *caller)
 {
-    if (caller->namespace_id == VXC_NAMESPACE_NONE) { /* it may have come into being since */
+    if (caller->namespace_id == VXC_NAMESPACE_NONE) { /* it may have been created since */
         (void)vxc_session_find_namespace(
             caller, vxc_slice(caller->namespace_name, caller->namespace_name_size));
     }
@@ -134,7 +134,7 @@ uint64_t vxc_caller_session(const struct vxc_caller *caller)
 
 /* ---- writes ---- */
 
-/* Version of the protocol between nodes from which on a member knows users. */
+/* First peer protocol version that supports users. */
 enum { USERS_VERSION = 2 };
 
 bool vxc_gateway_namespace_name(const struct vxc_gateway *g, uint64_t id, struct vxc_slice *name)
@@ -153,8 +153,8 @@ static bool all_speak(const struct vxc_gateway *g, uint8_t version)
            (g->options.members_speak != NULL && g->options.members_speak(g->options.data, version));
 }
 
-/* A member exits on an operation that it cannot apply, so the first user waits for all of them.
- * Existing users or a migrated state prove their support, even for a member that is down. */
+/* A member exits on an operation that it cannot apply, so all must support users before the first
+ * is added. Existing users or a migrated state prove that, even for a member that is down. */
 static bool all_know_users(const struct vxc_gateway *g)
 {
     return vxc_fsm_format(g->options.fsm) > VXC_FORMAT_LISTS || vxc_fsm_has_users(g->options.fsm) ||
@@ -174,12 +174,12 @@ void vxc_gateway_upgrade(struct vxc_gateway *g)
     }
     const struct vxc_command upgrade = {.op = VXC_OP_UPGRADE, .a = target};
 
-    /* A proposal can still fail for lack of disk space. A repeated one changes nothing. */
+    /* A proposal can still fail for lack of disk space. Repeating it is harmless. */
     (void)vxc_replica_propose(g->options.replica, &upgrade, NULL);
     g->upgrade_due_ms = vxc_gateway_now_ms(g) + UPGRADE_RETRY_MS;
 }
 
-/* Why the members cannot apply this change of a user yet; NULL = they can. */
+/* Returns why the members cannot apply this user change yet, or NULL. */
 static const char *unsupported_user_change(const struct vxc_gateway *g, const struct vxc_message *m,
                                            const struct vxc_command *c)
 {
@@ -228,7 +228,7 @@ static void on_write(struct vxc_caller *caller, const struct vxc_frame *frame,
         rv = text != NULL ? VXC_EUNSUPPORTED : 0;
     }
     if (rv == 0 && m->kind == VXC_KIND_LIMIT_SET && g->options.client_name != NULL) {
-        /* That user authenticates without having been added. */
+        /* The generic client user exists implicitly. */
         command.key = vxc_slice_of_string(g->options.client_name);
     }
     if (rv == 0 && m->kind == VXC_KIND_NODE_START) {
@@ -242,7 +242,7 @@ static void on_write(struct vxc_caller *caller, const struct vxc_frame *frame,
         /* An unknown session may exist, in any namespace, by the time the command is applied. */
         if (vxc_fsm_session(g->options.fsm, m->session_expire.session, &view) != 0 ||
             !vxc_permissions_show_session(caller, view.namespace_id)) {
-            command.a = 0; /* there is none that the caller could see */
+            command.a = 0; /* matches no session */
         }
     }
     if (rv == 0 && (frame->flags & VXC_FRAME_SEQUENCED) != 0 && vxc_caller_session(caller) == 0) {
@@ -269,7 +269,7 @@ static void on_write(struct vxc_caller *caller, const struct vxc_frame *frame,
         command.flags |= VXC_COMMAND_TRANSIENT;
     }
     if (m->kind == VXC_KIND_LOCK_ACQUIRE) {
-        command.b = frame->sequence; /* the ticket by which its outcome is known */
+        command.b = frame->sequence; /* the ticket that identifies the lock event */
     }
     if (vxc_is_user_change(m->kind)) {
         vxc_user_change_propose(r, m, &command);
@@ -281,7 +281,7 @@ static void on_write(struct vxc_caller *caller, const struct vxc_frame *frame,
     }
 }
 
-/* ---- what is begun in its turn ---- */
+/* ---- blocking requests ---- */
 
 bool vxc_pending_begins(uint16_t kind)
 {
@@ -323,7 +323,7 @@ static void on_beginning(struct vxc_caller *caller, const struct vxc_frame *fram
     vxc_caller_drain(caller);
 }
 
-/* ---- hooks of the listener ---- */
+/* ---- listener hooks ---- */
 
 static void free_caller(struct vxc_caller *caller)
 {
@@ -345,7 +345,7 @@ void *vxc_gateway_on_open(void *data, struct vxc_conn *conn)
     caller->conn = conn;
     caller->id = vxc_conn_id(conn);
     caller->serial = g->next_serial++;
-    caller->levels.may = caller->legacy.may = VXC_PERMISSIONS_ALL; /* until its first frame comes */
+    caller->levels.may = caller->legacy.may = VXC_PERMISSIONS_ALL; /* until it is authenticated */
     caller->pruned_namespace_id = VXC_NAMESPACE_NONE;
     vxc_connection_stats_init(&caller->stats,
                               g->options.clock->monotonic_ns(g->options.clock->data) / 1000);
@@ -371,7 +371,8 @@ static bool opens_peer_connection(uint16_t kind)
     return kind == VXC_KIND_PEER_HELLO || kind == VXC_KIND_PEER_DISCOVER;
 }
 
-/* A frame between nodes: the first of a connection makes it one of theirs, any other ends it. */
+/* Hands a connection that starts with a peer handshake to on_peer. Any other peer frame closes
+ * it. */
 static void on_peer_frame(struct vxc_caller *caller, const struct vxc_frame *frame)
 {
     struct vxc_gateway *g = caller->gateway;
@@ -385,7 +386,7 @@ static void on_peer_frame(struct vxc_caller *caller, const struct vxc_frame *fra
                      true);
         return;
     }
-    vxc_check(caller->head == NULL && caller->lease == NULL); /* nothing came before */
+    vxc_check(caller->head == NULL && caller->lease == NULL);
     LIST_REMOVE(caller, of_gateway);
     g->stats.active_connections--;
     g->sockets -= !vxc_conn_is_local(conn);
@@ -393,16 +394,16 @@ static void on_peer_frame(struct vxc_caller *caller, const struct vxc_frame *fra
     g->options.on_peer(g->options.data, conn, frame);
 }
 
-/* 0 when this caller's requests may be proposed. */
+/* Returns 0 if this node can execute the caller's write, otherwise the error code. */
 static int may_write(struct vxc_caller *caller, uint16_t kind)
 {
     int rv = vxc_gateway_serves(caller->gateway);
 
     if (kind == VXC_KIND_HELLO || kind == VXC_KIND_SITE_FAILOVER ||
         (kind == VXC_KIND_USE_NAMESPACE && rv == VXC_ENOTPRIMARY)) {
-        return 0; /* it looks for itself what it can say */
+        return 0; /* the handler checks the role itself */
     }
-    /* hello was said to a backup that did not have the namespace: it is to be said again */
+    /* A hello answered by a follower that lacked the namespace must be repeated. */
     return rv == 0 && vxc_caller_namespace(caller) == VXC_NAMESPACE_NONE ? VXC_ENOTPRIMARY : rv;
 }
 
@@ -437,10 +438,10 @@ void vxc_gateway_on_frame(void *data, struct vxc_conn *conn, const struct vxc_fr
         caller->lease->heard_ms = now_ms;
     }
     if ((frame->flags & (VXC_FRAME_RESPONSE | VXC_FRAME_EVENT | VXC_FRAME_PONG)) != 0) {
-        return; /* an answer nobody asked for: it counts as life and nothing else */
+        return; /* an unsolicited response is only a keepalive */
     }
     if ((frame->flags & VXC_FRAME_PING) != 0) {
-        m.kind = kind = VXC_KIND_PING; /* whatever kind carries it */
+        m.kind = kind = VXC_KIND_PING; /* the flag overrides the kind */
         rv = 0;
     } else {
         rv = vxc_message_decode(kind, frame->payload, &m);
@@ -474,7 +475,7 @@ void vxc_gateway_on_frame(void *data, struct vxc_conn *conn, const struct vxc_fr
         vxc_pending_refuse_frame(caller, frame, VXC_EBUSY,
                                  "busy: an earlier write of this session must be retried first");
     } else if (!vxc_caller_admit_write(caller, &m, frame->payload.size)) {
-        g->stats.requests_total--; /* it is counted when it arrives again */
+        g->stats.requests_total--; /* it is counted when the frame is redelivered */
     } else if (kind < VXC_KIND_ERROR_REPLY) {
         vxc_legacy_request(caller, frame, &m);
     } else {
@@ -482,8 +483,8 @@ void vxc_gateway_on_frame(void *data, struct vxc_conn *conn, const struct vxc_fr
     }
 }
 
-/* A read that will be answered in this turn: what it looks at is fetched while others are answered.
- * Writes are applied later, and looked ahead at there; so are reads that wait. */
+/* Prefetches the row of an upcoming read while earlier ones are answered. Writes and queued reads
+ * are prefetched later, shortly before they run. */
 void vxc_gateway_on_ahead(void *data, struct vxc_conn *conn, const struct vxc_frame *frame)
 {
     const struct vxc_caller *caller = vxc_conn_user(conn);
@@ -548,13 +549,13 @@ void vxc_gateway_on_close(void *data, struct vxc_conn *conn, int code, const cha
     vxc_reach_forget(caller);
     vxc_lease_closed(caller, code);
     vxc_snapshot_jobs_forget(g->options.snapshots, caller);
-    vxc_caller_close(caller); /* only what the log holds must be waited for */
+    vxc_caller_close(caller); /* keeps only the proposed requests */
     if (caller->head == NULL) {
         free_caller(caller);
     }
 }
 
-/* ---- hooks of the replica ---- */
+/* ---- replica hooks ---- */
 
 void vxc_gateway_on_result(void *data, struct vxc_proposal *proposal,
                            const struct vxc_result *result)
@@ -568,7 +569,7 @@ void vxc_gateway_on_result(void *data, struct vxc_proposal *proposal,
         vxc_free(r);
         return;
     }
-    if (result->index != g->result_index) { /* applying the entries before may have taken long */
+    if (result->index != g->result_index) { /* applying earlier entries may have taken long */
         g->result_index = result->index;
         g->turn_us = 0;
     }
@@ -576,7 +577,7 @@ void vxc_gateway_on_result(void *data, struct vxc_proposal *proposal,
         vxc_latency_add(&g->stats.writes, vxc_gateway_turn_us(g) - r->begun_us);
         vxc_backlog_charge(caller);
     } else {
-        vxc_order_on_refusal(r, result->code); /* later writes need no place in the log */
+        vxc_order_on_refusal(r, result->code); /* refuses later writes before they reach the log */
     }
     if (result->code == 0 && (r->kind == VXC_KIND_SESSION_OPEN || r->kind == VXC_KIND_JOIN)) {
         vxc_session_opened(g, result->token);
@@ -584,7 +585,8 @@ void vxc_gateway_on_result(void *data, struct vxc_proposal *proposal,
     if (vxc_is_user_change(r->kind)) {
         vxc_user_change_returned(r);
     }
-    /* A change of the caller's own user has just detached its session, which now awaits `r`. */
+    /* Checked only now, because a change to the caller's own user detaches its session above, which
+     * sets r->session. */
     if (r->session != 0 &&
         !(VXC_PLANTED(own_user_change_unsettled) && vxc_is_user_change(r->kind))) {
         vxc_lease_on_result(g, r, result);
@@ -596,7 +598,7 @@ void vxc_gateway_on_result(void *data, struct vxc_proposal *proposal,
     }
 }
 
-/* The sessions are somebody else's: nothing is known of them here any more. */
+/* Refuses waiting reads and drops all leases, which the next primary tracks. */
 static void stop_leading(struct vxc_gateway *g, int code)
 {
     g->leading = false;
@@ -614,7 +616,7 @@ void vxc_gateway_on_role(void *data)
     }
     vxc_site_update_epoch(g);
     vxc_user_changes_review(g);
-    g->rounds.yielded = true; /* the writes that waited for the primary to be ready */
+    g->rounds.yielded = true; /* retries writes that waited for a ready primary */
     if (g->leading && !vxc_replica_is_primary(replica)) {
         stop_leading(g, VXC_ENOTPRIMARY);
     } else if (!g->leading && vxc_replica_is_ready(replica)) {
@@ -633,10 +635,10 @@ void vxc_gateway_set_replica(struct vxc_gateway *g, struct vxc_replica *replica,
     vxc_delivery_reset(g);
     g->options.replica = replica;
     g->options.fsm = fsm;
-    g->access.applied_changes = UINT64_MAX; /* other users, perhaps */
+    g->access.applied_changes = UINT64_MAX; /* the new state may have other users */
     stop_leading(g, VXC_EBUSY);
-    vxc_membership_on_role(g); /* a transfer, too, has come to its end */
-    /* the replica also starts rounds that no read has asked for */
+    vxc_membership_on_role(g); /* completes a transfer in progress */
+    /* The replica also starts rounds that no read has requested. */
     g->rounds.base =
         vxc_max_u64(g->rounds.asked, vxc_max_u64(g->rounds.confirmed, g->rounds.refused));
     vxc_gateway_on_role(g);

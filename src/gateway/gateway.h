@@ -1,37 +1,29 @@
-/* The gateway: frames in, commands and queries out, replies and events back.
+/* The gateway turns client frames into commands and queries, and sends back replies and events.
  *
- * Each connection is a caller with a FIFO of requests. A request that changes the state is proposed
- * to the replica, and answered when its result comes, in log order. A read is answered at once when
- * nothing of its caller is before it in the FIFO; else it waits there with a copy of its payload.
- * So replies keep request order, and a read sees every earlier write of its connection. Lock grants
- * and events are pushed in between; what a write causes leaves before its reply. Requests that
- * decide what later ones mean (hello, session open and resume, join) block the FIFO: frames after
- * them are looked at when they are done.
+ * Each connection is a caller with a FIFO of requests. A write is proposed to the replica and
+ * answered when its result arrives, in log order. A read that cannot be answered immediately waits
+ * in the FIFO with a copy of its payload. So replies keep request order, and a read sees every
+ * earlier write of its connection. Lock grants and events are interleaved; a write's events precede
+ * its reply. Requests that affect later ones (hello, session open and resume, join) block the FIFO
+ * until they complete.
  *
- * A read asks for its round (vxc_replica_read) when it arrives. It is answered when its turn has
- * come and the round is confirmed. All reads of a turn share a round, which runs while the writes
- * before them travel. A round that began before the read arrived would be too old. A round that was
- * confirmed long before the read's turn is not, because the state only grows. A read with STALE
- * needs no round.
+ * A read requests a ReadIndex round (vxc_replica_read) on arrival, and is answered once it is at
+ * the front and the round is confirmed. All reads of a turn share a round, which overlaps with the
+ * replication of earlier writes. The round must begin after the read arrived, but may be confirmed
+ * long before the reply, because the state only advances. A STALE read needs no round.
  *
- * Roles: a node that is not the primary answers hello, ping, status, member_list and reads with
- * STALE, and refuses all else with the primary's address. A primary that loses its place closes the
- * connections of sessions as soon as their replies are sent. The sessions live on and are resumed
- * at the next primary, which gives each of them its whole timeout again.
+ * A node that is not the primary serves only local requests, such as hello, ping and status, and
+ * STALE reads. It refuses the rest with the primary's address. A primary that steps down closes
+ * each session's connection once its replies are sent. The sessions are resumed on the next
+ * primary, with a full timeout.
  *
- * Leases: a session lives as long as there is contact with its client; lease.c proposes its expiry.
- *
- *   caller.c      the FIFO of a connection      session.c     hello and sessions
- *   gateway.c     dispatch and hooks            lease.c       leases
- *   read.c        reads                         membership.c  members of the cluster
- *   route.c       message → command             push.c        event → frame
- *   reply.c       result → message              delivery.c    events and replies, in order
- *   legacy.c      kinds 1–74                    sync.c        kind 73
- *   identity.c    who asks                      auth/permission.c       and may he?
- *   audit.c       who did what, in the log      slow.c        what took long, in the log
- *   backlog.c     watchers that fall behind     revocation.c  changes of users
- *   limit.c       tenant limits                 site.c        switchover and failover
- *   topology.c    member list events            renewal.c     contact and unrequested renewals
+ *   gateway.c     dispatch and hooks
+ *   scheduling/   the request FIFO, flow control, fairness, the slow request log
+ *   requests/     message to command, result to reply; reads, membership, the legacy protocol
+ *   sessions/     hello, namespaces, sessions, leases, write order
+ *   events/       encoding and delivery of events, slow watchers
+ *   auth/         identity, permissions, user changes, tenant limits
+ *   audit/        the audit log
  *
  * Loop thread only.
  */
@@ -55,10 +47,10 @@
 struct vxc_gateway;
 
 struct vxc_certificate_shown {
-    char names[2048];     /* in it, with blanks between */
-    char fingerprint[65]; /* its SHA-256, in hex */
-    char key[65];         /* the same of its DER SubjectPublicKeyInfo */
-    const char *problem;  /* why it does not count, "" = it does; lives as long as the connection */
+    char names[2048];     /* space-separated */
+    char fingerprint[65]; /* the certificate's SHA-256, in hex */
+    char key[65];         /* SHA-256 of its DER SubjectPublicKeyInfo, in hex */
+    const char *problem;  /* why it is invalid, or ""; valid as long as the connection */
 };
 
 struct vxc_gateway_options {
@@ -67,10 +59,10 @@ struct vxc_gateway_options {
     const struct vxc_clock *clock;
     const struct vxc_logger *logger;
     uint64_t node_id;
-    const char *address;             /* of this node, for hello and redirects; borrowed */
+    const char *address;             /* this node's, for hello and redirects; borrowed */
     uint32_t timeout_ms;             /* VERTX_CLUSTER_TIMEOUT: default session timeout */
-    uint32_t ping_interval_ms;       /* added for legacy nodes, who ping at their own pace */
-    uint32_t election_timeout_ms;    /* how long a transfer may take */
+    uint32_t ping_interval_ms;       /* added to the timeout of legacy nodes */
+    uint32_t election_timeout_ms;    /* limits a primary transfer */
     uint64_t slow_request_ms;        /* requests that take this long are logged; 0 = none */
     uint32_t delivery_work;          /* per turn; 0 = VXC_DELIVERY_WORK_PER_TURN */
     uint32_t read_work;              /* per turn; 0 = VXC_READ_WORK_PER_TURN */
@@ -79,41 +71,42 @@ struct vxc_gateway_options {
     struct vxc_snapshot_jobs *snapshots; /* borrowed */
     /* Appends the status JSON. */
     void (*status)(void *data, struct vxc_buffer *out);
-    /* Where a member of the cluster can be reached, "" when nobody knows; NULL: there are none. */
+    /* Returns a member's address, or "" if unknown. NULL on a node without peers. */
     const char *(*address_of)(void *data, uint64_t node_id);
-    /* The connection is another node's: it is to be handed over (vxc_conn_hand_over). The caller is
-     * gone when this returns. NULL: such frames are refused. */
+    /* Takes over a connection from another node (vxc_conn_hand_over); its caller is already freed.
+     * NULL = peer frames are refused. */
     void (*on_peer)(void *data, struct vxc_conn *conn, const struct vxc_frame *peer_hello);
 
-    /* Has the connection shown a certificate? NULL: nobody has one. */
+    /* Returns false if the client presented no certificate. NULL = no client has one. */
     bool (*certificate_of)(void *data, struct vxc_conn *conn, struct vxc_certificate_shown *shown);
-    const char *admin_name; /* in a certificate: may do everything; NULL = none; borrowed */
-    /* in a certificate: writes everywhere until there is a user of this name; NULL = none */
+    const char *admin_name; /* certificate name with all permissions; NULL = none; borrowed */
+    /* certificate name that may write everywhere until such a user exists; NULL = none */
     const char *client_name;
-    /* in a certificate: another node, which may see the status and the members; NULL = none */
+    /* certificate name of nodes, which may read the status and members; NULL = none */
     const char *node_name;
-    bool refuses_strangers;    /* with neither certificate nor token; else they may do everything */
-    bool require_auth;         /* client_name has no permissions until it is granted some */
-    const char *peers_refusal; /* why no member can be added; NULL = one can */
-    /* Do all members of the cluster speak this version of the protocol between nodes? NULL: only a
-     * node without others can tell. */
+    bool refuses_strangers;    /* otherwise clients without credentials have all permissions */
+    bool require_auth;         /* client_name needs explicit grants */
+    const char *peers_refusal; /* why members cannot be added; NULL = they can */
+    /* Whether all members support this peer protocol version. NULL = true only for a single
+     * node. */
     bool (*members_speak)(void *data, uint8_t version);
-    unsigned held_format; /* no later state format is proposed; 0 = the latest is */
-    /* The version that a member speaks; 0 = unknown. May be NULL. */
+    unsigned held_format; /* highest state format to propose; 0 = the latest */
+    /* A member's peer protocol version; 0 = unknown. May be NULL. */
     uint8_t (*version_of)(void *data, uint64_t node_id);
-    /* The site that a member claims, which may not be recorded yet. NULL: the recorded one. */
+    /* The site that a member reports, which may not be recorded yet. NULL = use the recorded
+     * one. */
     const char *(*site_of)(void *data, uint64_t node_id);
 };
 
 int vxc_gateway_create(const struct vxc_gateway_options *options, struct vxc_gateway **gateway);
 void vxc_gateway_free(struct vxc_gateway *gateway);
-/* Sets the replica and the state. The replica is created after the gateway, whose hooks it calls,
- * and both change when an image is installed. In between they are NULL, and every request is
+/* Sets the replica and the state. The replica is created after the gateway, whose hooks it calls.
+ * Both are replaced when a snapshot is installed; meanwhile they are NULL and requests are
  * refused. */
 void vxc_gateway_set_replica(struct vxc_gateway *gateway, struct vxc_replica *replica,
                              struct vxc_fsm *fsm);
 
-/* The replica has stopped for good. The state stays, so that queued events are still delivered. */
+/* Drops a permanently stopped replica. The state stays, so queued events are still delivered. */
 void vxc_gateway_forget_replica(struct vxc_gateway *gateway);
 
 /* Hooks for the listener. */
@@ -132,54 +125,54 @@ void vxc_gateway_on_reads(void *gateway, uint64_t round, int code);
 void vxc_gateway_on_failover(void *gateway, const struct vxc_error *err,
                              const struct vxc_failover *failover);
 
-/* Ends the sessions whose leases are over. Part of each turn, after sockets were read. Returns ms
- * until it wants to be called again. */
+/* Proposes due session expiries and runs other timers. Call it in each turn, after reading the
+ * sockets. Returns the ms until the next call is due. */
 uint64_t vxc_gateway_turn(struct vxc_gateway *gateway);
 
-/* Delivers events, up to the work limit. Called at the end of each turn, before connections send
- * what was gathered. Returns ms until it wants to be called again. */
+/* Delivers events, up to the work limit. Call it at the end of each turn, before the connections
+ * write their output. Returns the ms until the next call is due. */
 uint64_t vxc_gateway_end_turn(struct vxc_gateway *gateway);
 
-/* Looks at all leases now, due or not. Within or right after a turn, whose sockets were read. */
+/* Checks all leases now. The sockets must have just been read. */
 void vxc_gateway_judge(struct vxc_gateway *gateway);
 
-/* True when the requests in flight exceed their budget: reading should stop. */
+/* True if requests in flight exceed their budget, so reading should stop. */
 bool vxc_gateway_full(const struct vxc_gateway *gateway);
 
-/* Refuses all further requests as a node does that is not the primary, so that clients ask another
- * one. Earlier requests are still answered. */
+/* Refuses further requests with VXC_ENOTPRIMARY, so that clients try another node. Earlier requests
+ * are still answered. */
 void vxc_gateway_close(struct vxc_gateway *gateway);
 /* Notifies the clients that the node is stopping, so that no grace period will run. */
 void vxc_gateway_announce_stop(struct vxc_gateway *gateway);
 
-/* The `source` of audit lines about the HTTP port of vxcd. */
+/* The `source` in audit lines about vxcd's HTTP port. */
 #define VXC_SOURCE_ADMIN_PORT "admin_port"
 
 struct vxc_http_denial {
     const char *user; /* NULL: not authenticated */
     const char *address, *path, *cause;
 };
-/* Writes a denial of that port to the audit log, rate-limited like those of the gateway. */
+/* Audits a denied HTTP request, with the gateway's rate limit. */
 void vxc_gateway_audit_http(struct vxc_gateway *gateway, const struct vxc_http_denial *denial);
 
-/* The work that is left for clients. */
+/* Outstanding client work. */
 struct vxc_gateway_work {
-    uint64_t requests; /* not answered yet … */
-    uint64_t proposed; /* … of them in the log's hands */
-    uint64_t sockets;  /* that they are connected by */
-    uint64_t heard_ms; /* when a turn last had a request */
+    uint64_t requests; /* not answered yet */
+    uint64_t proposed; /* requests that await a result from the replica */
+    uint64_t sockets;  /* connections from other processes */
+    uint64_t heard_ms; /* time of the last turn that had a request */
 };
 void vxc_gateway_work(const struct vxc_gateway *gateway, struct vxc_gateway_work *work);
 
 struct vxc_gateway_stats {
-    uint64_t active_connections; /* live connections */
+    uint64_t active_connections;
     uint64_t sessions_connected;
     uint64_t inflight_requests;
     uint64_t inflight_bytes;
     uint64_t requests_total, replies_total, errors_total, events_total;
-    uint64_t sessions_silent_total; /* ended because nothing was heard for their timeout or grace */
+    uint64_t sessions_silent_total; /* sessions expired by their timeout or grace period */
     uint64_t slow_total;            /* requests over --slow-request */
-    struct vxc_latency writes;      /* from the request to its answer; those that succeeded */
+    struct vxc_latency writes;      /* from proposal to result, for successful writes */
 };
 void vxc_gateway_stats(const struct vxc_gateway *gateway, struct vxc_gateway_stats *stats);
 

@@ -1,11 +1,12 @@
 /* Consistency checks for the gateway's connections, request queues and session leases.
  *
- * A closed connection is in no list, but its caller lives on until its proposals have returned. So
- * the gateway's totals exceed the sums over the open connections by exactly those proposals. */
+ * A closed connection is in no list, but its caller remains until its proposals return. So the
+ * gateway's totals exceed the sums over the open connections by exactly those proposals.
+ */
 #include "base/check.h"
 #include "gateway/internal.h"
 
-/* Connections, requests and leases up to which a scan is cheap enough for every call. */
+/* Up to this many connections, requests and leases, every call does a full scan. */
 enum { ALWAYS_SCANNED_ITEMS_MAX = 64 };
 
 /* Sums over the open connections. */
@@ -27,10 +28,10 @@ static void check_requests(const struct vxc_caller *c)
                               (r->state == VXC_PENDING_PROPOSED && vxc_pending_begins(r->kind));
 
         vxc_check(r->caller == c);
-        /* A request that changes the meaning of later ones runs alone. */
+        /* A blocking request runs alone. */
         vxc_check(!is_begun || r == c->head);
         vxc_check(!is_begun || vxc_caller_is_paused(c, VXC_PAUSE_BLOCKED));
-        /* Only these two pointers lead to a held request. */
+        /* Only these two pointers can complete a held request. */
         vxc_check(r->state != VXC_PENDING_HELD || r == g->change || r == g->failover);
         requests++;
         proposed += r->state == VXC_PENDING_PROPOSED;
@@ -44,7 +45,7 @@ static void check_requests(const struct vxc_caller *c)
     vxc_check(c->deferred <= c->bytes);
     vxc_check(c->early == NULL);
 
-    /* The first request waits for something that will continue the connection. */
+    /* The first request must wait for something that will resume the connection. */
     vxc_check(c->head == NULL || c->head->state == VXC_PENDING_PROPOSED ||
               c->head->state == VXC_PENDING_HELD || c->awaits_round || c->deferred > 0 ||
               c->is_outdated);
@@ -64,7 +65,7 @@ static void check_pause(const struct vxc_caller *c)
     vxc_check(vxc_caller_is_paused(c, VXC_PAUSE_IN_FLIGHT) ||
               c->requests < VXC_CONN_INFLIGHT_REQUESTS_MAX);
 
-    /* Only vxc_caller_drain() clears these two, so a call of it must be pending. */
+    /* Only vxc_caller_drain() clears these two reasons, so a call to it must be pending. */
     vxc_check(!vxc_caller_is_paused(c, VXC_PAUSE_IN_FLIGHT) || c->head != NULL);
     vxc_check(!vxc_caller_is_paused(c, VXC_PAUSE_BLOCKED) || c->head != NULL || c->awaits_round);
 

@@ -49,14 +49,14 @@ const char *vxc_conn_source(const struct vxc_conn *conn)
     return conn->peer.source;
 }
 
-/* ---- what it holds ---- */
+/* ---- memory accounting ---- */
 
 void vxc_conn_count_held(struct vxc_conn *conn)
 {
     struct vxc_listener *l = conn->listener;
     uint64_t held = 0;
 
-    /* What was allocated counts: a buffer may have room for twice what it holds. */
+    /* Count capacity, which can be twice the size of the contents. */
     if (conn->life != CONN_CLOSING) {
         held += conn->pending.size > conn->pending_at ? conn->pending.capacity : 0;
         held += conn->out.size > 0 ? conn->out.capacity : 0;
@@ -79,9 +79,8 @@ uint64_t vxc_conn_stuck_since_ms(const struct vxc_conn *conn)
     return waiting < writing ? waiting : writing;
 }
 
-/* ---- the end ---- */
+/* ---- closing ---- */
 
-/* The owner has heard of its end. */
 void vxc_conn_free(struct vxc_conn *conn)
 {
     struct vxc_listener *l = conn->listener;
@@ -130,7 +129,7 @@ void vxc_tcp_shut_down(uv_tcp_t *tcp)
     uv_os_fd_t fd;
 
     if (uv_fileno((uv_handle_t *)tcp, &fd) == 0) {
-        (void)shutdown(fd, SHUT_RDWR); /* fails if it has ended already */
+        (void)shutdown(fd, SHUT_RDWR); /* fails if already disconnected */
     }
 }
 
@@ -162,7 +161,7 @@ void vxc_conn_close(struct vxc_conn *conn)
         conn->next->previous = conn->previous;
     }
     vxc_secure_leave(conn);
-    vxc_buffer_free(&conn->out); /* it may be large, and nobody will read it */
+    vxc_buffer_free(&conn->out); /* it may be large, and will never be sent */
     vxc_conn_count_held(conn);
     if (conn->maybe_inherited) {
         vxc_tcp_shut_down(&conn->tcp);
@@ -194,7 +193,7 @@ void vxc_conn_fail(struct vxc_conn *conn, int status)
 
     /* libuv also reports end of file if a socket with unread input has failed. */
     if (status == UV_EOF && uv_fileno((uv_handle_t *)&conn->tcp, &fd) == 0) {
-        (void)getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &size); /* a failure leaves it 0 */
+        (void)getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &size); /* on failure, `error` stays 0 */
     }
     vxc_conn_abort(conn, vxc_socket_error_code(error),
                    error == 0 ? "connection closed by the remote side" : uv_strerror(-error));
@@ -215,7 +214,7 @@ void vxc_conn_cut(struct vxc_conn *conn, int code, const char *reason, bool flus
     vxc_conn_close(conn);
 }
 
-/* ---- birth and upkeep ---- */
+/* ---- opening and timeouts ---- */
 
 static void name_address(struct vxc_conn *conn)
 {
@@ -265,16 +264,16 @@ struct vxc_conn *vxc_conn_add(struct vxc_listener *l)
 
 void vxc_conn_tune(struct vxc_conn *conn)
 {
-    (void)uv_tcp_nodelay(&conn->tcp, 1); /* a slower connection is still a connection */
+    (void)uv_tcp_nodelay(&conn->tcp, 1); /* a failure only costs latency */
     (void)uv_tcp_keepalive(&conn->tcp, 1, KEEPALIVE_SECONDS);
 }
 
-/* Its owner takes it, or it goes. */
+/* Calls on_open, and closes the connection if the owner refuses it. */
 static int open_up(struct vxc_conn *conn)
 {
     conn->user = conn->hooks->on_open(conn->hooks->data, conn);
     if (conn->user == NULL) {
-        conn->peer.on_frame = NULL; /* whoever asked for it hears of it by the code */
+        conn->peer.on_frame = NULL; /* the peer gets the error code instead of on_close */
         vxc_conn_close(conn);
         return VXC_ENOMEM;
     }
@@ -289,7 +288,7 @@ static void close_on_fork(struct vxc_conn *conn)
     const unsigned forks_before = conn->listener->forks;
     uv_os_fd_t fd = -1;
 
-    (void)uv_fileno((uv_handle_t *)&conn->tcp, &fd); /* it was just accepted */
+    (void)uv_fileno((uv_handle_t *)&conn->tcp, &fd); /* cannot fail after accept */
     conn->listener->forks = vxc_close_on_fork(fd);
     conn->maybe_inherited = conn->listener->forks != forks_before;
 }
@@ -316,7 +315,7 @@ int vxc_conn_start(struct vxc_listener *l)
     conn->waiting_since_ms = vxc_loop_now_ms(l->loop);
     vxc_conn_tune(conn);
     name_address(conn);
-    (void)open_up(conn); /* refused is refused */
+    (void)open_up(conn); /* closes the connection on failure */
     return 0;
 }
 

@@ -1,4 +1,4 @@
-/* What the files of this folder share; nobody else includes this. */
+/* The private state and functions of connections and their listener, shared within src/net. */
 #ifndef VXC_NET_CONN_INTERNAL_H
 #define VXC_NET_CONN_INTERNAL_H
 
@@ -9,36 +9,36 @@
 #include <sys/queue.h>
 #include <uv.h>
 
-/* A connection whose unread replies exceed this is not read from until they are gone. */
+/* A connection with more unsent output than this is not read until half of it has drained. */
 #define VXC_CONN_CHOKE_BYTES (VXC_CONN_OUTBOUND_BYTES_MAX / 16)
 
-/* Which of the listener's places a connection takes. */
+/* How a connection counts against the listener's limits. */
 enum vxc_conn_place {
-    PLACE_TAKEN,  /* one of connections_max */
-    PLACE_DIALED, /* none: this side began the connection */
-    PLACE_GUEST,  /* one of guests_max, also while it closes */
-    PLACE_APART   /* none: the other side is a member, or monitoring */
+    PLACE_TAKEN,  /* counts against connections_max */
+    PLACE_DIALED, /* outgoing; not counted */
+    PLACE_GUEST,  /* counts against guests_max */
+    PLACE_APART   /* a member or monitoring; not counted */
 };
 
 enum vxc_conn_life {
     CONN_OPEN,
-    CONN_DRAINING, /* closes when what was gathered has been written */
-    CONN_CLOSING   /* its handle is closing; nothing is read or written any more */
+    CONN_DRAINING, /* closes once its output has been written */
+    CONN_CLOSING   /* its handle is closing; no further reads or writes */
 };
 
-/* Whether the unread replies of a connection keep its next frames waiting. */
+/* Whether unsent output blocks the delivery of incoming frames. */
 enum vxc_conn_outflow {
     OUTFLOW_FREE,
-    OUTFLOW_CHOKED,  /* too many replies are unread: no frame is handed out */
-    OUTFLOW_RELIEVED /* they have been read, and the owner has not heard of it yet (on_room) */
+    OUTFLOW_CHOKED,  /* too much unsent output; no frame is delivered */
+    OUTFLOW_RELIEVED /* the output has drained, and on_writable is due */
 };
 
-/* What the bytes of a connection are (secure.h). */
+/* The transport of a connection (secure.h). */
 enum vxc_conn_channel {
-    CHANNEL_CLEAR,  /* frames */
-    CHANNEL_SEALED, /* frames within TLS */
-    CHANNEL_NEW,    /* not known yet */
-    CHANNEL_SHAKING /* a handshake of TLS */
+    CHANNEL_CLEAR,
+    CHANNEL_SEALED, /* frames inside TLS */
+    CHANNEL_NEW,    /* the first bytes will decide */
+    CHANNEL_SHAKING /* the TLS handshake is in progress */
 };
 
 /* Output that precedes `out` and is written in slices (conn_slices.c). */
@@ -46,81 +46,81 @@ struct vxc_conn_slices {
     bool enabled;
     struct vxc_buffer head;   /* precedes the next slice: an urgent frame, a fragment's header */
     struct vxc_buffer frames; /* a write in flight may point into it */
-    size_t taken;             /* bytes of `frames` */
-    size_t frame_left;        /* bytes of the frame that is being fragmented */
+    size_t taken;             /* bytes of `frames` already passed to the socket */
+    size_t frame_left;        /* remaining bytes of the frame that is being fragmented */
 };
 
 struct vxc_conn {
     uv_tcp_t tcp;
     uv_write_t write;
     struct vxc_listener *listener;      /* borrowed */
-    struct vxc_conn_peer peer;          /* in place of a socket when it has an on_frame */
+    struct vxc_conn_peer peer;          /* replaces the socket if its on_frame is set */
     const struct vxc_conn_hooks *hooks; /* the listener's, or those of another owner */
     void *user;
-    struct vxc_dial *dial; /* on its way out; NULL = it is there */
+    struct vxc_dial *dial; /* the outgoing attempt; NULL once connected */
     uint32_t id;
     char address[64];
 
-    uint64_t waiting_since_ms; /* an unfinished frame or no frame at all; 0 = nothing is awaited */
+    uint64_t waiting_since_ms; /* since when a first or partial frame is awaited; 0 = none */
     uint64_t writing_since_ms;
-    uint64_t bbr_started_ms; /* 0 = vxc_conn_suit_distance() did not select BBR */
+    uint64_t bbr_started_ms; /* 0 = BBR is not in use */
     enum vxc_conn_place place;
     enum vxc_conn_life life;
     enum vxc_conn_outflow outflow;
     enum vxc_conn_channel channel;
     bool paused; /* by the owner */
     bool awaits_room;
-    bool is_put_back; /* the frame that was handed out last */
-    bool greeted;     /* its first frame came whole */
+    bool is_put_back; /* on_frame has asked to get its frame again */
+    bool greeted;     /* a complete frame has arrived */
     bool reading;
-    bool writing; /* `sending`, by `write` */
+    bool writing; /* `write` is in flight */
     int close_code;
     char close_reason[160];
 
-    struct vxc_buffer pending;    /* read but not yet handed out */
-    size_t pending_at;            /* first byte of pending that counts */
-    uint32_t need;                /* size of the frame that pending begins, when known */
-    struct vxc_buffer out;        /* gathered in this turn */
+    struct vxc_buffer pending;    /* input not yet delivered */
+    size_t pending_at;            /* offset of the first undelivered byte in `pending` */
+    uint32_t need;                /* size of the first frame in `pending`, if known */
+    struct vxc_buffer out;        /* output collected in this turn */
     struct vxc_buffer sending;    /* being written */
-    struct vxc_tls_stream *tls;   /* when it is sealed */
-    struct vxc_handshake *shake;  /* until then */
-    uint64_t held_bytes;          /* of the three, as counted by the listener */
-    uint64_t written_bytes;       /* since it began, `sending` included */
-    uint64_t handled_bytes;       /* of the frames that were handed out */
+    struct vxc_tls_stream *tls;   /* set after the handshake */
+    struct vxc_handshake *shake;  /* set during the handshake */
+    uint64_t held_bytes;          /* buffer capacity, as counted in the listener's total */
+    uint64_t written_bytes;       /* total, including the write in flight */
+    uint64_t handled_bytes;       /* total size of the delivered frames */
     uint64_t swept_in, swept_out; /* bytes transferred, when the sweep last saw progress */
     struct vxc_conn_slices slices;
 
-    struct vxc_conn *next, *previous; /* of the listener */
+    struct vxc_conn *next, *previous; /* the listener's list of all connections */
     TAILQ_ENTRY(vxc_conn) of_guests;  /* valid while it is a guest and not closing */
-    struct vxc_conn *next_dirty;      /* has something to flush */
-    struct vxc_conn *next_resumed;    /* has frames to hand out */
+    struct vxc_conn *next_dirty;      /* list of connections with output to flush */
+    struct vxc_conn *next_resumed;    /* list of connections with buffered frames to deliver */
     bool dirty, resumed;
     bool maybe_inherited; /* a child process may have its socket */
 };
 
 struct vxc_listener {
     uv_tcp_t tcp;
-    uv_tcp_t refused; /* takes what no memory is left for, only to close it */
+    uv_tcp_t refused; /* accepts and closes a connection when memory is exhausted */
     uv_timer_t sweep;
-    uv_idle_t idle; /* runs while resumed connections wait */
+    uv_idle_t idle; /* active while resumed connections wait */
     struct vxc_loop *loop;
     struct vxc_conn_hooks hooks;
     uint32_t connections_max;
     uint32_t guests_max;
-    uint32_t count;     /* all */
-    uint32_t uncounted; /* of them, those that take no place: dialed, guests, set apart */
+    uint32_t count;     /* all connections */
+    uint32_t uncounted; /* dialed, guest and exempt connections */
     uint32_t guest_count;
-    TAILQ_HEAD(, vxc_conn) guests; /* that are not closing; the oldest first */
+    TAILQ_HEAD(, vxc_conn) guests; /* oldest first; excludes closing ones */
     uint32_t next_id;
     uint64_t refused_total;
-    uint64_t silent_total; /* cut by the sweep */
+    uint64_t silent_total; /* connections that the sweep has timed out */
     uint64_t held_bytes;   /* unfinished frames and unread replies of all connections */
     uint64_t held_bytes_max;
     uint64_t swept_ms;
     bool reads_clients;
-    int handles;        /* of our own, still open */
+    int handles;        /* the listener's own libuv handles that are still open */
     bool refusing;      /* `refused` is closing */
-    bool another_waits; /* a further one is to be accepted when that is done */
+    bool another_waits; /* accept another connection once `refused` has closed */
     unsigned forks;     /* vxc_fork_count() at the last accept */
     bool stopped;
     bool closing;
@@ -130,60 +130,58 @@ struct vxc_listener {
     struct vxc_conn *resumed;
     uint8_t *scratch; /* VXC_CONN_READ_SIZE bytes, shared by all connections */
 
-    /* large buffers that replies have left: memory that is there already, for the next large
-     * ones */
+    /* emptied large buffers, reused for the next large replies */
     struct vxc_buffer spares[VXC_NODE_SPARE_BUFFERS_MAX];
     unsigned spare_count;
     size_t spare_bytes;
-    bool spare_taken; /* since the last sweep, which frees what nobody takes */
+    bool spare_taken; /* a spare was reused since the last sweep; otherwise the sweep frees all */
 
     struct {
         const struct vxc_tls_context *server; /* borrowed; NULL = no TLS */
-        const struct vxc_tls_context *client; /* for connections that are dialed */
-        bool takes_clear;                     /* beside TLS */
+        const struct vxc_tls_context *client; /* for dialed connections */
+        bool takes_clear;                     /* accept plaintext in addition to TLS */
         struct vxc_handshake_worker *shaker;
-        uint8_t *sealed;           /* VXC_CONN_READ_SIZE bytes as they arrive, shared by all */
-        struct vxc_buffer sealing; /* bytes as they leave, shared by all */
-        /* addresses where a handshake failed: the next call there is in the clear */
+        uint8_t *sealed;           /* VXC_CONN_READ_SIZE bytes, shared by all connections */
+        struct vxc_buffer sealing; /* shared by all connections */
+        /* addresses whose TLS handshake failed, so that the next dial uses plaintext */
         char clear[VXC_TLS_CLEAR_ADDRESSES_MAX][64];
-        char last_clear[64]; /* who came in the clear last */
+        char last_clear[64]; /* address of the last plaintext client */
     } tls;
 };
 
-/* Takes an accepted socket over; 0 or a uv error. UV_ENOMEM: it was not accepted. */
+/* Accepts a connection. Returns 0 or a libuv error; after UV_ENOMEM, it is still waiting. */
 int vxc_conn_start(struct vxc_listener *listener);
-/* A connection of the listener that has neither socket nor user yet; NULL without memory. */
+/* Adds a connection without socket or user pointer to the listener. Returns NULL without memory. */
 struct vxc_conn *vxc_conn_add(struct vxc_listener *listener);
-/* The socket is connected: its options, and reading. */
+/* Sets the TCP options of a connected socket. */
 void vxc_conn_tune(struct vxc_conn *conn);
 /* Closes the connection after a read or write has failed with this libuv status. */
 void vxc_conn_fail(struct vxc_conn *conn, int status);
-/* Ends the socket for all processes that have it; close() ends only one reference. */
+/* Shuts the socket down for all processes that share it; close() drops only one reference. */
 void vxc_tcp_shut_down(uv_tcp_t *tcp);
 void vxc_conn_free(struct vxc_conn *conn);
-/* The handle is closed: the owner hears of it, the connection is freed. */
+/* The handle's close callback: notifies the owner and frees the connection. */
 void vxc_conn_on_closed(uv_handle_t *handle);
-/* The same for a peer; VXC_ENOMEM, VXC_ELIMIT, VXC_ECLOSED. */
+/* Opens a connection to an in-process peer. VXC_ENOMEM, VXC_ELIMIT, VXC_ECLOSED. */
 int vxc_conn_start_local(struct vxc_listener *listener, const struct vxc_conn_peer *peer,
                          struct vxc_conn **conn);
 /* ---- dial.c ---- */
-/* Ends the attempt; true when the connection's handle is closed already, or about to be. */
+/* Cancels the attempt. Returns true if the connection's handle is already closing. */
 bool vxc_dial_stop(struct vxc_conn *conn);
-/* Forgets the attempt, if there was one. */
+/* Frees the attempt, if there is one. */
 void vxc_dial_end(struct vxc_conn *conn);
-/* It is there: the owner hears of it. */
+/* Reports the established connection to its owner. */
 void vxc_dial_open(struct vxc_conn *conn);
 
 /* ---- conn.c ---- */
-/* Brings the listener's sum up to date after the buffers of a connection changed. */
+/* Updates the listener's total after the connection's buffers have changed. */
 void vxc_conn_count_held(struct vxc_conn *conn);
-/* Closes the connection at once, with the reason that it has. */
+/* Closes the connection immediately, with the reason that is already recorded. */
 void vxc_conn_close(struct vxc_conn *conn);
-/* Ends the connection now, also one that only waits for its last bytes to leave. */
+/* Closes the connection immediately, even if it is draining. */
 void vxc_conn_abort(struct vxc_conn *conn, int code, const char *reason);
 void vxc_conn_sweep(struct vxc_conn *conn, uint64_t now_ms);
-/* Since when the connection has been stuck: an unfinished frame, an unread reply; UINT64_MAX = not.
- */
+/* Since when a partial frame or a write has been waiting; UINT64_MAX if neither is. */
 uint64_t vxc_conn_stuck_since_ms(const struct vxc_conn *conn);
 
 /* ---- conn_write.c ---- */
@@ -195,34 +193,34 @@ void vxc_conn_flush(struct vxc_conn *conn);
 int vxc_slices_next(struct vxc_conn *conn, struct vxc_buffer **head, struct vxc_slice *body);
 
 /* ---- conn_read.c ---- */
-/* Room for the next frames, as they are: behind what is kept, or in `pending`. Empty without
+/* Gets space for the next plaintext input, in the shared buffer or in `pending`. Empty without
  * memory. */
 void vxc_conn_room(struct vxc_conn *conn, uv_buf_t *room);
-/* Frames that were put there. */
+/* Delivers the frames in the bytes that were stored in that space. */
 void vxc_conn_take(struct vxc_conn *conn, const uint8_t *at, size_t size);
-/* Frames from elsewhere; those that are in `pending` already. */
+/* These deliver the frames in an external buffer, or in `pending`. */
 void vxc_conn_take_in(struct vxc_conn *conn, struct vxc_slice bytes);
 void vxc_conn_take_pending(struct vxc_conn *conn);
-/* Reads, or stops reading, as the connection's state asks for. */
+/* Starts or stops reading according to the connection's state. */
 void vxc_conn_update_reading(struct vxc_conn *conn);
-/* What waits in its buffer is handed out from the loop. */
+/* Schedules the delivery of buffered frames from the event loop. */
 void vxc_conn_enqueue(struct vxc_conn *conn);
 void vxc_conn_run_resumed(struct vxc_listener *listener);
 
 /* ---- guests.c ---- */
-/* For a connection that finds no place; false when there is none for guests either, and it
- * closes. */
+/* Makes a connection above connections_max a guest. If guests are disabled, closes it and returns
+ * false. */
 bool vxc_guests_receive(struct vxc_conn *conn);
 void vxc_guests_leave(struct vxc_conn *conn);
 
 /* ---- spares.c ---- */
-/* Empties a buffer; one that is large goes to the listener, for the next large reply. */
+/* Empties a buffer. A large one moves to the listener's spares. */
 void vxc_spares_give_back(struct vxc_conn *conn, struct vxc_buffer *buffer);
 void vxc_spares_take(struct vxc_listener *listener, struct vxc_buffer *buffer);
 void vxc_spares_free(struct vxc_listener *listener);
 
 /* ---- listener.c ---- */
 void vxc_listener_bound_held(struct vxc_listener *listener);
-void vxc_listener_finish(struct vxc_listener *listener); /* frees when the last handle is gone */
+void vxc_listener_finish(struct vxc_listener *listener); /* frees it once all handles have closed */
 
 #endif

@@ -1,4 +1,4 @@
-/* What a connection receives: frames handed out in place, the rest kept. */
+/* The input of a connection: delivers complete frames in place and buffers the rest. */
 #include "base/check.h"
 #include "base/error.h"
 #include "base/minmax.h"
@@ -30,10 +30,10 @@ static bool stopped(const struct vxc_conn *conn)
            conn->dial != NULL;
 }
 
-/* How far the hints about the frames of one batch have come. */
+/* The progress of on_prefetch through a batch of frames. */
 struct ahead {
-    struct vxc_slice bytes; /* behind the last frame that was hinted at */
-    unsigned frames;        /* hinted at and not yet handed out */
+    struct vxc_slice bytes; /* input after the last previewed frame */
+    unsigned frames;        /* previewed but not yet delivered */
 };
 
 static void look_ahead(struct vxc_conn *conn, struct ahead *ahead)
@@ -54,7 +54,7 @@ static uint32_t frame_size_max(const struct vxc_conn *conn)
     return conn->hooks->frame_size_max != 0 ? conn->hooks->frame_size_max : VXC_FRAME_SIZE_MAX;
 }
 
-/* Hands out the whole frames at the front of `bytes`; returns how many bytes they took. */
+/* Delivers the complete frames at the start of `bytes`, and returns their total size. */
 static size_t hand_out(struct vxc_conn *conn, struct vxc_slice bytes)
 {
     struct vxc_listener *l = conn->listener;
@@ -101,7 +101,7 @@ static size_t hand_out(struct vxc_conn *conn, struct vxc_slice bytes)
     return used;
 }
 
-/* What counts of pending moves to its front. */
+/* Moves the undelivered bytes to the start of `pending`. */
 static void compact(struct vxc_conn *conn)
 {
     if (conn->pending_at > 0) {
@@ -111,8 +111,8 @@ static void compact(struct vxc_conn *conn)
     }
 }
 
-/* Bytes asked of the socket at a time. A connection that is paused keeps the rest of what was read,
- * so all connections together read at most an eighth of what they may hold. */
+/* Bytes per read. A paused connection keeps its undelivered input, so one read by every client
+ * takes at most an eighth of held_bytes_max. */
 static size_t read_size(const struct vxc_conn *conn)
 {
     const struct vxc_listener *l = conn->listener;
@@ -129,19 +129,19 @@ void vxc_conn_room(struct vxc_conn *conn, uv_buf_t *buf)
     size_t room = read_size(conn);
 
     if (conn->need <= VXC_CONN_READ_SIZE && kept < VXC_CONN_READ_SIZE / 2) {
-        /* behind what is kept, which on_read puts in front of it */
+        /* Leave a gap for the buffered bytes, which vxc_conn_commit_input() copies in front. */
         size_t most = VXC_CONN_READ_SIZE - kept;
         *buf = uv_buf_init((char *)l->scratch + kept, (unsigned)(room < most ? room : most));
         return;
     }
     compact(conn);
-    /* it grows with what came: a length alone takes no memory */
+    /* Grow with the bytes received, so that a frame header alone cannot claim much memory. */
     room = kept < VXC_CONN_READ_SIZE ? VXC_CONN_READ_SIZE : kept;
     if (conn->need > kept && conn->need - kept < room) {
         room = conn->need - kept;
     }
     if (vxc_buffer_reserve(&conn->pending, room) != 0) {
-        *buf = uv_buf_init(NULL, 0); /* read_cb gets UV_ENOBUFS and cuts the connection */
+        *buf = uv_buf_init(NULL, 0); /* on_read() gets UV_ENOBUFS and closes the connection */
         return;
     }
     *buf = uv_buf_init((char *)conn->pending.data + kept, (unsigned)room);
@@ -161,7 +161,7 @@ static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *buf)
     }
 }
 
-/* Keeps what hand_out left of the shared buffer. */
+/* Replaces the contents of `pending` with the undelivered rest of the input. */
 static void keep(struct vxc_conn *conn, struct vxc_slice rest)
 {
     vxc_buffer_clear(&conn->pending);
@@ -177,7 +177,6 @@ static void keep(struct vxc_conn *conn, struct vxc_slice rest)
     }
 }
 
-/* Hands out from pending and drops what was used. */
 void vxc_conn_take_pending(struct vxc_conn *conn)
 {
     struct vxc_slice bytes =
@@ -234,7 +233,7 @@ static void on_read(uv_stream_t *stream, ssize_t count, const uv_buf_t *buf)
 
 void vxc_conn_take_in(struct vxc_conn *conn, struct vxc_slice bytes)
 {
-    if (conn->pending.size > conn->pending_at) { /* the beginning of a frame */
+    if (conn->pending.size > conn->pending_at) { /* earlier input is still buffered */
         compact(conn);
         if (vxc_buffer_append(&conn->pending, bytes.data, bytes.size) != 0) {
             vxc_conn_cut(conn, VXC_ENOMEM, "out of memory", false);
@@ -276,7 +275,8 @@ void vxc_conn_update_reading(struct vxc_conn *conn)
         int rv;
 
         if (conn->waiting_since_ms != 0) {
-            conn->waiting_since_ms = vxc_loop_now_ms(conn->listener->loop); /* we did not look */
+            /* restart the timeout */
+            conn->waiting_since_ms = vxc_loop_now_ms(conn->listener->loop);
         }
         rv = uv_read_start((uv_stream_t *)&conn->tcp, on_alloc, on_read);
         if (rv != 0) {
@@ -311,8 +311,8 @@ void vxc_conn_put_back(struct vxc_conn *conn)
     vxc_conn_pause(conn);
 }
 
-/* Hands out what waits. The idle handle stays active for this iteration, so that it does not block
- * before the turn that the frames need; it stops in the next one when nothing was resumed again. */
+/* Delivers buffered frames. The idle handle stays active for this iteration, so that the loop does
+ * not block before the turn that processes them. It stops once no connection was resumed. */
 static void on_idle(uv_idle_t *idle)
 {
     struct vxc_listener *l = idle->data;
@@ -358,7 +358,7 @@ void vxc_conn_run_resumed(struct vxc_listener *l)
         if (conn->outflow == OUTFLOW_RELIEVED && conn->life != CONN_CLOSING) {
             conn->outflow = OUTFLOW_FREE;
             if (conn->hooks->on_room != NULL) {
-                conn->hooks->on_room(conn->hooks->data, conn); /* may choke it again */
+                conn->hooks->on_room(conn->hooks->data, conn); /* may apply backpressure again */
             }
         }
         if (!stopped(conn) && conn->channel <= CHANNEL_SEALED &&

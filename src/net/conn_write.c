@@ -1,4 +1,4 @@
-/* What a connection sends: gathered in a turn, written at its end. */
+/* The output of a connection, which is collected during a turn and written at its end. */
 #include "base/check.h"
 #include "base/error.h"
 #include "base/minmax.h"
@@ -11,9 +11,9 @@
 #include <sys/ioctl.h>
 
 enum {
-    OUTPUT_SPACE = 2 * VXC_CONN_SEND_BYTES, /* so that send_much() keeps a fast reader supplied */
-    OUTPUT_SPACE_LOW = 1024,                /* the most connections then fit the least budget */
-    BBR_RESTART_MS = 6000,                  /* leaves 4 s to find a moment without a backlog */
+    OUTPUT_SPACE = 2 * VXC_CONN_SEND_BYTES, /* lets flush_if_large() keep a fast reader busy */
+    OUTPUT_SPACE_LOW = 1024, /* lets the maximum number of connections fit the smallest budget */
+    BBR_RESTART_MS = 6000,   /* leaves 4 s to find a moment without a backlog */
 };
 
 struct vxc_buffer *vxc_conn_out(struct vxc_conn *conn)
@@ -79,12 +79,12 @@ uint64_t vxc_conn_acknowledged_bytes(const struct vxc_conn *conn)
     uv_os_fd_t fd;
 
     if (conn->life != CONN_CLOSING && uv_fileno((const uv_handle_t *)&conn->tcp, &fd) == 0) {
-        (void)ioctl(fd, SIOCOUTQ, &unacknowledged); /* else it counts as acknowledged */
+        (void)ioctl(fd, SIOCOUTQ, &unacknowledged); /* on failure, all counts as acknowledged */
     }
     return vxc_conn_taken_bytes(conn) - (uint64_t)unacknowledged;
 }
 
-/* What the system knows of the connection; its descriptor, or -1. */
+/* Reads TCP_INFO. Returns the connection's descriptor, or -1 on failure. */
 static int ask_tcp(const struct vxc_conn *conn, struct tcp_info *info)
 {
     socklen_t size = sizeof *info;
@@ -109,9 +109,9 @@ static bool select_congestion_control(int fd, const char *name)
     return setsockopt(fd, IPPROTO_TCP, TCP_CONGESTION, name, (socklen_t)strlen(name)) == 0;
 }
 
-/* The usual ways halve their rate for each lost packet and take long to find it again, the longer
- * the farther it is. BBR measures what the path carries instead. Kernels without it, or that keep
- * it for the administrator, refuse. */
+/* Loss-based algorithms cut their rate for each lost packet, and recover slowly on long round
+ * trips. BBR measures the path's capacity instead. The kernel may lack it or restrict it to
+ * administrators. */
 void vxc_conn_suit_distance(struct vxc_conn *conn)
 {
     struct tcp_info info;
@@ -194,7 +194,8 @@ static void swap_sending(struct vxc_conn *conn, struct vxc_buffer *out)
     *out = swap;
 }
 
-/* Frame by frame, as they were appended. The peer may end the connection meanwhile. */
+/* Passes the output to the in-process peer frame by frame. The peer may close the connection
+ * meanwhile. */
 static void give_to_peer(struct vxc_conn *conn)
 {
     size_t at = 0;
@@ -215,7 +216,7 @@ static void give_to_peer(struct vxc_conn *conn)
 
 static uv_buf_t buf_after(struct vxc_slice bytes, size_t offset)
 {
-    union { /* libuv only reads it */
+    union { /* libuv only reads, but uv_buf_t is not const */
         const uint8_t *in;
         char *out;
     } start = {.in = offset > 0 ? bytes.data + offset : bytes.data};
@@ -223,7 +224,7 @@ static uv_buf_t buf_after(struct vxc_slice bytes, size_t offset)
     return uv_buf_init(start.out, (unsigned)(bytes.size - offset));
 }
 
-/* Empties `head`. False: the write has failed, or is in flight and still needs `body`. */
+/* Empties `head`. Returns false if the write has failed, or is in flight and still needs `body`. */
 static bool write_socket(struct vxc_conn *conn, struct vxc_buffer *head, struct vxc_slice body)
 {
     uv_buf_t bufs[] = {buf_after(vxc_buffer_slice(head), 0), buf_after(body, 0)};
@@ -278,7 +279,7 @@ static void write_slices(struct vxc_conn *conn)
 void vxc_conn_flush(struct vxc_conn *conn)
 {
     const struct vxc_conn_slices *slices = &conn->slices;
-    struct vxc_buffer *out = &conn->out; /* as it goes to the socket */
+    struct vxc_buffer *out = &conn->out; /* the buffer to write; encrypted with TLS */
 
     if (conn->life == CONN_CLOSING || conn->writing) {
         return;
@@ -304,9 +305,9 @@ void vxc_conn_flush(struct vxc_conn *conn)
     }
 }
 
-/* Many or large replies leave at once, while they are in the processor's cache: at the end of the
- * turn they would have to come from memory again. So does any output while memory is short, lest
- * the output of one turn exceed the budget. A peer is called at the end only. */
+/* Sends large output immediately, while it is in the CPU cache. The threshold is low while memory
+ * is short, so that one turn's output cannot exceed the budget. An in-process peer gets output only
+ * at the end of the turn. */
 static void send_much(struct vxc_conn *conn)
 {
     const size_t much = others_hold_much(conn) ? OUTPUT_SPACE_LOW : VXC_CONN_SEND_BYTES;

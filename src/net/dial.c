@@ -1,14 +1,10 @@
-/* Connections that we begin: a name is looked up, its addresses are tried one after the other.
+/* Outgoing connections: resolves the name and tries its addresses in order, each with a new handle.
  *
- *   looking up ──► connecting ──► there (the attempt is freed, on_open)
- *                   ▲     │ refused, and there is another address
- *                   └─ closing the handle, for a new one
+ * Each name is resolved on its own thread (base/system/lookup.h), so an unresponsive name server
+ * delays no other name. A canceled attempt leaves the lookup running, and the next attempt uses its
+ * result.
  *
- * Each name has a thread of its own (base/system/lookup.h), so one whose name server is silent stands in
- * no other's way. An attempt that is given up leaves it alone, and the next one hears what it
- * finds.
- *
- * However it ends, the connection ends as every other does, by its handle's close callback.
+ * A failed attempt is reported like any other close, from the handle's close callback.
  */
 #include "net/dial.h"
 
@@ -28,9 +24,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-enum { TRY_MS_MIN = 250 }; /* for one address of several: an answer from another continent */
+enum { TRY_MS_MIN = 250 }; /* least connect timeout per address: an intercontinental round trip */
 
-/* A name that is looked up; it outlives the attempt until its handle is closed. */
+/* A DNS lookup, which outlives the attempt until its poll handle is closed. */
 struct search {
     struct vxc_lookup lookup;
     uv_poll_t poll; /* data = the connection */
@@ -38,12 +34,12 @@ struct search {
 
 struct vxc_dial {
     uv_connect_t connect;
-    struct search *search; /* NULL = not at present */
+    struct search *search; /* NULL = no lookup in progress */
     char port[6];
     struct vxc_addresses found;
-    size_t next; /* the address to try when this one fails */
+    size_t next; /* index of the next address to try */
     uint32_t patience_ms;
-    bool renewing; /* the handle is being closed, for another one */
+    bool renewing; /* the handle is closing, to be reopened for the next address */
 };
 
 static void free_search(uv_handle_t *handle)
@@ -57,8 +53,8 @@ static int end_search(struct vxc_dial *dial, struct vxc_error *err)
     int rv;
 
     dial->search = NULL;
-    uv_close((uv_handle_t *)&search->poll, free_search); /* the kernel forgets it at once, … */
-    rv = vxc_lookup_end(&search->lookup, &dial->found, err); /* … so it can be closed here */
+    uv_close((uv_handle_t *)&search->poll, free_search);     /* stops polling at once */
+    rv = vxc_lookup_end(&search->lookup, &dial->found, err); /* closes the descriptor */
     return rv;
 }
 
@@ -71,7 +67,7 @@ void vxc_dial_end(struct vxc_conn *conn)
 bool vxc_dial_stop(struct vxc_conn *conn)
 {
     if (conn->dial->search != NULL) {
-        (void)end_search(conn->dial, NULL); /* nobody wants to know */
+        (void)end_search(conn->dial, NULL); /* discards the result */
     }
     return conn->dial->renewing;
 }
@@ -95,12 +91,12 @@ static void on_renewed(uv_handle_t *handle)
         vxc_conn_on_closed(handle);
         return;
     }
-    (void)uv_tcp_init(vxc_loop_handle(conn->listener->loop), &conn->tcp); /* opens nothing yet */
+    (void)uv_tcp_init(vxc_loop_handle(conn->listener->loop), &conn->tcp); /* opens no socket yet */
     conn->tcp.data = conn;
     connect_to_next(conn);
 }
 
-/* This address did not do: the next one, with a new handle, or the end. */
+/* Tries the next address with a new handle, or closes the connection if none is left. */
 static void failed(struct vxc_conn *conn, int uv_code)
 {
     char reason[160];
@@ -114,7 +110,7 @@ static void failed(struct vxc_conn *conn, int uv_code)
     vxc_conn_abort(conn, VXC_ECLOSED, reason);
 }
 
-/* How long TCP waits for the other machine, from the first packet on; it only helps. */
+/* Sets how long TCP waits for an acknowledgment, including that of the SYN. Best effort. */
 static void set_patience(int fd, uint32_t ms)
 {
     const unsigned value = ms;
@@ -131,7 +127,8 @@ void vxc_conn_set_patience(const struct vxc_conn *conn, uint32_t ms)
     }
 }
 
-/* Of several addresses one that nobody answers at leaves time for the others. */
+/* Splits the connect timeout among several addresses, so that a silent one leaves time for the
+ * others. */
 static uint32_t patience_to_connect(const struct vxc_dial *dial)
 {
     const size_t count = dial->found.count;
@@ -143,7 +140,7 @@ static uint32_t patience_to_connect(const struct vxc_dial *dial)
     return share > TRY_MS_MIN ? share : TRY_MS_MIN;
 }
 
-/* A socket of our own making, for the patience counts from the first packet on. */
+/* Creates the socket without libuv, so that the timeout can be set before the first packet. */
 static int make_socket(struct vxc_conn *conn, int family)
 {
     int fd = vxc_fork_safe_socket(family);
@@ -216,7 +213,7 @@ static void on_found(uv_poll_t *poll, int status, int events)
     struct vxc_error err = {0};
     char reason[160];
 
-    (void)status; /* readable or broken: the answer says it */
+    (void)status; /* the lookup's result reports any error */
     (void)events;
     if (!vxc_lookup_is_over(&conn->dial->search->lookup)) {
         return;
@@ -229,7 +226,7 @@ static void on_found(uv_poll_t *poll, int status, int events)
     connect_to_next(conn);
 }
 
-/* Watches the look-up, or takes what was known at once. */
+/* Starts the lookup, and connects immediately if its result is already known. */
 static int look_up(struct vxc_conn *conn, const char *host, struct vxc_error *err)
 {
     struct search *search = vxc_calloc(1, sizeof *search);
@@ -253,7 +250,7 @@ static int look_up(struct vxc_conn *conn, const char *host, struct vxc_error *er
     }
     rv = uv_poll_init(vxc_loop_handle(conn->listener->loop), &search->poll, search->lookup.fd);
     if (rv != 0) {
-        (void)vxc_lookup_end(&search->lookup, NULL, NULL); /* nobody would hear of it */
+        (void)vxc_lookup_end(&search->lookup, NULL, NULL); /* discards the result */
         vxc_free(search);
         return vxc_error_set(err, VXC_EIO, "%s", uv_strerror(rv));
     }
@@ -276,12 +273,12 @@ void vxc_conn_dialed_number(const struct vxc_conn *conn, char text[VXC_DIALED_TE
         return;
     }
     (void)snprintf(text, VXC_DIALED_TEXT_MAX, peer.any.sa_family == AF_INET6 ? "[%s]:%u" : "%s:%u",
-                   host, ntohs(peer.four.sin_port)); /* it lies there in both versions */
+                   host, ntohs(peer.four.sin_port)); /* same offset in IPv4 and IPv6 */
 }
 
 static bool is_numeric(const struct vxc_endpoint *endpoint, struct sockaddr_storage *address)
 {
-    int port = (int)strtol(endpoint->port, NULL, 10); /* its digits were looked at */
+    int port = (int)strtol(endpoint->port, NULL, 10); /* validated by the parser */
 
     memset(address, 0, sizeof *address);
     return uv_ip4_addr(endpoint->host, port, (struct sockaddr_in *)address) == 0 ||

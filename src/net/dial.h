@@ -1,4 +1,4 @@
-/* What is known of a connection that was dialed (vxc_listener_dial). */
+/* Information about an outgoing connection (vxc_listener_dial). */
 #ifndef VXC_NET_DIAL_H
 #define VXC_NET_DIAL_H
 
@@ -8,7 +8,7 @@
 
 enum { VXC_DIALED_TEXT_MAX = 64 }; /* bytes with NUL */
 
-/* The address that its name has led to, "10.0.0.1:7400"; "" when it is not there any more. */
+/* Writes the numeric remote address, such as "10.0.0.1:7400", or "" if disconnected. */
 void vxc_conn_dialed_number(const struct vxc_conn *conn, char text[VXC_DIALED_TEXT_MAX]);
 
 #endif

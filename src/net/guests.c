@@ -1,4 +1,6 @@
-/* Connections beyond connections_max, and those that take no place (conn.h). */
+/* Guest connections above connections_max, and connections that are exempt from that limit
+ * (conn.h).
+ */
 #include "base/check.h"
 #include "base/error.h"
 #include "net/conn_internal.h"
@@ -20,7 +22,7 @@ bool vxc_conn_take_place(struct vxc_conn *conn)
 
     vxc_check(conn->place == PLACE_GUEST && conn->life != CONN_CLOSING);
     if (vxc_listener_count(l) >= l->connections_max) {
-        l->refused_total++; /* it will not come back for it */
+        l->refused_total++; /* the caller refuses the guest */
         return false;
     }
     vxc_guests_leave(conn);
@@ -43,11 +45,12 @@ void vxc_conn_set_apart(struct vxc_conn *conn)
     conn->place = PLACE_APART;
 }
 
-/* Who has not said a word goes first, then who has been there longest. But those who have spoken,
- * and stay, keep at most half of the places: a member needs some time for its first word. */
+/* Closes the oldest guest that has sent no frame. If the others take more than half of the guest
+ * slots, or there is no such guest, closes the oldest of the others: a member needs time for its
+ * first frame. */
 static void make_room_for_guest(struct vxc_listener *l)
 {
-    struct vxc_conn *oldest[2] = {NULL, NULL}; /* silent ones, and others */
+    struct vxc_conn *oldest[2] = {NULL, NULL}; /* indexed by has_first_frame */
     uint32_t greeted = 0;
     struct vxc_conn *c;
 

@@ -13,15 +13,15 @@ TAILQ_HEAD(shakes, vxc_handshake);
 
 struct vxc_handshake_worker {
     struct vxc_handshake_worker_hooks hooks;
-    uv_async_t back; /* steps are done */
+    uv_async_t back; /* wakes the loop to collect and submit steps */
     pthread_t thread;
-    struct shakes waiting[HANDSHAKE_PRIORITIES]; /* of the loop */
-    unsigned working[HANDSHAKE_PRIORITIES];      /* with the thread, or done but not seen yet */
+    struct shakes waiting[HANDSHAKE_PRIORITIES]; /* loop thread only */
+    unsigned working[HANDSHAKE_PRIORITIES];      /* submitted and not yet collected */
     pthread_mutex_t lock;
     pthread_cond_t changed;
     /* under the lock: */
     struct shakes given[HANDSHAKE_PRIORITIES];
-    bool member_was_last; /* of the new handshakes */
+    bool member_was_last; /* the last new handshake was a member's */
     struct shakes done;
     bool ends;
 };
@@ -62,7 +62,7 @@ static void *run(void *data)
     struct vxc_handshake_worker *shaker = data;
     struct vxc_handshake *shake;
 
-    (void)pthread_setname_np(pthread_self(), "vxc-tls"); /* for people who look at threads */
+    (void)pthread_setname_np(pthread_self(), "vxc-tls");
     (void)pthread_mutex_lock(&shaker->lock);
     while (!shaker->ends) {
         shake = choose(shaker);
@@ -84,7 +84,7 @@ static void *run(void *data)
 
 /* ---- the loop ---- */
 
-/* Gives the thread as many steps of this priority as it may have. */
+/* Submits waiting steps of this priority to the thread, up to VXC_TLS_JOBS_MAX. */
 static void give(struct vxc_handshake_worker *shaker, enum vxc_handshake_priority priority)
 {
     struct shakes *waiting = &shaker->waiting[priority];
@@ -106,7 +106,7 @@ static void give(struct vxc_handshake_worker *shaker, enum vxc_handshake_priorit
     }
 }
 
-/* Takes a step back from the thread. False: it is running or done. */
+/* Withdraws a submitted step. Returns false if the thread has already started it. */
 static bool recall(struct vxc_handshake_worker *shaker, struct vxc_handshake *shake)
 {
     (void)pthread_mutex_lock(&shaker->lock);
@@ -116,7 +116,7 @@ static bool recall(struct vxc_handshake_worker *shaker, struct vxc_handshake *sh
         TAILQ_REMOVE(&shaker->given[shake->priority], shake, link);
         shaker->working[shake->priority]--;
         if (!shaker->ends) {
-            (void)uv_async_send(&shaker->back); /* a waiting step can have its place */
+            (void)uv_async_send(&shaker->back); /* a waiting step can take its slot */
         }
     }
     (void)pthread_mutex_unlock(&shaker->lock);
@@ -157,7 +157,7 @@ void vxc_handshake_worker_add(struct vxc_handshake_worker *shaker, struct vxc_ha
     vxc_check(shake->place == HANDSHAKE_IDLE);
     shake->place = HANDSHAKE_WAITS;
     TAILQ_INSERT_TAIL(&shaker->waiting[shake->priority], shake, link);
-    /* From the loop, never from inside the call: the connection may be closed by it. */
+    /* Submit from the loop, not inside this call, because on_begin may close the connection. */
     (void)uv_async_send(&shaker->back);
 }
 
@@ -173,7 +173,7 @@ void vxc_handshake_worker_drop(struct vxc_handshake_worker *shaker, struct vxc_h
     free_shake(shake);
 }
 
-/* ---- birth and death ---- */
+/* ---- creation and teardown ---- */
 
 int vxc_handshake_worker_start(uv_loop_t *loop, const struct vxc_handshake_worker_hooks *hooks,
                                struct vxc_handshake_worker **out, struct vxc_error *err)
@@ -198,7 +198,7 @@ int vxc_handshake_worker_start(uv_loop_t *loop, const struct vxc_handshake_worke
         return vxc_error_set(err, vxc_error_from_errno(rv),
                              "TLS: cannot start the handshake thread");
     }
-    vxc_check(uv_async_init(loop, &shaker->back, on_back) == 0); /* the loop has its own already */
+    vxc_check(uv_async_init(loop, &shaker->back, on_back) == 0); /* needs no new descriptor */
     shaker->back.data = shaker;
     *out = shaker;
     return 0;

@@ -1,13 +1,15 @@
-/* Handshakes of TLS, on a thread of their own: one takes as long as a thousand reads.
+/* Runs TLS handshakes on a separate thread, because each costs as much as a thousand reads.
  *
- *     waiting ── one of VXC_TLS_JOBS_MAX is free ──→ with the thread ──→ back on the loop
+ * A handshake proceeds in steps. A step waits until fewer than VXC_TLS_JOBS_MAX of its priority are
+ * with the thread, runs there, and returns to the loop.
  *
  * Begun and outgoing handshakes go first, so that no client waits in the queue twice. New ones of
- * members and of clients alternate. Members get no strict priority, because nobody is authenticated
- * yet and anyone can claim to be one.
+ * members and of clients alternate. Members get no strict priority, because the claim to be one is
+ * not authenticated yet.
  *
- * The loop does not touch stream and buffers of a step that the thread has. A step whose connection
- * closes is dropped unless it is running. Only this folder includes this. */
+ * The loop does not touch the stream and buffers of a submitted step. A step whose connection
+ * closes is dropped unless it is running. Private to src/net.
+ */
 #ifndef VXC_NET_HANDSHAKE_WORKER_H
 #define VXC_NET_HANDSHAKE_WORKER_H
 
@@ -34,40 +36,40 @@ enum vxc_handshake_priority {
 struct vxc_handshake {
     TAILQ_ENTRY(vxc_handshake) link;
     enum vxc_handshake_place place;
-    struct vxc_conn *conn;                /* NULL: it has gone, and nobody wants to know */
+    struct vxc_conn *conn;                /* NULL: the connection has closed */
     enum vxc_handshake_priority priority; /* may change only while it is idle */
     bool is_taken;                        /* the thread has started this step; under the lock */
     uint64_t queued_ms;                   /* when this step was added */
-    bool is_refused;                      /* by an alert in the clear */
-    unsigned steps;                       /* that were taken … */
-    size_t size;                          /* … and the bytes that they were given */
-    /* the thread's while it works: */
+    bool is_refused;                      /* the remote side sent a plaintext alert */
+    unsigned steps;                       /* completed steps */
+    size_t size;                          /* input bytes of all steps */
+    /* owned by the thread while the step is submitted: */
     struct vxc_tls_stream *stream; /* NULL until the first step */
     struct vxc_buffer in;
-    size_t used; /* of `in` */
+    size_t used; /* consumed bytes of `in` */
     struct vxc_buffer out;
-    int code; /* of vxc_tls_handshake() */
+    int code; /* result of vxc_tls_handshake() */
     struct vxc_error err;
 };
 
 struct vxc_handshake_worker_hooks {
     void *data;
-    /* A step is about to go to the thread; false: the connection is closed instead. */
+    /* Called before a step is submitted to the thread. Returns false if it has closed the
+     * connection. */
     bool (*on_begin)(void *data, struct vxc_handshake *shake);
-    void (*on_step)(void *data, struct vxc_handshake *shake); /* it is done */
-    void (*on_closed)(void *data); /* after vxc_handshake_worker_end(); it may be freed now */
+    void (*on_step)(void *data, struct vxc_handshake *shake); /* a step has completed */
+    void (*on_closed)(void *data); /* after the stop; the worker may now be freed */
 };
 
 /* Starts the thread. VXC_ENOMEM, VXC_EIO. */
 int vxc_handshake_worker_start(uv_loop_t *loop, const struct vxc_handshake_worker_hooks *hooks,
                                struct vxc_handshake_worker **shaker, struct vxc_error *err);
-/* Ends the thread. */
 void vxc_handshake_worker_end(struct vxc_handshake_worker *shaker);
-void vxc_handshake_worker_free(struct vxc_handshake_worker *shaker); /* NULL is fine */
+void vxc_handshake_worker_free(struct vxc_handshake_worker *shaker); /* accepts NULL */
 
-/* The next step, with what is in shake->in. */
+/* Queues the next step, whose input is handshake->in. */
 void vxc_handshake_worker_add(struct vxc_handshake_worker *shaker, struct vxc_handshake *shake);
-/* The connection has gone: frees the shake, at once or when the thread gives it back. */
+/* Frees the handshake, immediately or when the thread has finished its step. */
 void vxc_handshake_worker_drop(struct vxc_handshake_worker *shaker, struct vxc_handshake *shake);
 
 #endif

@@ -21,7 +21,7 @@ static void refuse(struct vxc_listener *l);
 
 static void accept_one(struct vxc_listener *l)
 {
-    if (vxc_conn_start(l) == UV_ENOMEM) { /* another failure concerns that connection alone */
+    if (vxc_conn_start(l) == UV_ENOMEM) { /* other errors affect only that connection */
         refuse(l);
     }
 }
@@ -39,8 +39,8 @@ static void on_refused_closed(uv_handle_t *handle)
     vxc_listener_finish(l);
 }
 
-/* libuv offers no further connection before this one is accepted: without memory it is accepted by
- * a handle of our own, and closed. */
+/* libuv reports no further connection until this one is accepted. So without memory, a preallocated
+ * handle accepts and closes it. */
 static void refuse(struct vxc_listener *l)
 {
     if (l->refusing) {
@@ -77,7 +77,7 @@ void vxc_listener_sweep(struct vxc_listener *l)
 
     l->swept_ms = now_ms;
     if (late) {
-        return; /* the process stood still: what came meanwhile is yet to be read */
+        return; /* the process was paused, and has yet to read the input from that time */
     }
     for (struct vxc_conn *c = l->conns; c != NULL; c = next) {
         next = c->next;
@@ -96,7 +96,7 @@ static void on_sweep(uv_timer_t *timer)
     vxc_listener_sweep(timer->data);
 }
 
-/* 0 with the address, VXC_EADDRESS for what is not numeric. */
+/* VXC_EADDRESS if the host is not numeric. */
 static int parse_address(const char *host, uint16_t port, struct sockaddr_storage *address)
 {
     memset(address, 0, sizeof *address);
@@ -106,14 +106,14 @@ static int parse_address(const char *host, uint16_t port, struct sockaddr_storag
     return uv_ip6_addr(host, port, (struct sockaddr_in6 *)address) == 0 ? 0 : VXC_EADDRESS;
 }
 
-/* 0 or an error of libuv. */
+/* Returns 0 or a libuv error. */
 static int open_socket(struct vxc_listener *l, int family)
 {
     const int fd = vxc_fork_safe_socket(family);
     const int rv = fd < 0 ? uv_translate_sys_error(errno) : uv_tcp_open(&l->tcp, fd);
 
     if (fd >= 0 && rv != 0) {
-        (void)close(fd); /* never used */
+        (void)close(fd);
     }
     l->forks = vxc_fork_count();
     return rv;
@@ -147,7 +147,8 @@ static int bind_and_listen(struct vxc_listener *l, const struct vxc_listener_opt
             err, rv == UV_EADDRNOTAVAIL || rv == UV_EACCES ? VXC_EADDRESS : VXC_EIO,
             "cannot listen on %s:%u: %s", options->host, options->port, uv_strerror(rv));
     }
-    (void)uv_tcp_getsockname(&l->tcp, (struct sockaddr *)&address, &size); /* it is bound */
+    /* cannot fail after bind */
+    (void)uv_tcp_getsockname(&l->tcp, (struct sockaddr *)&address, &size);
     l->port = ntohs(address.ss_family == AF_INET ? ((struct sockaddr_in *)&address)->sin_port
                                                  : ((struct sockaddr_in6 *)&address)->sin6_port);
     return 0;
@@ -209,8 +210,8 @@ uint64_t vxc_listener_held_bytes(const struct vxc_listener *l)
     return l->held_bytes;
 }
 
-/* Cuts who has been stuck the longest, of those who hold no less than the average of all, until the
- * rest is within the bound. So a stalled crowd goes before somebody who sends or takes much. */
+/* Closes connections until the total is within held_bytes_max. Among those that hold at least the
+ * average, it picks the one blocked longest, so stalled connections go before busy ones. */
 void vxc_listener_bound_held(struct vxc_listener *l)
 {
     while (l->held_bytes > l->held_bytes_max) {
@@ -222,7 +223,7 @@ void vxc_listener_bound_held(struct vxc_listener *l)
                 stuck = c;
             }
         }
-        vxc_check(stuck != NULL); /* somebody holds the average */
+        vxc_check(stuck != NULL); /* some connection holds at least the average */
         vxc_conn_abort(stuck, VXC_ELIMIT,
                        "connection buffers exceed their memory limit; closed the connection that "
                        "was blocked longest");

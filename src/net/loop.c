@@ -27,12 +27,12 @@ struct vxc_loop {
     uv_prepare_t prepare; /* before the wait of an iteration */
     uv_check_t check;     /* after the I/O callbacks of an iteration */
     uv_timer_t timer;     /* for a turn without I/O */
-    uv_idle_t idle;       /* for a turn at once: active, it keeps the loop from waiting */
+    uv_idle_t idle;       /* keeps the loop from blocking, for an immediate turn */
     uv_async_t wake;
     vxc_loop_turn_cb turn;
     void *turn_data;
     uint64_t wait_began_ms;
-    int wait_ms; /* how long the wait may be; -1 = for ever */
+    int wait_ms; /* timeout of the current wait; -1 = none */
     bool looked_again;
     struct source *sources;
 };
@@ -44,7 +44,7 @@ static void on_idle(uv_idle_t *idle)
     (void)idle; /* the check phase follows */
 }
 
-/* A timer that fires before the wait must not let the loop wait: sockets, check phase, turn. */
+/* Timers run before the poll phase, which must then not block, or the turn would be delayed. */
 static void on_timer(uv_timer_t *timer)
 {
     struct vxc_loop *loop = timer->data;
@@ -60,8 +60,8 @@ static void on_prepare(uv_prepare_t *prepare)
     loop->wait_ms = uv_backend_timeout(&loop->uv);
 }
 
-/* A process that was stopped comes out of its wait without having looked at the sockets, and what
- * is in them says who is alive: it looks once more before the turn. */
+/* A paused process can return from its wait without having polled the sockets. Poll again before
+ * the turn, so that live peers do not appear silent. */
 static void on_check(uv_check_t *check)
 {
     struct vxc_loop *loop = check->data;
@@ -81,7 +81,7 @@ static void on_check(uv_check_t *check)
 
 static void on_wake(uv_async_t *async)
 {
-    (void)async; /* being awake is the point: the check phase follows */
+    (void)async; /* the check phase follows and runs the turn */
 }
 
 static void run_turn(struct vxc_loop *loop)
@@ -114,7 +114,7 @@ int vxc_loop_create(struct vxc_loop **out, struct vxc_error *err)
     if (loop == NULL) {
         return vxc_error_set(err, VXC_ENOMEM, "event loop: out of memory");
     }
-    vxc_descriptors_fill(); /* libuv closes none of them, so the loop could not be freed */
+    vxc_descriptors_fill(); /* libuv refuses to close descriptors 0 to 2 */
     rv = uv_loop_init(&loop->uv);
     if (rv != 0) {
         vxc_free(loop);
@@ -122,7 +122,7 @@ int vxc_loop_create(struct vxc_loop **out, struct vxc_error *err)
     }
     rv = uv_async_init(&loop->uv, &loop->wake, on_wake);
     if (rv != 0) {
-        (void)uv_loop_close(&loop->uv); /* nothing is open on it */
+        (void)uv_loop_close(&loop->uv);
         vxc_free(loop);
         return vxc_error_set(err, VXC_EIO, "event loop: %s", uv_strerror(rv));
     }
@@ -174,7 +174,7 @@ void vxc_loop_on_turn(struct vxc_loop *loop, vxc_loop_turn_cb cb, void *data)
 {
     loop->turn = cb;
     loop->turn_data = data;
-    (void)uv_idle_start(&loop->idle, on_idle); /* the first turn comes at once */
+    (void)uv_idle_start(&loop->idle, on_idle); /* runs the first turn immediately */
 }
 
 static struct source *add_source(struct vxc_loop *loop, void (*cb)(void *data), void *data)
@@ -206,7 +206,7 @@ static void on_readable(uv_poll_t *poll, int status, int events)
 {
     struct source *s = poll->data;
 
-    (void)status; /* an error makes the descriptor readable too; the reader will meet it */
+    (void)status; /* the reader gets any error from its read */
     (void)events;
     s->cb(s->data);
 }
@@ -237,7 +237,7 @@ void vxc_loop_unwatch(struct vxc_loop *loop, int descriptor)
         if (s->uv.handle.type == UV_POLL && uv_fileno(&s->uv.handle, &watched) == 0 &&
             watched == descriptor) {
             *at = s->next;
-            uv_close(&s->uv.handle, free_source); /* the kernel forgets the descriptor at once */
+            uv_close(&s->uv.handle, free_source); /* stops polling immediately */
             return;
         }
     }

@@ -26,9 +26,9 @@ static bool keep(struct vxc_conn *conn, struct vxc_slice bytes)
     return true;
 }
 
-/* ---- clear text where there is none ---- */
+/* ---- plaintext on a TLS port ---- */
 
-/* The sentence comes in the dialect of the frame. */
+/* Appends the error in the protocol of the request, legacy or current. */
 static int put_refusal(struct vxc_conn *conn, const struct vxc_frame *frame, const char *text)
 {
     struct vxc_message m = {.kind = VXC_KIND_ERROR_REPLY};
@@ -52,7 +52,7 @@ static void refuse_clear(struct vxc_conn *conn, struct vxc_slice all)
     int rv = vxc_frame_decode(all, VXC_TLS_HANDSHAKE_SIZE_MAX, &frame, &need);
 
     if (rv == VXC_EBUSY) {
-        return; /* its sender listens when it has sent it */
+        return; /* the client reads only after sending the whole frame */
     }
     conn->channel = CHANNEL_CLEAR;
     rv = rv != 0 ? rv : put_refusal(conn, &frame, CLEAR_REFUSED);
@@ -62,7 +62,7 @@ static void refuse_clear(struct vxc_conn *conn, struct vxc_slice all)
 
 /* ---- the handshake ---- */
 
-/* What is whole of `pending` goes to the thread, if it has nothing of this connection. */
+/* Queues the complete TLS records in `pending` as the next step, unless a step is in progress. */
 static void take_step(struct vxc_conn *conn)
 {
     struct vxc_handshake *shake = conn->shake;
@@ -135,13 +135,14 @@ static bool on_begin(void *data, struct vxc_handshake *shake)
     return rv == 0;
 }
 
-/* A step says so little that the system takes it whole, or the other side reads nothing. */
+/* A step's output is so small that the kernel accepts all of it, unless the remote side is not
+ * reading. */
 static bool send_step(struct vxc_conn *conn, struct vxc_slice bytes)
 {
     union {
         const uint8_t *in;
         char *out;
-    } address = {.in = bytes.data}; /* it is only read, but its type does not say so */
+    } address = {.in = bytes.data}; /* libuv only reads, but uv_buf_t is not const */
     const uv_buf_t buf = uv_buf_init(address.out, (unsigned)bytes.size);
 
     return bytes.size == 0 || uv_try_write((uv_stream_t *)&conn->tcp, &buf, 1) == (int)bytes.size;
@@ -171,7 +172,7 @@ static void open_all(struct vxc_conn *conn, struct vxc_slice in)
     } while (got == room.len && conn->life == CONN_OPEN);
 }
 
-/* What came behind the handshake is for the stream. */
+/* Switches to CHANNEL_TLS, and decrypts the input that followed the handshake. */
 static void finish_shake(struct vxc_conn *conn)
 {
     struct vxc_listener *l = conn->listener;
@@ -227,15 +228,15 @@ static void on_step(void *data, struct vxc_handshake *shake)
     }
 }
 
-/* ---- what arrives ---- */
+/* ---- input ---- */
 
 static void refuse_tls(struct vxc_conn *conn)
 {
-    (void)send_step(conn, vxc_tls_refusal); /* it is gone in any case */
+    (void)send_step(conn, vxc_tls_refusal); /* best effort */
     vxc_conn_abort(conn, VXC_EPROTO, "TLS connection to a port without TLS");
 }
 
-/* The first bytes say what the connection is. */
+/* Detects from the first bytes whether the connection is TLS or plaintext. */
 static void tell_apart(struct vxc_conn *conn, struct vxc_slice bytes)
 {
     struct vxc_listener *l = conn->listener;
@@ -291,7 +292,7 @@ void vxc_secure_read(struct vxc_conn *conn, struct vxc_slice bytes)
     }
 }
 
-/* ---- what leaves ---- */
+/* ---- output ---- */
 
 struct vxc_buffer *vxc_secure_seal(struct vxc_conn *conn)
 {
@@ -301,7 +302,7 @@ struct vxc_buffer *vxc_secure_seal(struct vxc_conn *conn)
 
     if (conn->channel != CHANNEL_SEALED) {
         if (l->tls.server == NULL) {
-            return &conn->out; /* it speaks before it has heard anything */
+            return &conn->out; /* output before any input, on a port without TLS */
         }
         if (conn->life == CONN_DRAINING) {
             vxc_conn_abort(conn, conn->close_code, conn->close_reason);
@@ -322,22 +323,22 @@ struct vxc_buffer *vxc_secure_seal(struct vxc_conn *conn)
     return &l->tls.sealing;
 }
 
-/* Did the handshake fail because the other side has no TLS? Releases that know nothing of it are
- * silent until they are left, the others answer with an alert. Who closes without one is stopping,
- * and we may have something better to do: called in the clear, a member takes that when it is back,
- * and the connection stays so. */
+/* Whether the handshake failed because the remote side has no TLS. Releases without TLS support
+ * stay silent; others send an alert. A plain close or a local cancellation does not count: a
+ * restarting member would accept the plaintext retry, and that connection would stay
+ * unencrypted. */
 static bool speaks_no_tls(const struct vxc_conn *conn)
 {
     return conn->shake->is_refused ||
            (conn->close_code != VXC_ECLOSED && conn->close_code != VXC_ECANCELED);
 }
 
-/* While a cluster moves to TLS some members have it and some do not. One that did not speak it gets
- * a call in the clear, and then one with TLS again. */
+/* While a cluster migrates to TLS, some members lack it. Such a member is dialed once in plaintext,
+ * and then with TLS again. */
 static void call_clear_next(struct vxc_conn *conn)
 {
     struct vxc_listener *l = conn->listener;
-    char *place = l->tls.clear[conn->id % VXC_TLS_CLEAR_ADDRESSES_MAX]; /* if all are taken */
+    char *place = l->tls.clear[conn->id % VXC_TLS_CLEAR_ADDRESSES_MAX]; /* if no slot is free */
 
     for (size_t i = 0; i < VXC_TLS_CLEAR_ADDRESSES_MAX; i++) {
         if (l->tls.clear[i][0] == '\0') {
@@ -371,7 +372,7 @@ void vxc_secure_leave(struct vxc_conn *conn)
     }
 }
 
-/* ---- connections that we begin ---- */
+/* ---- outgoing connections ---- */
 
 bool vxc_secure_dial(struct vxc_conn *conn)
 {

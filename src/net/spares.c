@@ -1,14 +1,14 @@
-/* Large buffers of a listener that wait for the next large reply. */
+/* A listener's pool of large output buffers, which are reused for large replies. */
 #include "net/conn_internal.h"
 
 #include "base/minmax.h"
 
-/* Bytes of an emptied buffer that stays with its connection. Connections share KEEP_TOTAL_MAX, so
- * that a burst of events to thousands of them leaves no memory behind. */
+/* Limits in bytes for an emptied buffer that stays with its connection. Connections share
+ * KEEP_TOTAL_MAX, so that a burst of events to thousands of them leaves no memory behind. */
 enum { KEEP_BUFFER_MIN = 512, KEEP_BUFFER_MAX = 64 * 1024, KEEP_TOTAL_MAX = 8 * VXC_MIB };
 
-/* The system takes longer to give and take memory for a large reply than to send it, so such
- * buffers go round. An emptied one that is small stays where it is. */
+/* Allocating and freeing the memory for a large reply takes longer than sending it. A small buffer
+ * stays with its connection. */
 void vxc_spares_give_back(struct vxc_conn *conn, struct vxc_buffer *buffer)
 {
     struct vxc_listener *l = conn->listener;

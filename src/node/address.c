@@ -1,13 +1,12 @@
-/* Where this node listens, and where others find it.
+/* Determines the node's listen address and the address that it advertises.
  *
- * The port: as --port says, else as --initial-cluster does, else, for a member of a cluster, the
- * one that it had before, for the others and the clients look for it there.
+ * The port comes from --port, else from --initial-cluster. Failing both, a cluster member reuses
+ * its previous port, where peers and clients expect it.
  *
- * The address for others: as --advertise says, else as --initial-cluster does, else where it
- * listens. Who listens on all addresses has none of these: it says what the cluster knew before if
- * that can still be right, else the address of the only network there is, or of the one with the
- * default route. That is a guess, and gives way to what the members say that have reached it
- * (cluster/cluster_address.c).
+ * The advertised address comes from --advertise, else from --initial-cluster, else from the listen
+ * address. A node that listens on all interfaces guesses: its recorded address if that is still
+ * plausible, else that of the only network, or of the one with the default route. The address that
+ * members report after reaching the node replaces a guess (cluster/cluster_address.c).
  */
 #include "base/text/endpoint.h"
 #include "node/node_internal.h"
@@ -20,9 +19,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* ---- what is known from before ---- */
+/* ---- recorded address ---- */
 
-/* Its entry in the member table. */
+/* Reads this node's address from the member table. */
 static bool read_own_entry(const struct vxc_node *n, struct vxc_endpoint *endpoint)
 {
     struct vxc_member_view member;
@@ -59,7 +58,7 @@ uint16_t vxc_node_port(const struct vxc_node *n)
 
 /* ---- a node that listens on all addresses ---- */
 
-/* Of the interface with the default route of IP version 4; "" = there is none. */
+/* Finds the interface with the default IPv4 route; "" = none. */
 static void read_default_interface(char name[IF_NAMESIZE])
 {
     FILE *file = fopen("/proc/net/route", "re");
@@ -75,11 +74,12 @@ static void read_default_interface(char name[IF_NAMESIZE])
         }
     }
     if (file != NULL) {
-        (void)fclose(file); /* only read from */
+        (void)fclose(file); /* read-only */
     }
 }
 
-/* As text, when others can reach it; a link-local one means nothing without its interface. */
+/* Formats an IP address. Returns false for a link-local one, which is useless without its
+ * interface. */
 static bool write_host(const struct sockaddr *address, char host[INET6_ADDRSTRLEN])
 {
     if (address->sa_family == AF_INET) {
@@ -99,8 +99,8 @@ static bool write_host(const struct sockaddr *address, char host[INET6_ADDRSTRLE
 /* The addresses of this machine's networks, without loopback. */
 struct networks {
     int family;
-    char preferred[IF_NAMESIZE]; /* interface */
-    char host[INET6_ADDRSTRLEN]; /* the one to say; "" = none */
+    char preferred[IF_NAMESIZE]; /* interface with the default route */
+    char host[INET6_ADDRSTRLEN]; /* the address to advertise; "" = none */
     unsigned count;
     bool is_preferred;
 };
@@ -123,10 +123,10 @@ static void look_at(struct networks *n, const struct ifaddrs *at)
     }
 }
 
-/* "" = there are several, and none is better than the others. */
+/* Sets `host` to "" if there are several networks and none has the default route. */
 static void guess_host(const char *all, char host[INET6_ADDRSTRLEN])
 {
-    struct networks n = {.family = AF_INET}; /* a socket on :: is one for both versions */
+    struct networks n = {.family = AF_INET}; /* a socket on :: also accepts IPv4 */
     struct ifaddrs *list = NULL;
 
     (void)snprintf(host, INET6_ADDRSTRLEN, "%s", "127.0.0.1");
@@ -152,7 +152,7 @@ static void guess_host(const char *all, char host[INET6_ADDRSTRLEN])
     }
 }
 
-/* Has this machine the numeric address? */
+/* Whether this machine has the numeric address. */
 static bool is_here(const char *host)
 {
     struct ifaddrs *list = NULL;
@@ -202,8 +202,8 @@ static void guess_address(struct vxc_node *n, uint16_t port)
         "do=\"pass --advertise HOST with the address that other members can reach\"");
 }
 
-/* The cluster looks for it on a network, and it listens for nobody but this machine: most likely
- * --host was forgotten. */
+/* Warns if the node is registered at a network address but listens on loopback: most likely --host
+ * was forgotten. */
 static void warn_if_hidden(struct vxc_node *n)
 {
     struct vxc_endpoint own;
@@ -217,7 +217,7 @@ static void warn_if_hidden(struct vxc_node *n)
     }
 }
 
-/* ---- all of it ---- */
+/* ---- address selection ---- */
 
 void vxc_node_find_address(struct vxc_node *n)
 {
@@ -228,7 +228,7 @@ void vxc_node_find_address(struct vxc_node *n)
     (void)snprintf(n->address, sizeof n->address,
                    strchr(host, ':') != NULL ? "[%.100s]:%u" : "%.100s:%u", host, port);
     if (n->options.advertise[0] != '\0') {
-        char advertised[VXC_ADDRESS_TEXT_MAX] = ""; /* in brackets where it has to be */
+        char advertised[VXC_ADDRESS_TEXT_MAX] = ""; /* an IPv6 address is in brackets */
         uint16_t advertised_port = 0;
 
         /* validated when it was set */

@@ -168,7 +168,7 @@ static void log_role(struct vxc_node *n)
     vxc_replica_status(n->replica, &status);
     if ((status.term == n->told.term && status.primary_id == n->told.primary_id) ||
         (status.primary_id == 0 && strcmp(status.role, "candidate") != 0)) {
-        return; /* unchanged, or unknown while no election runs */
+        return; /* unchanged, or no primary is known and this node is no candidate */
     }
     n->told.term = status.term;
     n->told.primary_id = status.primary_id;
@@ -201,7 +201,7 @@ static void on_failover(void *data, const struct vxc_error *err,
     vxc_gateway_on_failover(((struct vxc_node *)data)->gateway, err, failover);
 }
 
-/* A sole voter is the primary before n->cluster exists. */
+/* Gets a member's --site and --expect. A sole voter becomes primary before n->cluster exists. */
 static void options_of(void *data, uint64_t node_id, const char **site, uint32_t *expect)
 {
     const struct vxc_node *n = data;
@@ -303,8 +303,8 @@ void vxc_node_stop_replica(struct vxc_node *n)
 
 /* ---- the network ---- */
 
-/* Connections never take the descriptors that the log, the state and the peers need. Under a very
- * low limit, the reserve and the guests' share of it shrink together. */
+/* Reserves file descriptors for the log, the state and the peers. Under a very low limit, the
+ * reserve and the guests' share of it shrink together. */
 static void bound_connections(struct vxc_node *n, uint32_t *guests_max)
 {
     struct rlimit limit;
@@ -408,14 +408,15 @@ static int create_cluster(struct vxc_node *n, struct vxc_error *err)
     int rv;
 
     vxc_identity_read_peers(&n->identity, places, sizeof places);
-    (void)vxc_cluster_parse_initial(places, &kept, NULL); /* the peers know them too */
+    /* on failure, peers supply the addresses */
+    (void)vxc_cluster_parse_initial(places, &kept, NULL);
     rv = vxc_cluster_create(&options, &n->cluster, err);
     if (rv == 0) {
         vxc_cluster_set_stand_in(n->cluster, vxc_log_last_index(n->log),
                                  &n->founding.stored.members);
         rv = vxc_node_open_member_discovery(n, err);
     }
-    vxc_secret_free(&n->secret); /* both have a copy */
+    vxc_secret_free(&n->secret); /* the cluster and the discovery have copies */
     return rv;
 }
 

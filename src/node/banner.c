@@ -1,4 +1,4 @@
-/* The line that says what this is and what it stands on. */
+/* The version banner, with the versions of the protocol and the libraries. */
 #include "vxc.h"
 
 #include "consensus/engine/engine.h"

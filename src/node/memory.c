@@ -1,9 +1,10 @@
-/* How much memory the node uses.
+/* Keeps the node within its memory limit.
  *
- * The budget limits what is allocated. The heap can still grow beyond it: the cache evicts rows in
- * no order of addresses, so when values become larger they fit none of the gaps. So vxcd, whose
- * process is the node's alone, watches the process. Near the limit it halves the cache and
- * returns free pages to the system, and it lets the cache grow back while there is room. */
+ * The budget limits allocations, but the heap can fragment beyond it: the cache evicts rows
+ * regardless of address, so larger values fit none of the gaps. vxcd, which has its process to
+ * itself, therefore measures the process. Near the limit it halves the cache and returns free pages
+ * to the system; with enough headroom the cache grows back.
+ */
 #include "base/memory.h"
 #include "base/minmax.h"
 #include "base/system/memory_limit.h"
@@ -15,14 +16,14 @@
 #include <inttypes.h>
 
 enum {
-    LOOK_MS = 5,         /* between two measurements, each of about 10 µs */
-    SHRINK_PERCENT = 90, /* of the limit; the rest is for what arrives until the cache has shrunk */
+    LOOK_MS = 5,         /* a measurement takes about 10 us */
+    SHRINK_PERCENT = 90, /* of the limit; the rest absorbs growth while the cache shrinks */
     GROW_PERCENT = 85,
     GROW_STEPS = 256, /* measurements in which an empty cache regains its size */
 };
 
 enum {
-    HISTORY_LOOK_MS = 1000,       /* between expiry checks; small against a session timeout */
+    HISTORY_LOOK_MS = 1000,       /* between expiry checks; short compared to a session timeout */
     HISTORY_TRIM_BYTES = VXC_MIB, /* a smaller history is not worth trimming the heap for */
 };
 
@@ -48,7 +49,8 @@ static void log_limit(const struct vxc_node *n)
 void vxc_node_share_memory(struct vxc_node *n)
 {
     if (n->options.is_vxcd && n->options.memory_mib != 0) {
-        vxc_memory_limit_assume(2 * (n->options.memory_mib << 20)); /* the default is half */
+        /* --memory defaults to half the limit */
+        vxc_memory_limit_assume(2 * (n->options.memory_mib << 20));
     }
     n->budget = vxc_budget_of(n->options.memory_mib << 20);
     if (n->options.clean_cache_mib != 0) {

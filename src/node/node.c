@@ -122,16 +122,17 @@ void vxc_node_free(struct vxc_node *n)
         vxc_node_join(n);
     }
     vxc_pipe_guard_begin(&guard);
-    vxc_mailbox_close(n->mailbox); /* what was posted until now is still done */
+    vxc_mailbox_close(n->mailbox); /* calls that are already posted still run */
     vxc_backups_free(n->backups);
     vxc_snapshot_jobs_cancel(n->snapshots);
-    vxc_node_close_transfers(n); /* a supply holds the log of the replica */
+    vxc_node_close_transfers(n); /* the snapshot sender holds the replica's log */
     vxc_health_end(n);
     if (vxc_node_has_replica(n)) {
         vxc_node_stop_replica(n);
         vxc_gateway_forget_replica(n->gateway);
     }
-    /* a full disk may have kept the last rows out of LMDB: the log has them, but it is not clean */
+    /* Not a clean shutdown if a full disk kept the last rows out of LMDB, although the log has
+     * them. */
     clean = vxc_node_is_started(n) && n->store != NULL &&
             vxc_store_meta(n->store)->applied_index == vxc_fsm_applied_index(n->fsm);
     if (n->listener != NULL) {
@@ -143,8 +144,8 @@ void vxc_node_free(struct vxc_node *n)
     }
     vxc_clock_file_close(n->clock_file); /* its thread wakes the loop */
     vxc_discovery_free(n->discovery);
-    vxc_cluster_free(n->cluster); /* it ends its connections, whose last calls come in the loop */
-    vxc_loop_free(n->loop);       /* closing callbacks of connections run in here */
+    vxc_cluster_free(n->cluster); /* the close callbacks of its connections need the loop */
+    vxc_loop_free(n->loop);       /* runs the connections' close callbacks */
     vxc_pipe_guard_end(&guard);
     if (n->address[0] != '\0') {
         vxc_identity_remove_endpoint(&n->identity);

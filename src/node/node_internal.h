@@ -43,26 +43,26 @@ enum vxc_stop_step { VXC_STOP_NOT, VXC_STOP_ANSWERS, VXC_STOP_HANDS_OVER, VXC_ST
 struct vxc_stop {
     enum vxc_stop_step step;
     uint64_t since_ms; /* when the step began */
-    unsigned turns;    /* of the loop since then */
+    unsigned turns;    /* loop iterations since then */
     uint64_t deadline_ms;
 };
 
 /* Valid while the node starts; see lifecycle/start.c. */
 struct vxc_start {
-    struct vxc_error *err; /* of the caller */
+    struct vxc_error *err; /* the caller's */
     int code;
-    uint64_t deadline_ms;  /* of the current state */
+    uint64_t deadline_ms;  /* when the current state times out */
     const char *missing;   /* the option whose address was last logged as missing */
-    uint64_t work;         /* of the state machine, when the replay last progressed */
-    unsigned locked_turns; /* in a row, in which lock.mdb was held during the replay */
+    uint64_t work;         /* vxc_fsm_work() when the replay last progressed */
+    unsigned locked_turns; /* consecutive turns of the replay in which lock.mdb was held */
     struct vxc_founding_plan plan;
 };
 
 /* Why the state has to be repaired. */
 struct vxc_corruption_report {
-    bool is_in_state;            /* opening failed because of the state alone */
+    bool is_in_state;            /* only the state failed to open */
     bool is_missing;             /* there was no state at all */
-    struct vxc_error divergence; /* the majority has another digest; code 0 = it does not */
+    struct vxc_error divergence; /* set if the majority has another digest; otherwise code 0 */
     char moved_to[64]; /* the directory that now holds the corrupt state; "" = it was not corrupt */
 };
 
@@ -73,13 +73,13 @@ struct vxc_node {
     struct vxc_candidate *candidate; /* in VXC_STATE_DISCOVERING */
     struct vxc_installer installer;
     struct vxc_corruption_report damage;
-    struct vxc_config options; /* the complete configuration; it owns its texts */
+    struct vxc_config options; /* the complete configuration; owns its strings */
     struct vxc_logger logger;
     const struct vxc_clock *clock;
     struct vxc_identity identity;
     struct vxc_clock_file *clock_file;
     atomic_bool has_path; /* identity.path is set, and other threads may read it */
-    uint64_t life;        /* identifies this start, also among copies of the directory */
+    uint64_t life;        /* identifies this run, even among copies of the directory */
     struct vxc_loop *loop;
     struct vxc_mailbox *mailbox;
     struct vxc_probe probe;
@@ -93,28 +93,28 @@ struct vxc_node {
     struct vxc_gateway *gateway;
     struct vxc_listener *listener;
     uint64_t endpoint_retry_ms; /* when to write DIR/endpoint again; 0 = not needed */
-    struct vxc_budget budget;   /* from the start on */
+    struct vxc_budget budget;   /* set at startup */
     struct {
         bool evicts;          /* the cache has yet to shrink to cache_bytes */
-        uint64_t cache_bytes; /* its present limit, at most that of the budget */
+        uint64_t cache_bytes; /* current cache limit, at most budget.clean */
         uint64_t looked_ms;
-        uint64_t trim_ms;        /* no trim before */
-        uint64_t history_due_ms; /* of the next expiry check */
-        uint64_t history_peak;   /* bytes, since its memory was last returned */
-        uint64_t rows_peak;      /* bytes of rows in memory, since the start */
-        bool is_sparse;          /* most of those have been freed */
+        uint64_t trim_ms;        /* earliest time of the next trim */
+        uint64_t history_due_ms; /* time of the next history expiry check */
+        uint64_t history_peak;   /* peak bytes of history since its last trim */
+        uint64_t rows_peak;      /* peak bytes of rows in memory since startup */
+        bool is_sparse;          /* the rows use far less than rows_peak */
         bool paused_huge_pages;
-        uint64_t untrimmed_peak; /* bytes of rows, since their memory was last returned */
-        uint64_t dense_ms;       /* when the rows last were not sparse against that peak */
+        uint64_t untrimmed_peak; /* peak bytes of rows since their last trim */
+        uint64_t dense_ms;       /* when the rows were last not far below untrimmed_peak */
     } memory;
     struct {
         bool enabled;
         struct vxc_tls_context *server;
-        struct vxc_tls_context *client;  /* for calls to other members */
-        uint64_t looked_ms;              /* at the files */
-        uint64_t told_ms;                /* when the certificate ends */
-        char misfit[VXC_ERROR_TEXT_MAX]; /* that was told last */
-        atomic_bool asked;               /* to look now; from any thread */
+        struct vxc_tls_context *client;  /* for connections to other members */
+        uint64_t looked_ms;              /* last check for changed files */
+        uint64_t told_ms;                /* last check for expiry and other warnings */
+        char misfit[VXC_ERROR_TEXT_MAX]; /* the reload error logged last */
+        atomic_bool asked;               /* set from any thread */
         void (*on_reload)(void *data);   /* see visitor.h; may be NULL */
         void *on_reload_data;
     } tls;
@@ -125,35 +125,37 @@ struct vxc_node {
     struct vxc_known_answers known_answers;
     bool discover_misses_cluster;           /* in the last round, --discover led to no member */
     struct vxc_cluster_spec discover_names; /* count 0 = no --discover */
-    struct vxc_snapshot_sender *supply;     /* images for peers */
-    struct vxc_fetch *fetch;                /* an image of a peer for us */
-    uint64_t lost_writes_retry_ms;          /* 0 = the last attempt to save them succeeded */
+    struct vxc_snapshot_sender *supply;
+    struct vxc_fetch *fetch;       /* downloads a snapshot from a peer */
+    uint64_t lost_writes_retry_ms; /* 0 = the last attempt to save lost writes succeeded */
     struct vxc_corruption corruption;
     struct vxc_health *health;          /* NULL while the node starts or stops */
-    char address[160];                  /* "" = listens nowhere */
-    char reached[VXC_ADDRESS_TEXT_MAX]; /* where others find it; "" = that is not known */
+    char address[160];                  /* listen address; "" = not listening */
+    char reached[VXC_ADDRESS_TEXT_MAX]; /* the address that others connect to; "" = unknown */
     bool reached_is_guess;
-    uint64_t started_ns; /* when start() began */
-    uint64_t ready_ms;   /* how long start() took */
+    uint64_t started_ns; /* when startup began */
+    uint64_t ready_ms;   /* how long startup took */
     uint64_t recovered_index;
     uint64_t verified_rows;
-    unsigned logged_format;   /* state_format.c */
-    bool awaits_first_format; /* likewise: the next change of the format is not a migration */
-    uint64_t compact_told_ms; /* when the log last said how far the copying of the state is */
-    uint64_t silent_told;     /* of those cleaned away, how many were told */
+    unsigned logged_format;   /* the state format last seen; see data/state_format.c */
+    bool awaits_first_format; /* the next format change is not a migration */
+    uint64_t compact_told_ms; /* when compaction progress was last logged */
+    /* idle connections and expired sessions already counted by vxc_node_process_timeouts() */
+    uint64_t silent_told;
     struct {
         uint64_t term, primary_id, epoch;
-    } told;          /* by the last lines about roles and failovers in the log */
-    pid_t pid;       /* of the process that called start; 0 before that */
-    bool vote_bound; /* the vote knows of which cluster it is */
+    } told;          /* as of the last role and failover log lines */
+    pid_t pid;       /* the process that started the node; 0 before that */
+    bool vote_bound; /* the vote file is bound to the cluster id */
     struct vxc_stop stop;
-    bool is_displaced;           /* see vxc_identity_is_displaced() */
-    struct vxc_error ended;      /* code 0 = it runs, or was stopped; else why it could not go on */
-    struct vxc_backups *backups; /* NULL = it makes none */
+    bool is_displaced; /* the data directory was moved or deleted */
+    /* why the node could not continue; code 0 = running, or stopped on request */
+    struct vxc_error ended;
+    struct vxc_backups *backups; /* NULL = no scheduled backups */
     bool dispatching;
-    atomic_uint stops_asked; /* from any thread */
+    atomic_uint stops_asked; /* incremented from any thread */
     unsigned stops_seen;
-    bool spawned; /* and not yet joined */
+    bool spawned; /* `thread` was started and not yet joined */
     pthread_t thread;
 };
 
@@ -177,15 +179,15 @@ const uint8_t *vxc_node_cluster_id(const struct vxc_node *node);
  * --cluster-id names another cluster. */
 int vxc_node_bind_vote(struct vxc_node *node, struct vxc_error *err);
 
-/* For clients and peers alike. */
+/* Whether clients and peers must authenticate. */
 bool vxc_node_refuses_anonymous(const struct vxc_node *node);
-/* Of a member; "" = not known. */
+/* The address of a member; "" = unknown. */
 const char *vxc_node_address_of(void *node, uint64_t node_id);
 int vxc_node_create_gateway(struct vxc_node *node, struct vxc_error *err);
 
 /* Starts a replica on the open storage, and passes it to the gateway. */
 int vxc_node_start_replica(struct vxc_node *node, struct vxc_error *err);
-/* Passes it to the cluster, the supply and the snapshots. */
+/* Passes the replica to the cluster, the snapshot sender and the snapshot jobs. */
 void vxc_node_attach_replica(struct vxc_node *node);
 /* The caller then detaches the gateway. */
 void vxc_node_stop_replica(struct vxc_node *node);
@@ -193,33 +195,33 @@ void vxc_node_stop_replica(struct vxc_node *node);
 /* Opens node->listener and finds the node's addresses. */
 int vxc_node_listen(struct vxc_node *node, const struct vxc_conn_hooks *hooks,
                     struct vxc_error *err);
-/* Listens for the gateway, and creates the cluster and its discovery. */
+/* Opens the gateway's listener, and creates the cluster and its discovery. */
 int vxc_node_open_network(struct vxc_node *node, struct vxc_error *err);
 
 /* ---- address.c ---- */
 
 /* The port to listen on; 0 = any free one. */
 uint16_t vxc_node_port(const struct vxc_node *node);
-/* Notes where the node listens, and where others find it. */
+/* Determines the listen address and the advertised address. */
 void vxc_node_find_address(struct vxc_node *node);
 
 /* ---- secure.c ---- */
 
-/* Reads the files, if the tls option is set. */
+/* Loads the TLS files, if the tls option is set. */
 int vxc_node_open_tls(struct vxc_node *node, struct vxc_error *err);
 void vxc_node_close_tls(struct vxc_node *node);
 bool vxc_node_is_secure(const struct vxc_node *node);
-/* The end of the certificate, as 2036-12-21T21:12:00Z. */
+/* Formats the certificate's expiry time, as 2036-12-21T21:12:00Z. */
 void vxc_node_certificate_until(const struct vxc_node *node, char text[VXC_UTC_TEXT]);
 int vxc_node_secure_listener(struct vxc_node *node, struct vxc_error *err);
-/* Part of each turn: looks at the files when it is time. */
+/* Called each turn: reloads the TLS files when due. */
 void vxc_node_turn_tls(struct vxc_node *node);
 
 /* ---- memory.c ---- */
 
-/* Shares out the memory that the node may take. */
+/* Divides the memory limit into the node's budget. */
 void vxc_node_share_memory(struct vxc_node *node);
-/* Adapts the row cache to what the process uses. Returns ms until it needs the next turn. */
+/* Adapts the row cache to the process's memory use. Returns the ms until the next call. */
 uint64_t vxc_node_turn_memory(struct vxc_node *node);
 
 /* ---- data/open.c ---- */
@@ -229,10 +231,11 @@ uint64_t vxc_node_turn_memory(struct vxc_node *node);
 int vxc_node_open_storage(struct vxc_node *node, bool verify, struct vxc_error *err);
 /* Closes whichever of them are open. */
 void vxc_node_close_storage(struct vxc_node *node);
-/* Opens log and vote, unless they are open. */
+/* Opens the log and the vote, unless they are open. */
 int vxc_node_open_log(struct vxc_node *node, struct vxc_error *err);
 int vxc_node_open_snapshots(struct vxc_node *node, struct vxc_error *err);
-/* Waits for the log writes of a killed predecessor. VXC_ECANCELED after vxc_node_stop(). */
+/* Waits for log writes that a killed process left in flight. VXC_ECANCELED after
+ * vxc_node_stop(). */
 int vxc_node_await_pending_writes(struct vxc_node *n, struct vxc_error *err);
 
 /* ---- data/unused.c ---- */
@@ -247,8 +250,8 @@ bool vxc_node_is_unused(const struct vxc_node *node);
 int vxc_node_discard_cluster(struct vxc_node *node, struct vxc_error *err);
 /* Deletes the log and the state, and opens empty ones. */
 int vxc_node_discard_storage(struct vxc_node *node, struct vxc_error *err);
-/* Closes and deletes the state. A mark remains until it is forgotten, by which a start knows why
- * the state is missing. */
+/* Closes and deletes the state. A marker file records why it is missing, until
+ * vxc_node_forget_discarded_state(). */
 int vxc_node_discard_state(struct vxc_node *node, struct vxc_error *err);
 bool vxc_node_has_discarded_state(const struct vxc_node *node);
 void vxc_node_forget_discarded_state(const struct vxc_node *node);
@@ -264,7 +267,7 @@ void vxc_node_enter(struct vxc_node *node, enum vxc_state state);
 /* Aborts unless the node, its replica and its gateway are consistent. Call it between turns. */
 void vxc_node_invariant(const struct vxc_node *node);
 
-/* A turn in any state for which vxc_state_is_starting() holds. */
+/* Runs one turn in a state for which vxc_state_is_starting() holds. */
 uint64_t vxc_node_turn_starting(struct vxc_node *node);
 /* VXC_STATE_AWAITING_ADDRESS: waits for up to address-wait until this machine has the addresses of
  * host and admin. Any other problem with an address is reported when its port is opened. */
@@ -274,8 +277,8 @@ uint64_t vxc_node_on_turn(void *node);
 /* True in a forked child of the process that started the node. */
 bool vxc_node_is_inherited(const struct vxc_node *node);
 
-/* Blocks SIGPIPE on this thread between begin and end, and takes back one that came: a write to a
- * closed socket raises it, which is not the embedding program's concern. */
+/* Blocks SIGPIPE on this thread between begin and end, and discards any that arrived, so that a
+ * write to a closed socket cannot affect the embedding program. */
 struct vxc_pipe_guard {
     sigset_t before;
     bool pending;
@@ -283,27 +286,27 @@ struct vxc_pipe_guard {
 void vxc_pipe_guard_begin(struct vxc_pipe_guard *guard);
 void vxc_pipe_guard_end(const struct vxc_pipe_guard *guard);
 
-/* Part of the end of each turn. True when the node has been asked to stop and has done so. It wants
- * to be called again within *wait_ms. */
+/* Called at the end of each turn, and again within *wait_ms. Returns true once a requested stop is
+ * complete. */
 bool vxc_node_stop_turn(struct vxc_node *node, uint64_t *wait_ms);
-/* Does the node still read requests? */
+/* Whether the node still reads requests. */
 bool vxc_node_takes_requests(const struct vxc_node *node);
 
-/* ---- stats.c ---- */
+/* ---- monitor/stats.c ---- */
 
-void vxc_node_gather(struct vxc_node *node, struct vxc_node_stats *stats); /* on the driver */
+void vxc_node_gather(struct vxc_node *node, struct vxc_node_stats *stats); /* driver thread only */
 
-/* ---- status.c ---- */
+/* ---- monitor/status.c ---- */
 
-/* Appends the status as one JSON object. Driver only. */
+/* Appends the status as one JSON object. Driver thread only. */
 void vxc_node_status(struct vxc_node *node, struct vxc_buffer *out);
 
 /* ---- access.c ---- */
 
-/* Part of each turn. Logs at most one warning per start. */
+/* Called each turn. Logs at most one authentication warning per run. */
 void vxc_node_warn_of_access(struct vxc_node *n);
 
-/* ---- endpoint_file.c ---- */
+/* ---- data/endpoint_file.c ---- */
 
 int vxc_node_write_endpoint(struct vxc_node *n, struct vxc_error *err);
 /* Returns the ms until it must be called again. */

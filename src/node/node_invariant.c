@@ -1,5 +1,6 @@
-/* What must hold for a node between two turns. lifecycle/invariant.c has the part that does not
- * depend on sockets and threads. */
+/* The invariants of a node between two turns. lifecycle/invariant.c has those that do not depend on
+ * sockets and threads.
+ */
 #include "base/check.h"
 #include "node/lifecycle/invariant.h"
 #include "node/node_internal.h"

@@ -1,4 +1,4 @@
-/* TLS of a node: its files, looked at again each minute and when somebody asks. */
+/* A node's TLS contexts. Their files are checked for changes every minute and on request. */
 #include "base/limits.h"
 #include "base/text/endpoint.h"
 #include "node/diagnosis/thresholds.h"
@@ -60,7 +60,7 @@ void vxc_node_certificate_until(const struct vxc_node *n, char text[VXC_UTC_TEXT
     vxc_utc_text(vxc_tls_context_until_s(n->tls.server), text);
 }
 
-/* Once a day, and when the files are read. */
+/* Runs once a day, and whenever the files are loaded. */
 static void tell_worries(struct vxc_node *n)
 {
     const struct vxc_tls_expiry *expiry = vxc_tls_context_expiry(n->tls.server);
@@ -102,7 +102,7 @@ int vxc_node_secure_listener(struct vxc_node *n, struct vxc_error *err)
     return vxc_listener_secure(n->listener, &tls, err);
 }
 
-/* The same misfit is told once. */
+/* Logs a repeated error only once. */
 static void tell_misfit(struct vxc_node *n, const struct vxc_error *err)
 {
     if (strcmp(n->tls.misfit, err->text) != 0) {
@@ -133,7 +133,7 @@ static void renew(struct vxc_node *n)
         n->tls.on_reload(n->tls.on_reload_data);
     }
     vxc_logger_event(&n->logger, VXC_LOGGED_TLS_FILES_READ, "folder=%s", n->options.tls);
-    (void)vxc_node_secure_listener(n, &err); /* there is a thread already: it cannot fail */
+    (void)vxc_node_secure_listener(n, &err); /* cannot fail: the handshake worker exists */
     n->tls.misfit[0] = '\0';
     free_contexts(&old);
 }
@@ -161,7 +161,7 @@ void vxc_node_turn_tls(struct vxc_node *n)
 bool vxc_node_reload(struct vxc_node *n)
 {
     if (vxc_node_is_secure(n)) {
-        atomic_store(&n->tls.asked, true); /* the sweep of the connections is the next turn */
+        atomic_store(&n->tls.asked, true); /* the periodic connection sweep wakes the loop */
     }
     return vxc_node_is_secure(n);
 }

@@ -1,5 +1,6 @@
-/* The parts of vxcd that the portable node lacks. process_setup.c refuses the options that need
- * them, so only the functions that every node calls can be reached. */
+/* Stubs for the parts of vxcd that the portable node lacks. process_setup.c rejects the options
+ * that need them, so only the functions that every node calls are reachable.
+ */
 #include "base/check.h"
 #include "base/system/lookup.h"
 #include "net/conn_internal.h"
@@ -28,7 +29,8 @@
 
 /* ---- fork and io_uring ---- */
 
-/* WebAssembly checks every memory access, so a corrupt file cannot do worse than stop the node. */
+/* Verifies in this process: WebAssembly checks every memory access, so a corrupt file can at worst
+ * stop the node. */
 int vxc_verify_descriptor(int fd, const char *path, const struct vxc_verify_cancel *cancel,
                           struct vxc_verify_report *report, struct vxc_error *err)
 {

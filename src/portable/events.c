@@ -10,14 +10,14 @@
 
 enum {
     FIRST_FD = 1 << 30, /* above the host's descriptors */
-    CHANNELS_MAX = 16,  /* a node has two event descriptors and one pipe */
+    CHANNELS_MAX = 16,  /* a node has two eventfds and one pipe */
 };
 
 /* A pipe has two descriptors and no buffer: its writer waits until everything has been read. */
 static struct channel {
     int open_ends;
     bool is_pipe;
-    uint64_t count; /* the counter, or the bytes that the writer offers */
+    uint64_t count; /* the eventfd counter, or the pipe's unread bytes */
     const char *offered;
 } channels[CHANNELS_MAX];
 
@@ -118,7 +118,7 @@ int vxc_events_close(int fd)
     return 0;
 }
 
-/* The node polls no descriptor, in order to sleep, or one. Any but a channel is always ready. */
+/* Supports one descriptor, or none in order to sleep. Only an eventfd or pipe can be unready. */
 int poll(struct pollfd *fds, nfds_t count, int wait_ms)
 {
     const int64_t deadline_ns = vxc_host_time_ns(false) + wait_ms * 1000000LL;

@@ -1,4 +1,4 @@
-/* Event descriptors and pipes. They only connect threads, so the host does not know them. */
+/* Emulates eventfds and pipes. They only connect threads, so the host is not involved. */
 #ifndef VXC_PORTABLE_EVENTS_H
 #define VXC_PORTABLE_EVENTS_H
 

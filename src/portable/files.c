@@ -1,5 +1,6 @@
-/* POSIX file operations on the host's. Symbolic links are always followed, and new files and
- * directories are private to the user. */
+/* POSIX file operations, implemented by the JVM host. Symbolic links are always followed, and new
+ * files and directories are private to the user.
+ */
 #include "base/check.h"
 #include "portable/events.h"
 #include "portable/host.h"
@@ -18,7 +19,7 @@ static int flag_if(int flags, int flag, int host_flag)
 
 int openat(int directory, const char *path, int flags, ...)
 {
-    /* On Linux these files exist, but describe the JVM and clocks that it cannot read. */
+    /* On Linux, /proc exists, but describes the JVM and clocks that the node cannot read. */
     if (strncmp(path, "/proc/", strlen("/proc/")) == 0) {
         return vxc_host_result(-ENOENT);
     }
@@ -165,7 +166,7 @@ ssize_t pwritev(int fd, const struct iovec *parts, int count, off_t offset)
 
     for (int i = 0; i < count; i++) {
         if (pwrite(fd, parts[i].iov_base, parts[i].iov_len, offset + total) < 0) {
-            return -1; /* otherwise the host has written all of it */
+            return -1; /* the host never writes partially */
         }
         total += (ssize_t)parts[i].iov_len;
     }
@@ -277,7 +278,7 @@ DIR *opendir(const char *path)
     DIR *directory = fd < 0 ? NULL : fdopendir(fd);
 
     if (fd >= 0 && directory == NULL) {
-        (void)close(fd); /* never used */
+        (void)close(fd); /* nothing was written, so errors do not matter */
     }
     return directory;
 }

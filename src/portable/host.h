@@ -1,7 +1,9 @@
-/* What the JVM provides. Each import module is a class in src/vertx/vxc-portable, which does not
- * compile unless it implements all of the module's functions.
+/* The functions that the portable node imports from the JVM. Each import module is a class in
+ * src/vertx/vxc-portable, which does not compile unless it implements all of the module's
+ * functions.
  *
- * A negative result is -errno. Other threads run during a call marked "blocks", and only then. */
+ * A negative result is -errno. Other threads run during a call marked "blocks", and only then.
+ */
 #ifndef VXC_PORTABLE_HOST_H
 #define VXC_PORTABLE_HOST_H
 
@@ -12,7 +14,7 @@
 #define HOST(module, name) __attribute__((import_module(#module), import_name(#name)))
 #define EXPORT(name)       __attribute__((export_name(#name)))
 
-/* Converts a result of the host to that of a system call. */
+/* Converts a host result to the system call convention: -1 and errno on failure. */
 int vxc_host_result(int result);
 
 /* ---- files: descriptors start at 3, and every call blocks except map and unmap ---- */
@@ -27,7 +29,7 @@ struct vxc_host_status {
     int64_t identity; /* differs between files; always 0 on Windows */
 };
 
-/* `at` is an open file or directory, which `path` is relative to, or negative. */
+/* `path` is relative to `at`: an open file or directory, or negative for the working directory. */
 HOST(files, open) int vxc_host_open(int at, const char *path, int flags);
 HOST(files, status) int vxc_host_status(int at, const char *path, struct vxc_host_status *status);
 HOST(files, space) int vxc_host_space(int at, const char *path, int64_t total_and_free[2]);
@@ -37,13 +39,13 @@ HOST(files, rename) int vxc_host_rename(int from_at, const char *from, int to_at
 /* Returns 1, or 0 after the last name. */
 HOST(files, next_name) int vxc_host_next_name(int directory, char *name, size_t capacity);
 HOST(files, close) int vxc_host_close(int fd);
-/* An offset of -1 is the file's position, which then advances. */
+/* An offset of -1 uses and advances the file position. */
 HOST(files, read) int vxc_host_read(int fd, void *bytes, size_t size, int64_t offset);
 HOST(files, write) int vxc_host_write(int fd, const void *bytes, size_t size, int64_t offset);
 HOST(files, seek) int vxc_host_seek(int fd, int64_t offset);
 HOST(files, resize) int vxc_host_resize(int fd, int64_t size);
 HOST(files, flush) int vxc_host_flush(int fd);
-/* An exclusive lock until the file is closed; size 0 = to any end. -EAGAIN if it is held. */
+/* Locks a range exclusively until the file is closed; size 0 = unbounded. -EAGAIN if it is held. */
 HOST(files, lock) int vxc_host_lock(int fd, int64_t offset, int64_t size, int how);
 /* Returns the address of a read-only view of the file, or of zeroed memory if fd is negative. */
 HOST(files, map) int vxc_host_map(int fd, size_t size);
@@ -52,7 +54,7 @@ HOST(files, unmap) void vxc_host_unmap(void *address);
 /* ---- sockets ---- */
 
 struct vxc_host_address {
-    int32_t size; /* of bytes: 4 or 16 */
+    int32_t size; /* length of `bytes`: 4 or 16 */
     int32_t port;
     uint8_t bytes[16];
 };
@@ -71,7 +73,7 @@ int vxc_host_address(int socket, bool of_peer, struct vxc_host_address *address)
 HOST(sockets, receive) int vxc_host_receive(int socket, void *bytes, size_t size);
 HOST(sockets, send) int vxc_host_send(int socket, const void *bytes, size_t size);
 HOST(sockets, close) void vxc_host_close_socket(int socket);
-/* `events` are those of uv.h. */
+/* `events` is a mask of UV_READABLE and UV_WRITABLE. */
 HOST(sockets, watch) void vxc_host_watch(int socket, int events, void *handle);
 /* Blocks; -1 = no timeout. Returns the number of ready sockets. */
 HOST(sockets, select) int vxc_host_select(struct vxc_host_ready *ready, int capacity, int wait_ms);
@@ -81,9 +83,9 @@ HOST(sockets, interrupt) void vxc_host_interrupt_select(void);
 
 /* The new thread calls vxc_portable_run_thread(thread). */
 HOST(threads, start) int vxc_host_start_thread(void *thread);
-/* That argument; NULL on the main thread. */
+/* The argument that started this thread; NULL on the main thread. */
 HOST(threads, current) void *vxc_host_current_thread(void);
-/* Blocks until the address is woken; -1 = no timeout. Returns false after the timeout. */
+/* Blocks until vxc_host_wake(address); -1 = no timeout. Returns false on timeout. */
 HOST(threads, sleep) bool vxc_host_sleep(const void *address, int64_t wait_ns);
 HOST(threads, wake) void vxc_host_wake(const void *address);
 
@@ -103,10 +105,10 @@ HOST(process, detach) void vxc_host_detach(void);
 /* ---- algorithms ---- */
 
 HOST(algorithms, crc32) uint32_t vxc_host_crc32(const void *bytes, size_t size);
-/* The address of `digest` identifies a SHA-256, which begins with its first update. */
+/* The address `digest` identifies a SHA-256 computation, which the first update starts. */
 HOST(algorithms, digest_update)
 void vxc_host_digest_update(const void *digest, const void *bytes, size_t size);
-/* Also discards it. */
+/* Writes the hash and discards the computation. */
 HOST(algorithms, digest_finish) void vxc_host_digest_finish(const void *digest, uint8_t *out);
 /* Both return the size of the output, or -1 if it does not fit or the input is invalid. */
 HOST(algorithms, deflate)

@@ -1,3 +1,4 @@
+/* Implements include/libraries.h and memcmp() with the JDK. */
 #include "portable/host.h"
 
 #include <string.h>
@@ -5,7 +6,7 @@
 /* bytes; below this, calling the host costs more than it saves */
 enum { HOST_SIZE_MIN = 64 };
 
-/* The JDK cannot continue from a given value, so that case is computed here. */
+/* The JDK cannot continue from a given CRC, so that case is computed here. */
 uint32_t libdeflate_crc32(uint32_t crc, const void *bytes, size_t size)
 {
     static uint32_t table[256];

@@ -1,7 +1,9 @@
-/* LMDB with a 64-bit size_t. It stores that type in its file, which must be the same as vxcd's. */
+/* Compiles LMDB with a 64-bit size_t. It stores that type in its file, whose format must match
+ * native vxcd's.
+ */
 #include <platform.h>
 
-/* The system's headers must not see the redefinition. */
+/* Include system headers before size_t is redefined. */
 #include <assert.h>
 #include <inttypes.h>
 #include <limits.h>
@@ -14,7 +16,7 @@
 #include <sys/param.h>
 #include <sys/uio.h>
 
-/* LMDB formats size_t with %z. */
+/* sprintf() that reads LMDB's %z arguments as 64 bits. */
 static int format_wide(char *out, const char *format, ...)
 {
     char wide[128];
@@ -32,7 +34,7 @@ static int format_wide(char *out, const char *format, ...)
 }
 #define sprintf format_wide
 
-/* The store halves its map until this succeeds. */
+/* The store halves its map size until mmap() succeeds. */
 #define mmap(hint, size, ...)                                                                      \
     ((size) > VXC_PORTABLE_MAP_BYTES ? (errno = ENOMEM, MAP_FAILED) : mmap(hint, size, __VA_ARGS__))
 

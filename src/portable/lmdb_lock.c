@@ -1,8 +1,9 @@
-/* Replaces lock.c and lock_guard.c of storage/state/lmdb.
+/* LMDB locking for the portable node; replaces lock.c and lock_guard.c of storage/state/lmdb.
  *
  * The reader table is private memory, because its layout depends on the platform. A reader in
- * another process would not be seen, and its pages would be reused. Every process that reads locks
- * the byte of its process id in lock.mdb, so locking all of those excludes it. */
+ * another process would be invisible, and its pages would be reused. Every reading process locks
+ * the byte at its process id in lock.mdb, so locking all those bytes excludes readers.
+ */
 #include "storage/state/lmdb/lock.h"
 
 #include "base/memory.h"
@@ -29,7 +30,7 @@ int vxc_lmdb_lock_open(const char *path, bool read_only, struct vxc_lmdb_lock **
 
     vxc_free(file);
     if (rc != 0) {
-        (void)vxc_host_close(fd); /* never used, or not open */
+        (void)vxc_host_close(fd); /* unwritten or not open, so errors do not matter */
         vxc_free(lock);
         return rc == -EAGAIN ? VXC_LMDB_LOCK_HELD : -rc;
     }
@@ -41,23 +42,23 @@ int vxc_lmdb_lock_open(const char *path, bool read_only, struct vxc_lmdb_lock **
 void vxc_lmdb_lock_close(struct vxc_lmdb_lock *lock)
 {
     if (lock != NULL) {
-        (void)close(lock->fd); /* never written */
+        (void)close(lock->fd); /* unwritten, so errors do not matter */
         vxc_free(lock);
     }
 }
 
-/* Java can neither take nor test this kind of lock, which is the only one that vxcd 0.2.0 and older
- * have on DATA/lock. Such a node is recognized by its lock on the state beside that file. */
+/* Java can neither take nor test flock(), the only lock that vxcd 0.2.0 and older hold on
+ * DATA/lock. Such a node is detected by its lock on DATA/state/lock.mdb. */
 int flock(int fd, int operation)
 {
     const int state = vxc_host_open(fd, "../state/lock.mdb", 0);
     const int rc = state < 0 ? 0 : vxc_host_lock(state, FIRST_PROCESS_ID, 0, HOST_LOCK_TEST);
 
-    (void)vxc_host_close(state); /* never used, or not open */
+    (void)vxc_host_close(state); /* unwritten or not open, so errors do not matter */
     return vxc_host_result(rc == -EAGAIN ? rc : 0);
 }
 
-/* ---- no other process holds a mutex, and a full disk raises no SIGBUS ---- */
+/* ---- no-ops: no other process holds a mutex, and a full disk raises no SIGBUS ---- */
 
 void vxc_lmdb_lock_preserve(const struct vxc_lmdb_lock *lock)
 {

@@ -26,7 +26,7 @@ pid_t getpid(void)
     return vxc_host_process_id();
 }
 
-/* The page size is that of the state file; WebAssembly's is 64 KiB. */
+/* Reports the state file's page size, not WebAssembly's 64 KiB. */
 long sysconf(int name)
 {
     return name == _SC_PAGESIZE ? 4096 : vxc_host_result(-EINVAL);
@@ -38,7 +38,7 @@ ssize_t getrandom(void *bytes, size_t size, unsigned flags)
     return (ssize_t)size;
 }
 
-/* The clocks of CPU time are NULL. */
+/* The CPU time clocks are defined as NULL, and fail. */
 int clock_gettime(clockid_t clock, struct timespec *time)
 {
     const int64_t ns = clock == NULL ? 0 : vxc_host_time_ns(clock == CLOCK_REALTIME);
@@ -89,7 +89,7 @@ int vxc_fork_safe_open(int directory, const char *path, int flags)
 
 void vxc_fork_safe_unlock(int fd)
 {
-    (void)close(fd); /* nothing was written that matters */
+    (void)close(fd); /* a lock file has no data to lose */
 }
 
 unsigned vxc_close_on_fork(int fd)

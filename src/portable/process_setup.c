@@ -11,9 +11,9 @@
 #define USE_NATIVE                                                                                 \
     "run the native vxcd on Linux or in a container (see docs/developers/portable.md)"
 
-/* MiB of --memory that the node uses at most: the heap of the JVM holds several times as much */
+/* Upper limit for --memory; the JVM's heap needs several times as much. */
 enum { MEMORY_MIB_MAX = 256 };
-/* Java cannot read the limit of open files. This leaves half of macOS's 10,240 to the others. */
+/* Java cannot read the open file limit. This uses about half of macOS's 10,240. */
 enum { CONNECTIONS_MAX = 5000 };
 
 static const struct {
@@ -75,7 +75,7 @@ static int check_options(const struct vxc_config *config, struct vxc_error *err)
                : 0;
 }
 
-/* A refusal replaces any other error, whose remedy may be an option that is refused too. */
+/* An unsupported option is reported before any other error, whose remedy may be unsupported too. */
 int load_options(int argc, char **argv, struct vxc_config *config, struct vxc_error *err)
 {
     const int rv = vxc_config_load(argc, argv, config, err);

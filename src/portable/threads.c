@@ -4,7 +4,7 @@
 
 #include <sched.h>
 
-enum { STACK_SIZE = 1024 * 1024 }; /* bytes; as the main thread's. Only used pages take memory. */
+enum { STACK_SIZE = 1024 * 1024 }; /* bytes, like the main thread's; only used pages take memory */
 
 struct thread {
     char *stack_top; /* must be first: the host reads it */
@@ -14,7 +14,7 @@ struct thread {
     bool detached;
 };
 
-/* The first words of a pthread_mutex_t or pthread_cond_t, whose initializers are all zero. */
+/* Overlays a pthread_mutex_t or pthread_cond_t, whose initializers are all zero. */
 struct waitable {
     int waiters;
     bool locked;
@@ -47,7 +47,7 @@ int *vxc_portable_errno_address(void)
     return &errno;
 }
 
-/* May run on the stack that it frees, which stays valid until the next call that blocks. */
+/* May run on the stack that it frees, which stays valid until the next blocking call. */
 static void release(struct thread *t)
 {
     char *stack = t->stack_top - STACK_SIZE;
@@ -176,7 +176,7 @@ int pthread_mutex_unlock(pthread_mutex_t *mutex)
     return wake_all((struct waitable *)mutex);
 }
 
-/* ---- conditions ---- */
+/* ---- condition variables ---- */
 
 int pthread_cond_init(pthread_cond_t *condition, const pthread_condattr_t *attributes)
 {

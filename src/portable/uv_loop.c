@@ -1,4 +1,4 @@
-/* An iteration has libuv's phases: idle, prepare, I/O, check, close, timers. */
+/* A minimal libuv event loop, with libuv's phases: idle, prepare, I/O, check, close, timers. */
 #include "base/check.h"
 #include "base/minmax.h"
 #include "portable/events.h"
@@ -134,7 +134,7 @@ void uv_close(uv_handle_t *handle, uv_handle_cb on_close)
 
 /* ---- iterations ---- */
 
-/* In how many ms the handle is due; UINT64_MAX = only after an event. */
+/* Returns the ms until the handle is due; UINT64_MAX = only after an event. */
 static uint64_t due_in_ms(const uv_handle_t *handle)
 {
     if (!handle->active || (handle->type == UV_POLL && !vxc_events_is_readable(handle->fd))) {

@@ -1,4 +1,4 @@
-/* libuv's TCP listeners and streams. */
+/* libuv's TCP listeners and streams, on the JVM's sockets. */
 #include "base/check.h"
 #include "portable/host.h"
 
@@ -29,7 +29,7 @@ int uv_ip6_addr(const char *host, int port, struct sockaddr_in6 *address)
     return inet_pton(AF_INET6, host, &address->sin6_addr) == 1 ? 0 : -EINVAL;
 }
 
-/* Both families have the port in the same place. */
+/* Returns the IP address field. The port is at the same offset in both families. */
 static void *bytes_of(const struct sockaddr *address)
 {
     return address->sa_family == AF_INET ? (void *)&((struct sockaddr_in *)address)->sin_addr

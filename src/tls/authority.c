@@ -27,7 +27,7 @@ struct authority {
     EVP_PKEY *key;
     struct vxc_buffer text;    /* ca.crt */
     struct vxc_buffer refused; /* the text of refused_keys */
-    time_t now; /* one for all that it signs, so that `init` gives them the same expiry */
+    time_t now;                /* shared, so that all certificates of `init` expire together */
 };
 
 static void free_authority(struct authority *ca)
@@ -63,7 +63,7 @@ static int write_all(int fd, struct vxc_slice bytes)
     return fsync(fd) == 0 ? 0 : errno;
 }
 
-/* A file that is written beside its place, and then moved there as a whole. */
+/* A file that is written under a temporary name and then renamed atomically. */
 struct staged {
     char path[PATH_SIZE];
     char aside[PATH_SIZE + 8]; /* "" = nothing is staged */
@@ -93,7 +93,7 @@ static int stage(struct staged *file, const char *dir, const char *name, mode_t 
 
     (void)snprintf(file->path, sizeof file->path, "%s/%s", dir, name);
     (void)snprintf(file->aside, sizeof file->aside, "%s.new", file->path);
-    (void)unlink(file->aside); /* of a run that was cut off */
+    (void)unlink(file->aside); /* left by an interrupted run */
     fd = open(file->aside, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
     /* The service that reads the old file must be able to read the new one. */
     if (fd >= 0 && stat(file->path, &before) == 0 &&
@@ -192,7 +192,7 @@ static bool set_serial(X509 *certificate)
     if (RAND_bytes(bytes, sizeof bytes) != 1) {
         return false;
     }
-    bytes[0] = (unsigned char)((bytes[0] & 0x7f) | 0x40); /* positive, and always as long */
+    bytes[0] = (unsigned char)((bytes[0] & 0x7f) | 0x40); /* positive and of fixed length */
     number = BN_bin2bn(bytes, sizeof bytes, NULL);
     set = number != NULL && BN_to_ASN1_INTEGER(number, X509_get_serialNumber(certificate)) != NULL;
     BN_free(number);
@@ -212,7 +212,7 @@ static bool set_subject(X509 *certificate, const char *subject)
     return is_set;
 }
 
-/* All but extensions and signature. */
+/* Creates a certificate without extensions or a signature. */
 static X509 *begin_certificate(const char *subject, EVP_PKEY *key, time_t now, unsigned days)
 {
     X509 *certificate = X509_new();
@@ -238,7 +238,7 @@ static bool make_authority(struct authority *ca, unsigned days)
     if (ca->key == NULL || RAND_bytes(random, sizeof random) != 1) {
         return false;
     }
-    /* Two of them may stand in one ca.crt: no two have the same name. */
+    /* A random suffix distinguishes CAs that share a ca.crt. */
     (void)snprintf(subject, sizeof subject, "vertx-cluster CA %02x%02x%02x%02x", random[0],
                    random[1], random[2], random[3]);
     one = ca->certificate = begin_certificate(subject, ca->key, ca->now, days);
@@ -315,7 +315,7 @@ static int read_authority(const char *dir, struct authority *ca, struct vxc_erro
     return rv == VXC_ENOTFOUND ? VXC_EINVAL : rv;
 }
 
-/* Without memory to find out, a key counts as refused. */
+/* If the fingerprint cannot be computed, the key counts as refused. */
 static bool is_refused(const struct authority *ca, const X509 *certificate)
 {
     char key[VXC_TLS_FINGERPRINT_TEXT];
@@ -324,7 +324,7 @@ static bool is_refused(const struct authority *ca, const X509 *certificate)
                                     strstr((const char *)ca->refused.data, key) != NULL);
 }
 
-/* A certificate for the key in the folder; none if there is no key, or a refused one. */
+/* Issues a certificate for the existing key, unless that is missing or refused. */
 static int certify_old_key(const struct authority *ca, const char *folder, const char *name,
                            struct vxc_tls_issue *order, X509 **certificate, struct vxc_error *err)
 {
@@ -349,7 +349,7 @@ static int certify_old_key(const struct authority *ca, const char *folder, const
     return rv == VXC_ENOTFOUND ? 0 : rv;
 }
 
-/* Refusing the previous key takes its certificate, and a restore can undo an earlier refusal. */
+/* Saves the old certificate. It is needed to refuse the old key, even again after a restore. */
 static int keep_replaced(const char *folder, struct vxc_tls_issue *order, struct vxc_error *err)
 {
     STACK_OF(X509) *list = NULL;
@@ -367,7 +367,7 @@ static int keep_replaced(const char *folder, struct vxc_tls_issue *order, struct
     return rv;
 }
 
-/* Adds the authority to the folder's ca.crt if it is not there yet. The others stay. */
+/* Adds the CA to the directory's ca.crt if it is missing, and keeps the other CAs. */
 static int stage_authorities(struct staged *file, const struct authority *ca, const char *folder,
                              struct vxc_tls_issue *order, struct vxc_error *err)
 {
@@ -391,9 +391,9 @@ static int stage_authorities(struct staged *file, const struct authority *ca, co
     return rv;
 }
 
-/* All files are written before the first is moved: a failure, such as a full disk, changes nothing,
- * and key and certificate differ only between two renames. A reload at that moment keeps the pair
- * that it has. */
+/* All files are staged before the first rename, so a failure such as a full disk changes nothing.
+ * The key and certificate mismatch only between two renames, when a reload keeps its current
+ * pair. */
 static int issue(const struct authority *ca, const char *folder, const char *name,
                  struct vxc_tls_issue *order, struct vxc_error *err)
 {
@@ -436,7 +436,7 @@ static bool is_name(const char *name)
            strcmp(name, "ca") != 0;
 }
 
-/* "node" and "node.vxc.internal" are one: its folder is called by the first, it by the second. */
+/* Returns the index of a standard name, short ("node") or full ("node.vxc.internal"), or -1. */
 static int known_name(const char *name)
 {
     for (int i = 0; i < KNOWN_COUNT; i++) {
@@ -638,7 +638,7 @@ int vxc_tls_authority_record_refusal(const char *path, const char *key, struct v
     fd = open(record, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
     failure = fd < 0 ? errno : write_all(fd, vxc_slice_of_string(line));
     if (fd >= 0) {
-        (void)close(fd); /* it was flushed */
+        (void)close(fd); /* already synced */
     }
     return failure == 0 ? 0
                         : vxc_error_set(err, vxc_error_from_errno(failure), "%s: %s", record,

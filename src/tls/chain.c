@@ -41,8 +41,8 @@ bool vxc_tls_is_for_servers(X509 *certificate)
 
 /* ---- building ---- */
 
-/* Several certificates may exist for the key of one authority: a renewed one, or a cross-signed
- * one. Like a peer, prefer one that is valid now, then a trusted one, then the later expiry. */
+/* Several certificates may exist for one CA's key: a renewed one, or a cross-signed one. Like a
+ * peer, prefer one that is valid now, then a trusted one, then the later expiry. */
 static X509 *find_issuer(const struct vxc_tls_chain *chain, const STACK_OF(X509) * own,
                          const STACK_OF(X509) * ca, int64_t now_s)
 {
@@ -77,7 +77,7 @@ int vxc_tls_chain_build(struct vxc_tls_chain *chain, const STACK_OF(X509) * own,
     X509 *next = sk_X509_value(own, 0);
 
     *chain = (struct vxc_tls_chain){.path = sk_X509_new_null()};
-    while (next != NULL) { /* no certificate is taken twice */
+    while (next != NULL) { /* terminates, because no certificate is added twice */
         if (chain->path == NULL || X509_add_cert(chain->path, next, X509_ADD_FLAG_UP_REF) != 1) {
             return VXC_ENOMEM;
         }

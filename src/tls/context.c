@@ -12,8 +12,8 @@
 static const char *const names[VXC_TLS_FILES] = {"ca.crt", "tls.crt", "tls.key"};
 enum { CA, OWN, KEY };
 
-/* Whoever can write the key can be this side. Who can read it can, too, but containers often mount
- * it so: that is told, not refused. */
+/* Rejects a world-writable key. A world-readable one is also unsafe, but only gets a warning,
+ * because containers often mount it that way. */
 static int check_mode(const struct vxc_tls_context *context, struct vxc_error *err)
 {
     return (context->seen[KEY].st_mode & S_IWOTH) == 0
@@ -64,7 +64,7 @@ static int read_files(struct vxc_tls_context *context, EVP_PKEY **key, struct vx
     for (int file = 0; rv == 0 && file < count; file++) {
         rv = read_file(context, file, key, err);
     }
-    if (rv == VXC_ENOTFOUND) { /* it is the folder that is not one */
+    if (rv == VXC_ENOTFOUND) { /* a missing file makes the directory invalid */
         rv = VXC_EINVAL;
         if (err != NULL) {
             err->code = rv;
@@ -73,7 +73,7 @@ static int read_files(struct vxc_tls_context *context, EVP_PKEY **key, struct vx
     return rv;
 }
 
-/* What no client would accept, whatever it trusts and whatever the clock says. */
+/* Rejects a certificate that no client would accept, regardless of trust and dates. */
 static int check_server(const struct vxc_tls_context *context, struct vxc_error *err)
 {
     const struct vxc_tls_chain *chain = &context->chain;
@@ -148,8 +148,7 @@ static bool expires_before(const X509 *a, const X509 *b)
     return ASN1_TIME_compare(X509_get0_notAfter(a), X509_get0_notAfter(b)) < 0;
 }
 
-/* An old authority may stay in ca.crt beyond its expiry. Only with the last one does the other side
- * certainly fail. */
+/* An expired CA may remain in ca.crt. Peers certainly fail only when the last one expires. */
 static void find_expiry(struct vxc_tls_context *context)
 {
     const X509 *in_chain = vxc_tls_chain_first_to_expire(&context->chain);
@@ -167,13 +166,13 @@ static void find_expiry(struct vxc_tls_context *context)
     vxc_tls_label(first, context->expiry.name);
 }
 
-/* An authority between is enough in ca.crt: its own issuer need not be there. A client's
- * certificate may have any usage, for public authorities do not give out that of clients;
- * vxc_tls_judge() checks that of a node. */
+/* An intermediate CA in ca.crt is trusted without its root. A client's certificate may have any
+ * usage, because public CAs do not issue clientAuth; vxc_tls_verify_peer() checks a node's
+ * usage. */
 static bool set_up(SSL_CTX *ssl)
 {
     X509_VERIFY_PARAM *rules = SSL_CTX_get0_param(ssl);
-    char groups[] = VXC_TLS_GROUPS; /* the macro that takes them drops a const */
+    char groups[] = VXC_TLS_GROUPS; /* OpenSSL's macro casts away const */
 
     (void)SSL_CTX_set_options(ssl, SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION);
     (void)SSL_CTX_set_session_cache_mode(ssl, SSL_SESS_CACHE_OFF);
@@ -267,7 +266,7 @@ bool vxc_tls_context_is_current(const struct vxc_tls_context *context)
         }
         if (now.st_ino != seen->st_ino || now.st_size != seen->st_size ||
             !is_same_time(now.st_mtim, seen->st_mtim) ||
-            !is_same_time(now.st_ctim, seen->st_ctim)) { /* `cp -p` keeps the former */
+            !is_same_time(now.st_ctim, seen->st_ctim)) { /* `cp -p` preserves mtime */
             return false;
         }
     }

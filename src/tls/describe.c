@@ -24,7 +24,7 @@ static bool describe(const char *file, X509 *certificate, struct vxc_tls_certifi
            vxc_tls_key_fingerprint(certificate, one->key);
 }
 
-/* The own certificates, and those of ca.crt; either list may be NULL. */
+/* The certificates of tls.crt and ca.crt; either list may be NULL. */
 struct listing {
     const char *files[2];
     STACK_OF(X509) * lists[2];

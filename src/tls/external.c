@@ -10,7 +10,7 @@
 /* Third-party clients may be restricted to groups or a cipher that our own never need. */
 struct ssl_st *vxc_tls_external_create(const struct vxc_tls_context *context)
 {
-    char groups[] = EXTERNAL_GROUPS; /* the macro that takes them drops a const */
+    char groups[] = EXTERNAL_GROUPS; /* OpenSSL's macro casts away const */
     SSL *ssl = SSL_new(context->ssl);
 
     if (ssl != NULL &&
@@ -23,7 +23,7 @@ struct ssl_st *vxc_tls_external_create(const struct vxc_tls_context *context)
     return ssl;
 }
 
-/* By the rules of the context: its authorities, usages and clock. */
+/* Verifies the chain with the context's CAs and settings, and sets peer->problem. */
 static void judge(const struct vxc_tls_context *context, X509 *own, STACK_OF(X509) * between,
                   struct vxc_tls_shown *shown)
 {

@@ -13,14 +13,14 @@
 struct ssl_st; /* OpenSSL's SSL */
 
 struct vxc_tls_shown {
-    char names[2048];                           /* DNS and URI, with blanks between */
+    char names[2048];                           /* DNS and URI names, space-separated */
     char fingerprint[VXC_TLS_FINGERPRINT_TEXT]; /* SHA-256, in hex */
-    char key[VXC_TLS_FINGERPRINT_TEXT];         /* the same of its public key */
-    char problem[512];                          /* why it does not count, "" = it does */
+    char key[VXC_TLS_FINGERPRINT_TEXT];         /* SHA-256 of the public key, in hex */
+    char problem[512];                          /* why it is rejected; "" = valid */
 };
 
-/* Returns an object that the other library takes over, and that may outlive the context. NULL: out
- * of memory. */
+/* Returns an SSL object, or NULL if out of memory. The other library owns it, and it may outlive
+ * the context. */
 struct ssl_st *vxc_tls_external_create(const struct vxc_tls_context *context);
 
 /* Verifies the client's certificate against `context`, which may be newer than the connection.
@@ -28,7 +28,7 @@ struct ssl_st *vxc_tls_external_create(const struct vxc_tls_context *context);
 bool vxc_tls_external_verify(const struct vxc_tls_context *context, const struct ssl_st *ssl,
                              struct vxc_tls_shown *shown);
 
-/* Sends close_notify if the connection is intact and can take it without blocking. */
+/* Sends close_notify if the connection is intact and that does not block. */
 void vxc_tls_external_shutdown(struct ssl_st *ssl);
 
 /* Lets a new client context also negotiate TLS 1.2 and more groups. The rules of trust stay the

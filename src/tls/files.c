@@ -1,4 +1,4 @@
-/* Certificates and keys as they lie in files (PEM). */
+/* Reads certificates and keys from PEM files. */
 #include "tls/tls_internal.h"
 
 #include <errno.h>
@@ -36,7 +36,7 @@ static bool is_blank(uint8_t byte)
 
 /* Editors add byte order marks and CRLF, `cat` moves the marks into the middle, and YAML adds
  * indentation. OpenSSL would skip such a block without an error. A mark begins a file, so it ends
- * the line before it. The buffer must have room for two more bytes. */
+ * the line before it. The buffer needs capacity for two more bytes. */
 static void normalise(struct vxc_buffer *text)
 {
     static const uint8_t mark[] = {0xef, 0xbb, 0xbf};
@@ -92,16 +92,16 @@ int vxc_tls_read_file(const char *dir, const char *name, struct vxc_buffer *text
                              strerror(failure));
     }
     failure = fstat(fd, seen) != 0 ? errno : read_all(fd, text);
-    (void)close(fd); /* it was only read */
+    (void)close(fd); /* opened for reading */
     if (failure != 0) {
         return vxc_error_set(err, failure == ENOMEM ? VXC_ENOMEM : VXC_EINVAL, "%s: %s", path,
                              strerror(failure));
     }
-    normalise(text); /* the last read found nothing, and left the room reserved for it */
+    normalise(text); /* the final, empty read left its reserved space */
     return 0;
 }
 
-/* Does the text end within a BEGIN line? OpenSSL takes that for a comment. */
+/* Whether the text ends within a BEGIN line, which OpenSSL would treat as a comment. */
 static bool is_truncated(struct vxc_slice text)
 {
     static const char begin[] = "-----BEGIN ";
@@ -162,7 +162,7 @@ int vxc_tls_load_certificates(const char *dir, const char *name, STACK_OF(X509) 
     return rv;
 }
 
-/* Nobody is asked for a password. */
+/* Password callback that records the request and fails instead of prompting. */
 static int no_password(char *buffer, int size, int writing, void *data)
 {
     (void)writing;
@@ -177,7 +177,7 @@ int vxc_tls_read_key(const char *dir, const char *name, struct vxc_slice text, E
                      struct vxc_error *err)
 {
     BIO *bio = BIO_new_mem_buf(text.data, (int)text.size);
-    /* Without its empty line, which normalise() drops, OpenSSL does not see this header. */
+    /* Without its empty line, which normalize() drops, OpenSSL does not see this header. */
     bool is_locked = memmem(text.data, text.size, "4,ENCRYPTED", strlen("4,ENCRYPTED")) != NULL;
 
     ERR_clear_error();

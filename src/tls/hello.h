@@ -1,9 +1,10 @@
-/* What a connection begins with: a frame of ours, or a client's hello of TLS.
+/* Distinguishes a TLS ClientHello from a protocol frame by a connection's first bytes.
  *
- * A hello begins 16 03 0x LL LL 01 00 HH HH: kind and version of the record, its length, kind and
- * length of the hello. In a frame bytes 4 to 7 are the size, little-endian, and byte 8 is the
- * version, 1. Read as a frame a hello has more than 16 MiB, or another version, or it would be a
- * hello of one byte. So nothing is both. */
+ * A ClientHello begins 16 03 0x LL LL 01 00 HH HH: the record's type, version and length, then the
+ * hello's type and length. In a frame, bytes 4 to 7 are the little-endian size and byte 8 is the
+ * version, 1. Read as a frame, a ClientHello would exceed 16 MiB or have another version, unless it
+ * were one byte long. So no input is both.
+ */
 #ifndef VXC_TLS_HELLO_H
 #define VXC_TLS_HELLO_H
 
@@ -24,16 +25,17 @@ enum vxc_tls_beginning vxc_tls_look(struct vxc_slice bytes);
 /* The ALPN list in the ClientHello of a member. No server selects it. */
 #define VXC_TLS_MEMBER_ALPN "\010vxc-peer"
 
-/* Does this ClientHello contain that list? It proves nothing, and only orders the handshakes. */
+/* Whether a ClientHello contains VXC_TLS_MEMBER_ALPN. That is unauthenticated, and only prioritizes
+ * handshakes. */
 bool vxc_tls_claims_membership(struct vxc_slice hello);
 
-/* Bytes of the whole records at the front of `bytes`. */
+/* Size of the complete records at the start of `bytes`. */
 size_t vxc_tls_whole_records(struct vxc_slice bytes);
 
-/* Does this record say in the clear that there will be no handshake? */
+/* Whether the record is a plaintext alert, which aborts the handshake. */
 bool vxc_tls_is_alert(struct vxc_slice record);
 
-/* What a port without TLS answers to a hello: the alert "protocol version". */
+/* A plaintext port's response to a ClientHello: the alert protocol_version. */
 extern const struct vxc_slice vxc_tls_refusal;
 
 #endif

@@ -1,4 +1,4 @@
-/* Certificates in words: names, dates, and why one does not do. */
+/* Text about certificates: names, fingerprints, dates and verification errors. */
 #include "tls/tls_internal.h"
 
 #include <openssl/x509v3.h>
@@ -22,13 +22,13 @@ void vxc_tls_names(const X509 *certificate, char *text, size_t size)
         }
         bytes = ASN1_STRING_get0_data(name);
         length = (size_t)ASN1_STRING_length(name);
-        if (length + 2 > size - used) { /* with the blank and the end */
+        if (length + 2 > size - used) { /* plus the separator and the NUL */
             break;
         }
         if (used > 0) {
             text[used++] = ' ';
         }
-        for (size_t at = 0; at < length; at++) { /* nothing in it ends a line or a name */
+        for (size_t at = 0; at < length; at++) { /* replace spaces and unprintable bytes */
             text[used++] = (char)(bytes[at] > ' ' && bytes[at] < 127 ? bytes[at] : '?');
         }
         text[used] = '\0';
@@ -117,7 +117,7 @@ void vxc_tls_time_text(int64_t time_s, char text[VXC_TLS_TIME_TEXT])
 
 enum { SUBJECT_SIZE = 2 * VXC_TLS_LABEL_SIZE + 48 };
 
-/* The subject of a sentence about `culprit`. */
+/* Writes the phrase that names `culprit` at the start of a message. */
 static void put_subject(const X509 *leaf, const X509 *culprit, char text[SUBJECT_SIZE])
 {
     char own[VXC_TLS_LABEL_SIZE];

@@ -35,7 +35,7 @@ static bool covers_a_name_of(X509 *certificate, const X509 *other)
     return covers;
 }
 
-/* A node does not know which name its clients expect, only that it is one of its present names. */
+/* A node does not know which name its clients expect, only that it is one of its current names. */
 static int check_names(const struct vxc_tls_context *current, const struct vxc_tls_context *next,
                        struct vxc_error *err)
 {
@@ -87,7 +87,7 @@ int vxc_tls_context_check(const struct vxc_tls_context *context, struct vxc_erro
     return rv;
 }
 
-/* A certificate of a client that identifies nobody must not replace one that does. */
+/* A client certificate without a subjectAltName must not replace one that has it. */
 static int check_client_names(const struct vxc_tls_context *current,
                               const struct vxc_tls_context *next, struct vxc_error *err)
 {
@@ -139,14 +139,14 @@ static bool have_same_issuer(X509 *a, X509 *b)
 }
 
 /* Peers may trust an authority that is not in the local ca.crt, so the chain cannot always be
- * verified here. It then has to lead where the chain in use does, or to name its own root. That
- * catches a missing intermediate certificate, and the certificate of another cluster. */
+ * verified here. It must then lead to the same issuer as the current chain, or include its root.
+ * That catches a missing intermediate certificate, and the certificate of another cluster. */
 static int check_issuer(const struct vxc_tls_context *current, const struct vxc_tls_context *next,
                         struct vxc_error *err)
 {
     const int count = sk_X509_num(next->chain.path);
     const bool was_self_signed = current->chain.has_root && sk_X509_num(current->chain.path) == 1;
-    /* A node's ca.crt that loses the node's own authority is more often a mistake than a plan. */
+    /* A node's ca.crt that loses the node's own CA is usually a mistake. */
     const bool needs_root = next->side == VXC_TLS_SERVER && current->chain.is_trusted;
     char issuer[VXC_TLS_LABEL_SIZE];
 
@@ -177,11 +177,11 @@ static int check_replacement(const struct vxc_tls_context *current,
     if (rv != 0 || leaf_of(current) == NULL) {
         return rv;
     }
-    if (leaf_of(next) == NULL) { /* without them the client would have another identity */
+    if (leaf_of(next) == NULL) { /* the client would lose its identity */
         return vxc_error_set(err, VXC_EINVAL, "%s/tls.crt and tls.key are missing", next->dir);
     }
     if (vxc_tls_context_check(current, NULL) != 0) {
-        return 0; /* nothing is lost, and a change of ca.crt must still be possible */
+        return 0; /* the current one is invalid anyway, and ca.crt must stay replaceable */
     }
     rv = vxc_tls_context_check(next, err);
     if (rv == 0 && !current->is_denied) {
@@ -194,7 +194,7 @@ static int check_replacement(const struct vxc_tls_context *current,
     return rv;
 }
 
-/* When the last certificate of the chain becomes valid; 0 if all of them have. */
+/* The time at which the whole chain becomes valid; 0 if no start date is in the future. */
 static int64_t pending_until_s(const struct vxc_tls_context *context, int64_t now_s)
 {
     int64_t last_s = 0;

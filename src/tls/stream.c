@@ -14,18 +14,18 @@
 struct vxc_tls_stream {
     SSL *ssl;
     bool is_server;
-    bool is_judged;       /* a client that asked for a name */
-    char name[256];       /* which the other side must have */
-    char *problem;        /* what is wrong with its certificate; NULL = nothing */
-    uint64_t sealed;      /* records since the last new key, … */
-    uint64_t renew_after; /* … and how many there may be */
+    bool is_judged;       /* a client that requires `name` */
+    char name[256];       /* required in the peer's certificate */
+    char *problem;        /* defect of the peer's certificate; NULL = none */
+    uint64_t sealed;      /* records encrypted since the last key update */
+    uint64_t renew_after; /* records per key */
     bool no_memory;
-    struct vxc_slice in;    /* what the library reads, during a call */
-    struct vxc_buffer *out; /* where it writes, during a call that sends */
-    struct vxc_buffer late; /* written during another one: it goes with the next that sends */
+    struct vxc_slice in;    /* OpenSSL's input during a call */
+    struct vxc_buffer *out; /* OpenSSL's output during a call that can send */
+    struct vxc_buffer late; /* output produced while `out` is NULL; sent with the next encrypt */
 };
 
-/* ---- the library's way to our buffers ---- */
+/* ---- a BIO over the caller's buffers ---- */
 
 static int read_in(BIO *bio, char *to, int room)
 {
@@ -64,19 +64,19 @@ static long control(BIO *bio, int command, long number, void *data)
     return command == BIO_CTRL_FLUSH;
 }
 
-static BIO_METHOD *method; /* for the life of the process; NULL = there was no memory */
+static BIO_METHOD *method; /* never freed; NULL = out of memory */
 
 static void make_method(void)
 {
     method = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "vxc");
     if (method != NULL) {
-        (void)BIO_meth_set_read(method, read_in); /* they only store it */
+        (void)BIO_meth_set_read(method, read_in); /* these setters cannot fail */
         (void)BIO_meth_set_write(method, write_out);
         (void)BIO_meth_set_ctrl(method, control);
     }
 }
 
-/* ---- birth and death ---- */
+/* ---- creation and teardown ---- */
 
 /* RFC 6066 allows only host names in SNI: no IP address in any notation. */
 static bool is_host_name(const char *name)
@@ -131,7 +131,7 @@ int vxc_tls_stream_create(const struct vxc_tls_context *context, const char *nam
     }
     BIO_set_data(bio, stream);
     BIO_set_init(bio, 1);
-    SSL_set_bio(stream->ssl, bio, bio); /* it owns it now */
+    SSL_set_bio(stream->ssl, bio, bio); /* takes ownership of the BIO */
     (void)SSL_set_app_data(stream->ssl, stream);
     if (stream->is_server) {
         SSL_set_accept_state(stream->ssl);
@@ -160,7 +160,7 @@ void vxc_tls_stream_free(struct vxc_tls_stream *stream)
 }
 
 /* Before 3.0.14 OpenSSL frees the read buffer even if a record in it has only its header, or has
- * been read in part, and uses it afterwards (CVE-2024-4741). "RH": it waits for a header. */
+ * been read in part, and uses it afterwards (CVE-2024-4741). "RH" means that it awaits a header. */
 bool vxc_tls_stream_rest(struct vxc_tls_stream *stream)
 {
     return strcmp(SSL_rstate_string(stream->ssl), "RH") == 0 && SSL_has_pending(stream->ssl) == 0 &&
@@ -172,7 +172,7 @@ void vxc_tls_stream_renew_after(struct vxc_tls_stream *stream, uint64_t records)
     stream->renew_after = records;
 }
 
-/* ---- the other side's certificate ---- */
+/* ---- the peer's certificate ---- */
 
 int vxc_tls_judge(X509_STORE_CTX *shown, void *data)
 {
@@ -198,7 +198,7 @@ int vxc_tls_judge(X509_STORE_CTX *shown, void *data)
     stream->problem = vxc_strdup(text);
     if (stream->problem == NULL) {
         stream->no_memory = true;
-        return 0; /* it must not look like a good one */
+        return 0; /* fail, or the certificate would appear valid */
     }
     return stream->is_server || !stream->is_judged;
 }
@@ -279,10 +279,10 @@ bool vxc_tls_stream_binding(const struct vxc_tls_stream *stream,
                                       sizeof label - 1, NULL, 0, 0) == 1;
 }
 
-/* ---- bytes ---- */
+/* ---- handshake and records ---- */
 
-/* The queue belongs to the thread, and so to the program around us, too. An empty one is left
- * alone: to clear it takes as long as a small record does. */
+/* OpenSSL's error queue is per thread, so the host program shares it. Clearing costs as much as a
+ * small record, so an empty queue is skipped. */
 static void forget_errors(void)
 {
     if (ERR_peek_error() != 0) {
@@ -290,7 +290,7 @@ static void forget_errors(void)
     }
 }
 
-/* What was written when nothing could be sent. */
+/* Moves the deferred output to `out`. */
 static int send_late(struct vxc_tls_stream *stream, struct vxc_buffer *out)
 {
     const int rv = vxc_buffer_append(out, stream->late.data, stream->late.size);
@@ -356,8 +356,7 @@ int vxc_tls_open(struct vxc_tls_stream *stream, struct vxc_slice *in, void *to, 
     forget_errors();
     stream->in = *in;
     *got = 0;
-    /* With nothing left to read the library would only find that out, which takes it as long as a
-     * small record does. */
+    /* Skips the final read if no input is left, because it costs as much as a small record. */
     while (rv == 0 && *got < room &&
            (*got == 0 || stream->in.size > 0 || SSL_pending(stream->ssl) > 0)) {
         size_t more = 0;
@@ -379,10 +378,10 @@ int vxc_tls_open(struct vxc_tls_stream *stream, struct vxc_slice *in, void *to, 
     if (rv != 0) {
         forget_errors();
     }
-    return *got > 0 ? 0 : rv; /* the end comes again */
+    return *got > 0 ? 0 : rv; /* the next call repeats the error */
 }
 
-/* The library sends the new key with the next bytes. */
+/* Requests a key update when due. OpenSSL sends it with the next write. */
 static void renew_key(struct vxc_tls_stream *stream, size_t size)
 {
     stream->sealed += size / VXC_TLS_RECORD_SIZE_MAX + 1;

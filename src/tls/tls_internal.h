@@ -1,4 +1,4 @@
-/* What the files of this folder share; nobody else includes this. */
+/* Declarations private to src/tls. */
 #ifndef VXC_TLS_TLS_INTERNAL_H
 #define VXC_TLS_TLS_INTERNAL_H
 
@@ -21,25 +21,25 @@
 /* ---- chain.c ---- */
 
 struct vxc_tls_chain {
-    STACK_OF(X509) * path; /* the own certificate, then each one's issuer; NULL = there is none */
-    bool is_trusted;       /* one of them is in ca.crt */
-    bool has_root;         /* the last one is self-signed */
+    STACK_OF(X509) * path; /* the local certificate, then its issuers; NULL = none */
+    bool is_trusted;       /* a certificate of the path is in ca.crt */
+    bool has_root;         /* the last certificate is self-signed */
 };
 
-/* Follows the first certificate of `own` through both lists; `ca` may be NULL. The chain needs
+/* Builds the chain of the first certificate of `own` from both lists; `ca` may be NULL. Call
  * vxc_tls_chain_deinit() even after VXC_ENOMEM. */
 int vxc_tls_chain_build(struct vxc_tls_chain *chain, const STACK_OF(X509) * own,
                         const STACK_OF(X509) * ca, int64_t now_s);
 void vxc_tls_chain_deinit(struct vxc_tls_chain *chain);
 X509 *vxc_tls_chain_top(const struct vxc_tls_chain *chain);
 X509 *vxc_tls_chain_first_to_expire(const struct vxc_tls_chain *chain);
-/* Would a peer that trusts the top accept the path, dates aside? */
+/* Whether a peer that trusts the top certificate would accept the path, ignoring dates. */
 bool vxc_tls_chain_is_sound(const struct vxc_tls_chain *chain, char *why, size_t size);
 
 /* X509_V_OK, X509_V_ERR_CERT_HAS_EXPIRED or X509_V_ERR_CERT_NOT_YET_VALID. */
 int vxc_tls_check_dates(const X509 *certificate, int64_t now_s);
 bool vxc_tls_contains(const STACK_OF(X509) * list, const X509 *certificate);
-/* Do its key usage and extended key usage allow it to authenticate a node? */
+/* Whether the key usage and extended key usage allow server authentication. */
 bool vxc_tls_is_for_servers(X509 *certificate);
 #define VXC_TLS_NOT_FOR_SERVERS                                                                    \
     "is not a server certificate: a node needs the usages serverAuth and digitalSignature"
@@ -51,15 +51,15 @@ enum { VXC_TLS_FILES = 3 }; /* ca.crt, tls.crt, tls.key */
 struct vxc_tls_context {
     SSL_CTX *ssl;
     enum vxc_tls_side side;
-    bool is_dialer;                  /* of a member */
+    bool is_dialer;                  /* for a member's outgoing peer connections */
     char *dir;                       /* as given, for messages */
     char *absolute_dir;              /* for later checks of the files */
-    struct stat seen[VXC_TLS_FILES]; /* the files as they were read; st_ino 0 = not there */
+    struct stat seen[VXC_TLS_FILES]; /* as last read; st_ino 0 = missing */
     STACK_OF(X509) * ca;
-    STACK_OF(X509) * own; /* all of tls.crt; NULL = there is none */
+    STACK_OF(X509) * own; /* all of tls.crt; NULL = none */
     struct vxc_tls_chain chain;
     struct vxc_tls_expiry expiry;
-    int64_t due_s;  /* when the refused replacement becomes valid, since 1970; 0 = none waits */
+    int64_t due_s;  /* Unix time at which a rejected replacement becomes valid; 0 = none */
     bool is_denied; /* see vxc_tls_context_mark_denied() */
 };
 
@@ -68,50 +68,50 @@ const char *vxc_tls_file_of(const struct vxc_tls_context *context, const X509 *c
 
 /* ---- stream.c ---- */
 
-/* Judges what the other side has shown (a callback of the library). */
+/* OpenSSL callback that verifies the peer's certificate chain. */
 int vxc_tls_judge(X509_STORE_CTX *shown, void *data);
 
 /* ---- files.c ---- */
 
-/* Reads DIR/NAME; *seen is what it was. The text is normalised: no byte order marks, no white space
- * around lines, LF after each, and a NUL behind the end. VXC_ENOTFOUND: it is not there. */
+/* Reads DIR/NAME and its metadata. The text is normalized: no byte order marks, trimmed lines that
+ * end in LF, and a final NUL. VXC_ENOTFOUND if the file is missing. */
 int vxc_tls_read_file(const char *dir, const char *name, struct vxc_buffer *text, struct stat *seen,
                       struct vxc_error *err);
-/* All certificates of a text, in their order. VXC_EINVAL names the file. */
+/* Parses all certificates of a PEM text, in order. VXC_EINVAL names the file. */
 int vxc_tls_read_certificates(const char *dir, const char *name, struct vxc_slice text,
                               STACK_OF(X509) * *list, struct vxc_error *err);
-/* Both steps at once. */
+/* Reads a file and parses its certificates. */
 int vxc_tls_load_certificates(const char *dir, const char *name, STACK_OF(X509) * *list,
                               struct vxc_error *err);
 int vxc_tls_read_key(const char *dir, const char *name, struct vxc_slice text, EVP_PKEY **key,
                      struct vxc_error *err);
 
-/* Frees a text that may hold a private key. */
+/* Zeroes and frees a buffer that may hold a private key. */
 void vxc_tls_wipe(struct vxc_buffer *text);
 
-/* What went wrong last in the library, in words. */
+/* Describes OpenSSL's last error. */
 const char *vxc_tls_reason(void);
 
 /* ---- names.c ---- */
 
-/* The DNS and URI names of a certificate with blanks between, cut where there is no room. */
+/* A certificate's DNS and URI names, space-separated and truncated to fit. */
 void vxc_tls_names(const X509 *certificate, char *text, size_t size);
-/* SHA-256 of a certificate, in hex. False: there is no memory. */
+/* SHA-256 of a certificate, in hex. Returns false if out of memory. */
 bool vxc_tls_fingerprint(const X509 *certificate, char text[VXC_TLS_FINGERPRINT_TEXT]);
-/* The same of its public key (the DER SubjectPublicKeyInfo). */
+/* SHA-256 of the certificate's DER SubjectPublicKeyInfo, in hex. */
 bool vxc_tls_key_fingerprint(const X509 *certificate, char text[VXC_TLS_FINGERPRINT_TEXT]);
 /* The first common name, truncated to fit; "" = there is none. */
 void vxc_tls_common_name(const X509_NAME *name, char *text, size_t size);
-/* What a message calls a certificate: its names, or else its subject. Printable ASCII. */
+/* Names a certificate in a message, in printable ASCII: its names, or else its subject. */
 void vxc_tls_label(const X509 *certificate, char text[VXC_TLS_LABEL_SIZE]);
 void vxc_tls_name_label(const X509_NAME *name, char text[VXC_TLS_LABEL_SIZE]);
 int64_t vxc_tls_time(const ASN1_TIME *time); /* seconds since 1970 */
 /* "2036-12-21 21:12 UTC" */
 enum { VXC_TLS_TIME_TEXT = 32 };
 void vxc_tls_time_text(int64_t time_s, char text[VXC_TLS_TIME_TEXT]);
-/* Why a verification failed, and at which certificate of the chain. */
+/* Describes why a verification failed, and at which certificate. */
 void vxc_tls_explain(const X509_STORE_CTX *check, const char *expected, char *text, size_t size);
-/* The same for a verdict of vxc_tls_check_dates() on `culprit`, which is `leaf` or an issuer. */
+/* Describes a failure of vxc_tls_check_dates() on `culprit`, which is `leaf` or an issuer. */
 void vxc_tls_explain_dates(const X509 *leaf, const X509 *culprit, int verdict, char *text,
                            size_t size);
 

@@ -4,8 +4,8 @@
 
 #include <assert.h>
 
-/* What is left to read. Kept apart from struct vxc_reader so that the compiler sees every step of
- * the loop below: a map_get costs a few nanoseconds. */
+/* The unread input. Simpler than struct vxc_reader, so that the compiler can optimize the decode
+ * loop: a map_get costs a few nanoseconds. */
 struct cursor {
     const uint8_t *at;
     const uint8_t *end;
@@ -16,7 +16,7 @@ static inline size_t left(const struct cursor *c)
     return (size_t)(c->end - c->at);
 }
 
-/* Bytes without an address get one, so that no arithmetic is done on a null pointer. */
+/* Substitutes a dummy address for NULL, to avoid arithmetic on a null pointer. */
 static struct cursor cursor_of(struct vxc_slice bytes)
 {
     static const uint8_t nothing[1];
@@ -93,8 +93,7 @@ static inline bool take_bytes(struct cursor *c, struct vxc_slice *v)
 
 /* ---- lists ---- */
 
-/* The least that one item takes: a count beyond left/least is refused before the items are looked
- * at. */
+/* The smallest encoded item, used to reject an impossible count before reading any items. */
 static size_t item_size_min(enum vxc_field_type type)
 {
     switch (type) {
@@ -163,7 +162,7 @@ static bool skip_item(struct cursor *c, enum vxc_field_type type)
     }
 }
 
-/* Ends a walker's step: what stands before the cursor has been taken off the list. */
+/* Removes the item that the cursor has just passed from the list. */
 static bool advance(struct vxc_list *list, const struct cursor *c)
 {
     list->count--;
@@ -304,7 +303,6 @@ int vxc_fields_decode(const struct vxc_field_schema *fields, size_t count, bool 
 
 /* ---- writing fields ---- */
 
-/* Adds up without wrapping: SIZE_MAX, once reached, stays. */
 static size_t add(size_t a, size_t b)
 {
     return a > SIZE_MAX - b ? SIZE_MAX : a + b;
@@ -333,7 +331,7 @@ static size_t encoded_size(enum vxc_field_type type, const void *field)
     case VXC_TYPE_OPERATIONS:
         return add(4, ((const struct vxc_list *)field)->raw.size);
     default:
-        return field_size(type); /* numbers travel as they are stored */
+        return field_size(type); /* numbers have the same size on the wire */
     }
 }
 

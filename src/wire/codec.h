@@ -1,11 +1,9 @@
-/* The codec under messages and operations: fields of a struct, described by a schema, to bytes and
- * back.
+/* Schema-driven encoding and decoding of struct fields, for messages and sync operations.
  *
- * A schema is an array of (name, type, offset); the functions below walk it. Values are
- * little-endian and stand one after the other without tags; docs/reference/protocol.md has the
- * encoding of each type. Decoding is the first thing that touches bytes of strangers: every length
- * is compared with what is left before it is used, every count with the least that so many items
- * take, and nothing is allocated.
+ * A schema is an array of (name, type, offset). Values are little-endian and consecutive, without
+ * tags; docs/reference/protocol.md has each type's encoding. Decoding handles untrusted input:
+ * every length and count is checked against the remaining bytes before use, and nothing is
+ * allocated.
  */
 #ifndef VXC_WIRE_CODEC_H
 #define VXC_WIRE_CODEC_H
@@ -17,7 +15,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* A validated list: `count` items stand encoded one after the other in raw (without the count). */
+/* A validated list. `raw` holds the `count` encoded items, without the count. */
 struct vxc_list {
     uint32_t count;
     struct vxc_slice raw;
@@ -75,28 +73,26 @@ struct vxc_field_schema {
 
 /* ---- lists ---- */
 
-/* Walkers: take the next item off *list; false at the end. */
+/* Iterators: each removes the next item from *list, and returns false at the end. */
 bool vxc_list_next_item(struct vxc_list *list, struct vxc_slice *item);
 bool vxc_list_next_pair(struct vxc_list *list, struct vxc_slice *first, struct vxc_slice *second);
 bool vxc_list_next_multi(struct vxc_list *list, struct vxc_slice *key, struct vxc_list *items);
 bool vxc_list_next_message(struct vxc_list *list, uint16_t *kind, struct vxc_slice *payload);
 
-/* Reads a list that stands encoded with its count in front (as the state machine gives them). 0 or
- * VXC_EPROTO. */
+/* Parses a count-prefixed list, as the state machine returns it. Errors: VXC_EPROTO. */
 int vxc_list_read_items(struct vxc_slice encoded, struct vxc_list *list);
 
 /* ---- fields ---- */
 
-/* Reads `count` fields off *rest into the struct at `out`. With `open_end` the fields that are
- * missing because *rest ends before them read as zero, absent or empty. VXC_EPROTO leaves *rest
- * alone. */
+/* Decodes `count` fields from *rest into the struct at `out`. With `allow_missing`, fields past the
+ * end of *rest read as zero, absent or empty. On VXC_EPROTO, *rest is unchanged. */
 int vxc_fields_decode(const struct vxc_field_schema *fields, size_t count, bool open_end,
                       struct vxc_slice *rest, void *out);
 
-/* Bytes that write will need. SIZE_MAX when a byte field is too long for its u32 length. */
+/* The encoded size, or SIZE_MAX if a byte field is too long for its u32 length. */
 size_t vxc_fields_size(const struct vxc_field_schema *fields, size_t count, const void *in);
 
-/* Writes the fields to `at`, where vxc_fields_size() bytes of room are, and returns the end. */
+/* Encodes the fields to `at`, which has vxc_fields_size() bytes of space. Returns the end. */
 uint8_t *vxc_fields_write(const struct vxc_field_schema *fields, size_t count, const void *in,
                           uint8_t *at);
 

@@ -14,7 +14,7 @@ enum {
     AT_REQUEST_ID = 12
 };
 
-/* Stands in the checksum of a frame that was begun; its size is still 0, which no frame has. */
+/* Placeholder checksum of an unfinished frame, whose size field is still 0. */
 #define OPEN_FRAME 0x4e45504fu
 
 static_assert(VXC_FRAME_HEADER_SIZE == AT_REQUEST_ID + 4, "the header is packed");
@@ -29,7 +29,7 @@ static uint32_t checksum_of(const uint8_t *frame, uint32_t size)
     return vxc_crc32(0, frame + AT_SIZE, (is_fragment ? VXC_FRAME_HEADER_SIZE : size) - AT_SIZE);
 }
 
-/* Header and sequence head of a frame of `size` bytes, of which `bytes` holds at least these. */
+/* Parses the header, sequence and floor of a frame of `size` bytes. `bytes` must contain them. */
 static int read_heads(struct vxc_slice bytes, uint32_t size, struct vxc_frame *frame)
 {
     const uint8_t *p = bytes.data;
@@ -88,7 +88,8 @@ int vxc_frame_decode(struct vxc_slice bytes, uint32_t size_max, struct vxc_frame
     if (bytes.size < size) {
         return VXC_EBUSY;
     }
-    /* The checksum comes before the version: a flipped bit is damage, not a newer client. */
+    /* The checksum is checked before the version: a flipped bit is corruption, not a newer
+     * client. */
     if (checksum_of(p, size) != vxc_load_u32(p + AT_CHECKSUM)) {
         return VXC_ECRC;
     }
@@ -135,7 +136,7 @@ size_t vxc_frame_begin(struct vxc_buffer *out, uint8_t flags, uint16_t kind, uin
 
     vxc_check((flags & VXC_FRAME_SEQUENCED) == 0);
     write_header(header, flags, kind, request_id);
-    (void)vxc_buffer_append(out, header, sizeof header); /* finish sees when it is not there */
+    (void)vxc_buffer_append(out, header, sizeof header); /* finish detects a failure */
     return offset;
 }
 
@@ -148,7 +149,7 @@ size_t vxc_frame_begin_sequenced(struct vxc_buffer *out, uint8_t flags, uint16_t
     write_header(header, (uint8_t)(flags | VXC_FRAME_SEQUENCED), kind, request_id);
     vxc_store_u64(header + VXC_FRAME_HEADER_SIZE, sequence);
     vxc_store_u64(header + VXC_FRAME_HEADER_SIZE + 8, floor);
-    (void)vxc_buffer_append(out, header, sizeof header); /* as above */
+    (void)vxc_buffer_append(out, header, sizeof header); /* finish detects a failure */
     return offset;
 }
 
@@ -159,7 +160,7 @@ void vxc_frame_cancel(struct vxc_buffer *out, size_t offset)
     }
 }
 
-/* Did begin find the room for its header? */
+/* Whether vxc_frame_begin() succeeded in appending the header. */
 static bool was_begun(const struct vxc_buffer *out, size_t offset)
 {
     if (out->size < offset || out->size - offset < VXC_FRAME_HEADER_SIZE) {
@@ -169,8 +170,8 @@ static bool was_begun(const struct vxc_buffer *out, size_t offset)
            vxc_load_u32(out->data + offset + AT_SIZE) == 0;
 }
 
-/* Gives the frame at `offset` its size, `more` bytes of which are not in `out`. The frame is taken
- * back on failure. */
+/* Writes the size of the frame at `offset`, counting `more` bytes that are not in `out`. Removes
+ * the frame on failure. */
 static int close_frame(struct vxc_buffer *out, size_t offset, size_t more, uint32_t size_max)
 {
     int rv = 0;
@@ -208,7 +209,7 @@ int vxc_frame_finish_around(struct vxc_buffer *out, size_t offset, struct vxc_sl
     return 0;
 }
 
-/* The same without a hole, in one pass: every reply comes by here. */
+/* Hot path for every reply: checksums in one pass, unlike vxc_frame_finish_around(). */
 int vxc_frame_finish(struct vxc_buffer *out, size_t offset)
 {
     return vxc_frame_finish_within(out, offset, VXC_FRAME_SIZE_MAX);

@@ -6,7 +6,7 @@
 
 #include <assert.h>
 
-/* Extensions may gain fields at their end, so older ones lack some; the original kinds never
+/* Extensions may gain trailing fields, which older senders omit. The original kinds never
  * change. */
 enum { EXTENSION_FIRST = 100, PAYLOAD_SIZE_MAX = VXC_FRAME_SIZE_MAX - VXC_FRAME_HEADER_SIZE };
 
@@ -63,7 +63,7 @@ VXC_REQUEST_MAP(C, R, S, A)
 #undef A
 #undef F
 
-/* Each list ends with a row that is not counted, because a list may be empty. */
+/* Each array ends with an uncounted dummy row, because C forbids empty arrays. */
 #define F(owner, TYPE, name) {#name, VXC_TYPE_##TYPE, offsetof(struct vxc_msg_##owner, name)},
 #define M(kind, NAME, name, role, reply)                                                           \
     static const struct vxc_field_schema fields_of_##name[] = {                                    \
@@ -209,7 +209,7 @@ int vxc_message_encode_around(const struct vxc_message *message, struct vxc_slic
     return 0;
 }
 
-/* Ends the frame that was begun at `offset` with the message as its payload. */
+/* Appends the message as the payload of the frame at `offset`, and finishes the frame. */
 static int finish_with(const struct vxc_message *message, size_t offset, struct vxc_buffer *out)
 {
     int rv = vxc_message_encode(message, out);

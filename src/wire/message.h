@@ -3,9 +3,9 @@
  *     struct vxc_message m;
  *     if (vxc_message_decode(frame.kind, frame.payload, &m) == 0) … m.map_put.key …
  *
- * Decoded slices and lists borrow from the payload. Lists are validated by decode (every length
- * checked, counts bounded by the bytes that are there) and walked with the iterators of codec.h and
- * operations.h; nothing is allocated. docs/contributing.md describes how to add a message.
+ * Decoded slices and lists borrow from the payload. Lists are validated by decode and traversed
+ * with the iterators of codec.h and operations.h; nothing is allocated. docs/contributing.md
+ * describes how to add a message.
  */
 #ifndef VXC_WIRE_MESSAGE_H
 #define VXC_WIRE_MESSAGE_H
@@ -23,7 +23,7 @@ enum vxc_message_kind {
 #define M(kind, NAME, name, role, reply) VXC_KIND_##NAME = (kind),
     VXC_MESSAGE_MAP(M)
 #undef M
-        VXC_KIND_PEER_LAST = 399, /* of what nodes say to each other, now or ever */
+        VXC_KIND_PEER_LAST = 399, /* end of the range reserved for peer messages */
 };
 
 /* Two calls are not named after their operations. */
@@ -49,29 +49,28 @@ struct vxc_message {
     };
 };
 
-/* VXC_EKIND for an unknown kind, VXC_EPROTO for a payload that does not parse: then *message holds
- * nothing of use. Extensions (kind ≥ 100): fields missing at the end read as zero/absent/empty;
- * trailing bytes are skipped. Kinds 1–74: all fields must be there; trailing bytes are skipped. */
+/* Decodes a payload and ignores trailing bytes. Missing trailing fields read as zero, absent or
+ * empty in extensions (kind >= 100), and are an error in kinds 1 to 74. Errors: VXC_EKIND,
+ * VXC_EPROTO; *message is then undefined. */
 int vxc_message_decode(uint16_t kind, struct vxc_slice payload, struct vxc_message *message);
 
-/* Appends the payload of message->kind; on failure nothing. VXC_EKIND, VXC_ENOMEM, VXC_ETOOBIG for
- * a payload that no frame could carry. */
+/* Appends the payload, or nothing on failure. Errors: VXC_EKIND, VXC_ENOMEM, VXC_ETOOBIG (exceeds a
+ * frame). */
 int vxc_message_encode(const struct vxc_message *message, struct vxc_buffer *out);
 
-/* The same without the bytes of the field that is `hole` (the very slice: address and size): they
- * belong at offset *hole_at of `out`, and travel from where they lie. VXC_EINVAL when no field is
- * it. */
+/* Like vxc_message_encode(), but does not copy the field whose slice is `hole` (same address and
+ * size). The sender inserts those bytes at offset *hole_at of `out`. VXC_EINVAL if no field
+ * matches. */
 int vxc_message_encode_around(const struct vxc_message *message, struct vxc_slice hole,
                               struct vxc_buffer *out, size_t *hole_at);
 
 /* Bytes that encode would append; 0 for an unknown kind. */
 size_t vxc_message_payload_size(const struct vxc_message *message);
 
-/* A whole frame: begin, encode, finish; on failure nothing is appended. VXC_EKIND, VXC_ENOMEM,
- * VXC_ETOOBIG. */
+/* Appends a complete frame, or nothing on failure. Errors: VXC_EKIND, VXC_ENOMEM, VXC_ETOOBIG. */
 int vxc_message_frame(const struct vxc_message *message, uint8_t flags, uint32_t request_id,
                       struct vxc_buffer *out);
-/* The same with a sequence head. */
+/* Like vxc_message_frame(), with sequence and floor. */
 int vxc_message_frame_sequenced(const struct vxc_message *message, uint8_t flags,
                                 uint32_t request_id, uint64_t sequence, uint64_t floor,
                                 struct vxc_buffer *out);
@@ -79,7 +78,7 @@ int vxc_message_frame_sequenced(const struct vxc_message *message, uint8_t flags
 /* ---- the schema, for documentation, vectors and tests ---- */
 
 enum vxc_message_role {
-    VXC_ROLE_READ,  /* a request that changes nothing and takes no place in the log */
+    VXC_ROLE_READ,  /* a request that changes nothing and adds no log entry */
     VXC_ROLE_WRITE, /* any other request */
     VXC_ROLE_REPLY,
     VXC_ROLE_EVENT,
@@ -90,14 +89,14 @@ struct vxc_message_schema {
     uint16_t kind;
     const char *name; /* "map_put" */
     enum vxc_message_role role;
-    uint8_t right;  /* of a request: the VXC_LEVEL_BIT that it asks for; else 0 */
+    uint8_t right;  /* the VXC_LEVEL_BIT that a request requires; otherwise 0 */
     uint16_t reply; /* kind of the usual reply, 0 = none */
     uint16_t fields_count;
     const struct vxc_field_schema *fields;
 };
 
 const struct vxc_message_schema *vxc_message_schema(uint16_t kind); /* NULL when unknown */
-/* The kind is a request of this release. */
+/* Whether this release knows the kind as a request. */
 bool vxc_message_is_request(uint16_t kind);
 const struct vxc_message_schema *vxc_message_schemas(size_t *count);
 
@@ -125,7 +124,7 @@ static inline bool vxc_message_has(uint16_t kind, unsigned traits)
 /* Whether the transaction has a condition on a lock, which needs state format 6. */
 bool vxc_message_compares_lock(const struct vxc_msg_transaction *transaction);
 
-/* Absent for UINT64_MAX. */
+/* Converts a number to an optional field; UINT64_MAX means absent. */
 static inline vxc_field_OPT_U64 vxc_optional_number(uint64_t number)
 {
     return (vxc_field_OPT_U64){.present = number != UINT64_MAX,

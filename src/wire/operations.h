@@ -1,4 +1,4 @@
-/* State-sync operations: what the message state_sync (kind 73) carries, generated from message.def.
+/* State-sync operations: the payload of state_sync (kind 73), generated from message.def.
  *
  *     struct vxc_sync_operation o;
  *     while (vxc_list_next_sync(&m.state_sync.operations, &o)) … o.map_updated.key …
@@ -39,16 +39,15 @@ struct vxc_sync_operation {
     };
 };
 
-/* Takes the next operation off *rest. VXC_EPROTO for an unknown tag or a short field: the length of
- * an unknown operation is not known, so nothing behind it can be read either; *rest is left alone.
- */
+/* Decodes the next operation and advances *rest. On VXC_EPROTO (unknown tag or truncated field)
+ * *rest is unchanged: operations have no length prefix, so none can be skipped. */
 int vxc_sync_decode(struct vxc_slice *rest, struct vxc_sync_operation *operation);
 
-/* Appends tag and fields; on failure nothing. VXC_EINVAL for an unknown tag, VXC_ENOMEM,
+/* Appends the tag and fields, or nothing on failure. Errors: VXC_EINVAL (unknown tag), VXC_ENOMEM,
  * VXC_ETOOBIG. */
 int vxc_sync_encode(const struct vxc_sync_operation *operation, struct vxc_buffer *out);
 
-/* Walker of a decoded OPERATIONS list: takes the next one off *list; false at the end. */
+/* Removes the next operation from a decoded OPERATIONS list. Returns false at the end. */
 bool vxc_list_next_sync(struct vxc_list *list, struct vxc_sync_operation *operation);
 
 struct vxc_sync_schema {
@@ -58,7 +57,7 @@ struct vxc_sync_schema {
     const struct vxc_field_schema *fields;
 };
 
-/* By tag, without gaps. */
+/* Returns the schemas, indexed by tag. */
 const struct vxc_sync_schema *vxc_sync_schemas(size_t *count);
 
 #endif

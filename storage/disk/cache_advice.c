@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 enum {
-    ADVICE_BYTES_MIN = 128 * 1024, /* that one MADV_WILLNEED reads, with Linux's default settings */
+    ADVICE_BYTES_MIN = 128 * 1024, /* one MADV_WILLNEED reads at least this much by default */
     PAGE_BYTES_MIN = 4096,
 };
 
@@ -37,7 +37,7 @@ static void request(uintptr_t at, size_t size)
 
 void vxc_cache_advice_will_need(int fd, uint64_t offset, uint64_t size)
 {
-    for (uint64_t done = 0; done < size; done += ADVICE_BYTES_MIN) { /* as in request() */
+    for (uint64_t done = 0; done < size; done += ADVICE_BYTES_MIN) { /* as in advise_will_need() */
         (void)posix_fadvise(fd, (off_t)(offset + done), (off_t)(size - done), POSIX_FADV_WILLNEED);
     }
 }

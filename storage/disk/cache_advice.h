@@ -1,5 +1,6 @@
-/* Reading parts of a file into the page cache before they are needed.
- * This is only advice: nothing waits or fails. */
+/* Asks the kernel to read parts of a file into the page cache before they are needed. This is only
+ * advice: no function waits or fails.
+ */
 #ifndef VXC_STORAGE_DISK_CACHE_ADVICE_H
 #define VXC_STORAGE_DISK_CACHE_ADVICE_H
 
@@ -8,7 +9,7 @@
 
 enum { VXC_CACHE_ADVICE_BYTES_MAX = 1024 * 1024 }; /* larger requests are no faster */
 
-/* Starts to read the uncached pages of a range, in large requests. */
+/* Starts to read the uncached pages of a mapped range, in large requests. */
 void vxc_cache_advice_will_need_mapped(const void *address, size_t size);
 void vxc_cache_advice_will_need(int fd, uint64_t offset, uint64_t size);
 

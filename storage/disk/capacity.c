@@ -18,7 +18,7 @@ struct vxc_capacity vxc_capacity_of(const char *path)
                                  .free = (uint64_t)fs.f_bavail * fs.f_frsize};
 }
 
-/* In whole MiB, so that it does not vary where the reported size does (ZFS). */
+/* Rounds down to whole MiB, so that the result is stable where the reported size varies (ZFS). */
 static uint64_t share(uint64_t total, unsigned divisor, uint64_t min, uint64_t max)
 {
     return vxc_min_u64(vxc_max_u64(total / divisor / VXC_MIB * VXC_MIB, min), max);

@@ -1,4 +1,4 @@
-/* The size of a file system, and the shares of it that a node sets aside. */
+/* The size of a file system, and the sizes of log segments and the reserve that follow from it. */
 #ifndef VXC_STORAGE_DISK_CAPACITY_H
 #define VXC_STORAGE_DISK_CAPACITY_H
 
@@ -7,16 +7,16 @@
 /* Bytes. Both are 0 when the file system does not report its size. */
 struct vxc_capacity {
     uint64_t total;
-    uint64_t free; /* for an unprivileged process */
+    uint64_t free; /* available to an unprivileged process */
 };
 
 struct vxc_capacity vxc_capacity_of(const char *path);
 
-/* Size of a log segment: a sixteenth of the file system, within the bounds of limits.h. */
+/* Size of a log segment: 1/16 of the file system, clamped to the range in limits.h. */
 uint64_t vxc_capacity_segment_bytes(struct vxc_capacity capacity);
 
-/* Space that only deletes may use: a 32nd of the file system, within the bounds of limits.h.
- * 0 when its size is unknown. */
+/* Space that only deletes may use: 1/32 of the file system, clamped to the range in limits.h. 0 if
+ * the size of the file system is unknown. */
 uint64_t vxc_capacity_reserve_bytes(struct vxc_capacity capacity);
 
 #endif

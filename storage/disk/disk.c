@@ -21,18 +21,17 @@
 #include <time.h>
 #include <unistd.h>
 
-/* File systems that linux/magic.h does not know. */
+/* File systems that are missing from linux/magic.h. */
 #define ZFS_SUPER_MAGIC      0x2fc12fc1
 #define BCACHEFS_SUPER_MAGIC 0xca451a4e
 
 enum {
-    STAT_BLOCK_SIZE = 512, /* bytes, of st_blocks */
+    STAT_BLOCK_SIZE = 512, /* bytes per unit of st_blocks */
     ZERO_CHUNK_SIZE = 1024 * 1024,
-    TRICKLE_SIZE =
-        256 * 1024, /* bytes: a millisecond or less of a disk, and enough to keep it busy */
+    TRICKLE_SIZE = 256 * 1024,  /* bytes; at most 1 ms of disk time, but enough to keep it busy */
     WRITE_OUT_STEPS_MAX = 8192, /* each costs two system calls, even if it has nothing to write */
-    TEMPORARY_DIRTY_BYTES = 8 * VXC_MIB, /* written at once, they delay the log only briefly */
-    RELEASE_BYTES = 8 * VXC_MIB,         /* are discarded in a few milliseconds */
+    TEMPORARY_DIRTY_BYTES = 8 * VXC_MIB, /* writing this much at once delays the log only briefly */
+    RELEASE_BYTES = 8 * VXC_MIB,         /* per truncation; discarded in a few milliseconds */
     DROP_BYTES = 4 * VXC_MIB,            /* aligned, because the kernel drops only whole folios */
 };
 
@@ -97,7 +96,8 @@ void vxc_disk_begin_flush(int fd, uint64_t offset, size_t size)
     (void)sync_file_range(fd, (off_t)offset, (off_t)size, SYNC_FILE_RANGE_WRITE);
 }
 
-/* Where the system cannot write out a part of a file, the flush does all of it. */
+/* Converts the result of sync_file_range(). Lack of support is no error: the final flush then
+ * writes everything. */
 static int judge_write_out(int rc)
 {
     return rc == 0 || errno == ENOSYS || errno == EINVAL || errno == ESPIPE
@@ -193,7 +193,7 @@ void vxc_disk_release(int fd, const atomic_bool *is_paced)
             (void)nanosleep(&(struct timespec){.tv_nsec = (long)ns}, NULL); /* may be shorter */
         }
     }
-    (void)close(fd); /* frees the rest */
+    (void)close(fd); /* frees the remaining blocks */
 }
 
 int vxc_disk_allocate(int fd, uint64_t size, bool *reserved)
@@ -259,7 +259,7 @@ uint64_t vxc_disk_next_data(int fd, uint64_t from, uint64_t size)
     }
     at = lseek(fd, (off_t)from, SEEK_DATA);
     if (at < 0) {
-        /* ENXIO: only a hole is left. Anything else: cannot tell, so all of it may be data. */
+        /* ENXIO means that only a hole is left. After any other error, assume data. */
         return errno == ENXIO ? size : from;
     }
     return (uint64_t)at < size ? (uint64_t)at : size;
@@ -283,7 +283,7 @@ uint64_t vxc_disk_next_hole(int fd, uint64_t from, uint64_t size)
     if (at >= 0 && (uint64_t)at < size) {
         return (uint64_t)at;
     }
-    /* File systems that know nothing of holes (NFS before 4.2, 9p, many of FUSE) say so of any
+    /* File systems without SEEK_HOLE (NFS before 4.2, 9p, many FUSE ones) report no holes in any
      * file. */
     return vxc_disk_is_filled(fd, size) ? size : from;
 }
@@ -292,8 +292,7 @@ bool vxc_disk_is_zero(const void *data, size_t size)
 {
     const uint8_t *bytes = data;
 
-    /* Each byte equals its neighbour and the first is zero: memcmp's speed without a zero buffer.
-     */
+    /* Comparing each byte with its neighbor gives memcmp's speed without a buffer of zeros. */
     return size == 0 || (bytes[0] == 0 && memcmp(bytes, bytes + 1, size - 1) == 0);
 }
 
@@ -321,7 +320,7 @@ void vxc_disk_write_in_place(int folder)
         (fs.f_type == BTRFS_SUPER_MAGIC || fs.f_type == OVERLAYFS_SUPER_MAGIC) &&
         ioctl(folder, FS_IOC_GETFLAGS, &flags) == 0 && (flags & FS_NOCOW_FL) == 0) {
         flags |= FS_NOCOW_FL;
-        (void)ioctl(folder, FS_IOC_SETFLAGS, &flags); /* else a full disk is met a bit earlier */
+        (void)ioctl(folder, FS_IOC_SETFLAGS, &flags); /* best effort */
     }
 }
 
@@ -337,7 +336,7 @@ bool vxc_disk_writes_elsewhere(const char *path)
     case XFS_SUPER_MAGIC:
     case ZFS_SUPER_MAGIC:
     case BCACHEFS_SUPER_MAGIC:
-    case OVERLAYFS_SUPER_MAGIC: /* a container's own files: what is below may be one of these */
+    case OVERLAYFS_SUPER_MAGIC: /* in a container; the underlying file system may be one of these */
         return true;
     default:
         return false;
@@ -346,14 +345,14 @@ bool vxc_disk_writes_elsewhere(const char *path)
 
 int vxc_disk_sync_directory(int folder)
 {
-    /* Some file systems cannot fsync a folder (EINVAL) and need none. */
+    /* Some file systems neither support (EINVAL) nor need fsync of a directory. */
     if (fsync(folder) != 0 && errno != EINVAL) {
         return vxc_error_from_errno(errno);
     }
     return 0;
 }
 
-/* The new folder's own name lives in its parent, which must be made durable as well. */
+/* Flushes the parent, which holds the entry of a new directory. */
 static int sync_parent(const char *path)
 {
     char above[PATH_MAX];
@@ -382,7 +381,8 @@ int vxc_disk_open_directory(const char *path, bool create, int *folder)
     if (made) {
         rv = sync_parent(path);
     } else if (create && errno != EEXIST && errno != EROFS) {
-        return vxc_error_from_errno(errno); /* EROFS: it may exist; the open below will tell */
+        /* after EROFS it may exist, so the open below decides */
+        return vxc_error_from_errno(errno);
     }
     if (rv == 0) {
         fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -396,7 +396,7 @@ int vxc_disk_open_directory(const char *path, bool create, int *folder)
     } else if (made) {
         const int errnum = errno;
 
-        (void)rmdir(path); /* as it was; what matters is told already */
+        (void)rmdir(path); /* best effort; the original error is returned */
         errno = errnum;
     }
     return rv;

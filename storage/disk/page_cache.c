@@ -12,21 +12,22 @@
 #include <unistd.h>
 
 enum {
-    WINDOW_DIVISOR = 16,            /* of the memory limit */
-    WINDOW_BYTES_MIN = 6 * VXC_MIB, /* LMDB's copy follows the walk by less (compact_copy.c) */
+    WINDOW_DIVISOR = 16,            /* window size = memory limit / this */
+    WINDOW_BYTES_MIN = 6 * VXC_MIB, /* more than LMDB's copy lags the walk (compact_copy.c) */
     WINDOW_STEPS = 4,               /* pages are dropped together, a step at a time */
     CALL_PAGES_MAX = 1024,          /* per system call, which can block mmap() in other threads */
 };
 
-/* The state of a page. From FIRST_STEP on, it names the step in which the pass last used the page,
- * modulo STEP_NAMES. */
+/* The state of a page. Values from FIRST_STEP on encode the step in which the pass last used the
+ * page, modulo STEP_TAGS. */
 enum { OUTSIDE, AWAITED, FIRST_STEP, STEP_NAMES = 256 - FIRST_STEP };
 
 struct pages {
     size_t first, end;
 };
 
-/* The remaining quarter is for programs, kernel memory, windows and growing heaps. */
+/* The capacity is 3/4 of the available memory. The rest is for programs, kernel memory, windows and
+ * growing heaps. */
 struct vxc_page_cache vxc_page_cache_measure(void)
 {
     const struct vxc_memory_limit limit = vxc_memory_limit_get();
@@ -40,7 +41,7 @@ struct vxc_page_cache vxc_page_cache_measure(void)
                                        capacity - vxc_min_u64(limit.mapped_bytes, capacity)};
 }
 
-/* The kernel drops no page that is mapped. */
+/* Unmaps the range first, because the kernel does not drop mapped pages. */
 static void drop_range(struct vxc_mapped_file file, uint64_t offset, uint64_t size)
 {
     (void)madvise((void *)(uintptr_t)(file.map + offset), (size_t)size, MADV_DONTNEED);
@@ -68,7 +69,7 @@ static void *address_of(const struct vxc_cache_window *w, size_t page)
     return (void *)((uintptr_t)w->file.map + (uintptr_t)(page * w->page_size));
 }
 
-/* Omits what is outside the file: a range may precede it, or lie in a part that was added. */
+/* Clamps the range to the file: it may start before the map, or be in a part that was appended. */
 static struct pages pages_of(const struct vxc_cache_window *w, const void *address, size_t size)
 {
     const uintptr_t map = (uintptr_t)w->file.map;
@@ -80,8 +81,8 @@ static struct pages pages_of(const struct vxc_cache_window *w, const void *addre
         (size_t)vxc_min_u64((to + w->page_size - 1) / w->page_size, w->page_count)};
 }
 
-/* Counts the uncached pages of a range, and calls `on_page` for each unless it is NULL. If the
- * kernel does not report them, there are none. */
+/* Counts the uncached pages of a range, and calls `on_page` for each unless it is NULL. Pages count
+ * as cached if mincore() fails. */
 static size_t find_uncached(struct vxc_cache_window *w, struct pages range, uint8_t state,
                             void (*on_page)(struct vxc_cache_window *w, size_t page, uint8_t state))
 {

@@ -13,16 +13,16 @@
 #include <stdint.h>
 
 struct vxc_page_cache {
-    uint64_t memory_bytes;    /* the limit, which the page cache shares with the heaps */
-    uint64_t available_bytes; /* that the heaps leave */
-    uint64_t capacity_bytes;  /* of the largest file that can be expected to stay cached */
-    uint64_t spare_bytes;     /* of that capacity, which no process has mapped */
+    uint64_t memory_bytes;    /* memory limit, shared by the page cache and the heaps */
+    uint64_t available_bytes; /* memory not used by the heaps */
+    uint64_t capacity_bytes;  /* size of the largest file that is likely to stay cached */
+    uint64_t spare_bytes;     /* the part of the capacity that no process has mapped */
 };
 
 /* Reads several small files, so do not call it for each page. */
 struct vxc_page_cache vxc_page_cache_measure(void);
 
-/* A read-only shared mapping of a file from its first byte; both are borrowed. */
+/* A read-only shared mapping of a file from its first byte. The fd and the map are borrowed. */
 struct vxc_mapped_file {
     int fd;
     const uint8_t *map; /* NULL = unknown */
@@ -35,11 +35,11 @@ void vxc_page_cache_drop(struct vxc_mapped_file file, uint64_t offset, uint64_t 
 /* All zeros is a closed window, which only prefetches. */
 struct vxc_cache_window {
     bool fits;           /* the whole file can stay cached */
-    uint64_t size_bytes; /* a page stays until the pass has used this many more; 0 = forever */
+    uint64_t size_bytes; /* bytes that the pass uses before a used page is dropped; 0 = never */
     /* private */
     struct vxc_mapped_file file;
     uint64_t page_size;
-    uint8_t *pages; /* the state of each */
+    uint8_t *pages; /* one state byte per page */
     size_t page_count;
     uint64_t spare_pages;
     uint64_t used_bytes;
@@ -52,24 +52,25 @@ void vxc_cache_window_open(struct vxc_cache_window *window, struct vxc_mapped_fi
 void vxc_cache_window_close(struct vxc_cache_window *window);
 
 enum vxc_cache_need {
-    VXC_CACHE_MAY_USE,  /* the pages leave the window even if they are not used */
-    VXC_CACHE_WILL_USE, /* they stay until they are */
-    VXC_CACHE_USE_ONCE, /* the same, but they are then dropped even if there is spare memory */
+    VXC_CACHE_MAY_USE,  /* the pages are dropped in time even if they are never used */
+    VXC_CACHE_WILL_USE, /* the pages stay cached until they have been used */
+    VXC_CACHE_USE_ONCE, /* like WILL_USE, but dropped even if there is spare memory */
 };
 
 /* vxc_cache_advice_will_need_mapped(), and adds the pages that it reads. */
 void vxc_cache_window_prefetch(struct vxc_cache_window *window, const void *address, size_t size,
                                enum vxc_cache_need need);
-/* The same with VXC_CACHE_WILL_USE, for a range with gaps. A gap between cached pages would be a
- * request of its own, so uncached pages are read only if `is_needed` for their file offsets.
- * It gets each run in order. Returns whether nothing was omitted. */
+/* Prefetches a range with gaps, using VXC_CACHE_WILL_USE. A gap between cached pages would cost a
+ * separate request, so `is_needed` is called in order with the file offsets of each run of uncached
+ * pages, and decides whether to read it. Returns true if no run was skipped. */
 bool vxc_cache_window_prefetch_needed(struct vxc_cache_window *window, const void *address,
                                       size_t size,
                                       bool (*is_needed)(void *data, uint64_t from, uint64_t to),
                                       void *data);
 /* Adds a range that a page fault has read. */
 void vxc_cache_window_add(struct vxc_cache_window *window, const void *address, size_t size);
-/* The pass uses a range, which advances the window. Only later calls drop parts of this range. */
+/* Records that the pass uses a range, which advances the window. Only later calls drop parts of
+ * this range. */
 void vxc_cache_window_use(struct vxc_cache_window *window, const void *address, size_t size);
 
 #endif

@@ -13,11 +13,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* One copy as found. */
+/* One copy as read from disk. */
 struct copy {
     uint8_t *bytes;    /* NULL when the file is missing */
-    int rv;            /* 0 = valid; VXC_ENOTFOUND = missing; else what is wrong */
-    uint64_t sequence; /* when valid */
+    int rv;            /* 0 = valid; VXC_ENOTFOUND = missing; otherwise the validation error */
+    uint64_t sequence; /* set if the copy is valid */
     struct vxc_error err;
 };
 
@@ -33,8 +33,7 @@ static int pair_names(struct vxc_pair *pair, const char *name)
     return 0;
 }
 
-/* Reads copy i and judges it. Returns only what makes the whole open fail; the rest is in copy->rv.
- */
+/* Reads and validates copy i. Returns only I/O and memory errors; sets copy->rv to the verdict. */
 static int copy_load(struct vxc_pair *pair, int i, int folder, bool read_only,
                      vxc_pair_judge_cb judge, void *data, struct copy *copy, struct vxc_error *err)
 {
@@ -72,11 +71,12 @@ static int copy_load(struct vxc_pair *pair, int i, int folder, bool read_only,
     return 0;
 }
 
-/* Index of the copy to believe, or an error. */
+/* Returns the index of the newest valid copy, or an error. */
 static int pair_choose(const struct copy copies[2], struct vxc_error *err)
 {
     for (int i = 0; i < 2; i++) {
-        /* A newer format or a foreign owner is no damage: healing over it would destroy it. */
+        /* A copy with a newer format or a foreign owner is not corrupt and must not be
+         * overwritten. */
         if (copies[i].rv != 0 && copies[i].rv != VXC_ENOTFOUND && copies[i].rv != VXC_ECORRUPT) {
             *err = copies[i].err;
             return copies[i].rv;
@@ -106,8 +106,8 @@ static int part_failed(const struct vxc_pair *pair, int i, const char *step, int
     return vxc_error_set(err, rv, "%s.part: %s: %s", pair->name[i], step, strerror(errno));
 }
 
-/* Makes a copy under another name first, so that a file of the final name is always whole. The disk
- * begins to take it at once: whoever writes two waits for both together. */
+/* Writes a copy under a temporary name, so that the final name never refers to a partial file.
+ * Starts writeback immediately, so that the flushes of two copies overlap. */
 static int copy_write(struct vxc_pair *pair, int i, int folder, const void *bytes,
                       struct vxc_error *err)
 {
@@ -127,7 +127,7 @@ static int copy_write(struct vxc_pair *pair, int i, int folder, const void *byte
     return 0;
 }
 
-/* Flushes what copy_write wrote and gives it its name. */
+/* Flushes the temporary file and renames it to its final name. */
 static int copy_name(struct vxc_pair *pair, int i, int folder, struct vxc_error *err)
 {
     char part[VXC_PAIR_NAME_MAX + 8];
@@ -142,8 +142,8 @@ static int copy_name(struct vxc_pair *pair, int i, int folder, struct vxc_error 
     return 0;
 }
 
-/* What the disk holds now is unknown. The folder is not kept; the kernel knows where the file
- * is. */
+/* Exits, because the file's content on disk is unknown. The pair does not store its directory, so
+ * the path for the message comes from /proc. */
 static _Noreturn void end_unknown(const struct vxc_pair *pair, int i, const char *what)
 {
     const int errnum = errno;
@@ -157,8 +157,8 @@ static _Noreturn void end_unknown(const struct vxc_pair *pair, int i, const char
     vxc_fatal("%s: %s failed: %s", size > 0 ? path : pair->name[i], what, strerror(errnum));
 }
 
-/* In place this needs no space, but some file systems write elsewhere (btrfs after a snapshot,
- * ZFS): VXC_ENOSPC. errno says so, too. */
+/* Returns VXC_ENOSPC, with errno set, if a copy-on-write file system (btrfs after a snapshot, ZFS)
+ * has no space. Other failures are fatal. */
 static int copy_overwrite(struct vxc_pair *pair, int i, const void *bytes, const char **step)
 {
     *step = "write";
@@ -174,8 +174,8 @@ static int copy_overwrite(struct vxc_pair *pair, int i, const void *bytes, const
     return VXC_ENOSPC;
 }
 
-/* Overwrites both copies. The copy that found no space may be torn, so the next store begins with
- * it, while the other one is whole. */
+/* A copy whose write ran out of space may be torn, so the next store begins with it, while the
+ * other one is intact. */
 static int both_overwrite(struct vxc_pair *pair, const void *bytes)
 {
     const int first = pair->torn;
@@ -198,18 +198,19 @@ static int sync_names(const struct vxc_pair *pair, int folder, struct vxc_error 
                                    pair->name[1], strerror(errno));
 }
 
-/* Brings the other copy in line and flushes both: what was read may not have been durable yet. */
+/* Rewrites the other copy from the chosen one and flushes both, because the bytes that were read
+ * may not be durable yet. */
 static int pair_heal(struct vxc_pair *pair, int folder, const struct copy copies[2], int chosen,
                      struct vxc_error *err)
 {
     int other = 1 - chosen;
     int rv;
 
-    /* The winner itself is not rewritten while it may be the only whole copy, only flushed. */
+    /* The chosen copy may be the only intact one, so it is flushed but not rewritten. */
     if (fdatasync(pair->fd[chosen]) != 0) {
         end_unknown(pair, chosen, "flush");
     }
-    if (pair->fd[other] >= 0 && copies[other].bytes != NULL) { /* of the right size: in place */
+    if (pair->fd[other] >= 0 && copies[other].bytes != NULL) { /* size is correct */
         const char *step;
 
         rv = copy_overwrite(pair, other, copies[chosen].bytes, &step);
@@ -218,7 +219,7 @@ static int pair_heal(struct vxc_pair *pair, int folder, const struct copy copies
                    : vxc_error_set(err, rv, "%s: %s: %s", pair->name[other], step, strerror(errno));
     }
     if (pair->fd[other] >= 0) {
-        (void)close(pair->fd[other]); /* of a wrong size: replaced by a new file */
+        (void)close(pair->fd[other]); /* wrong size: replace the file */
     }
     rv = copy_write(pair, other, folder, copies[chosen].bytes, err);
     if (rv == 0) {

@@ -1,15 +1,14 @@
-/* A pair: one small record of fixed size kept in two files, NAME-a and NAME-b, of which one is
- * always whole. The vote and the log's base record live in pairs.
+/* A small fixed-size record stored in two files, NAME-a and NAME-b, at least one of which is always
+ * intact. The vote and the Raft log's base record are stored this way.
  *
- * A store writes and flushes first one copy, then the other, always in place: on most file systems
- * it needs no space, so it works on a full disk. A load takes the valid copy with the higher
- * sequence and heals the other one from it, so after open both copies are equal and durable. A file
- * that exists was once written whole (it is made under another name and renamed), hence a copy that
- * cannot be read is damage, not an interrupted creation.
+ * Storing writes and flushes one copy, then the other, in place. On most file systems that works on
+ * a full disk. Opening takes the valid copy with the higher sequence and rewrites the other from
+ * it, so both are then equal and durable. Files are created under a temporary name and renamed, so
+ * an invalid copy is never an interrupted creation.
  *
- * A failed write or flush of an open pair ends the process: its outcome is unknown. Some file
- * systems need space for a write in place (btrfs after a snapshot, ZFS); without any, open and
- * store return VXC_ENOSPC. Nothing here waits for space.
+ * A failed write or flush of an open pair is fatal, because its outcome is unknown. The exception
+ * is VXC_ENOSPC, which open and store return if the file system lacks the space for an overwrite
+ * (btrfs after a snapshot, ZFS). No function waits for space.
  */
 #ifndef VXC_STORAGE_DISK_PAIR_H
 #define VXC_STORAGE_DISK_PAIR_H
@@ -20,25 +19,25 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define VXC_PAIR_NAME_MAX 32 /* bytes of a file name, with the closing NUL */
+#define VXC_PAIR_NAME_MAX 32 /* bytes of a file name, including the NUL */
 
-/* Judges one copy: 0 and its sequence; VXC_ECORRUPT makes the other copy count; any other error
- * (VXC_EVERSION, VXC_EFOREIGN) is final whatever the other copy says. */
+/* Validates one copy. Returns 0 and sets *sequence if it is valid. After VXC_ECORRUPT the other
+ * copy is used. Any other error (VXC_EVERSION, VXC_EFOREIGN) fails the open. */
 typedef int (*vxc_pair_judge_cb)(void *data, const void *bytes, size_t size, uint64_t *sequence,
                                  struct vxc_error *err);
 
 struct vxc_pair {
-    int fd[2];                       /* of a and b; -1 when read-only and missing */
+    int fd[2];                       /* copies a and b; -1 if missing in a read-only pair */
     char name[2][VXC_PAIR_NAME_MAX]; /* "vote-a", "vote-b" */
     size_t size;                     /* bytes of each file */
-    int torn;      /* the copy to write first: its last store may have found no space */
+    int torn;      /* index of the copy to write first; it may be torn after VXC_ENOSPC */
     bool repaired; /* open found one copy corrupt and rewrote it */
 };
 
-/* Opens NAME-a and NAME-b in the open folder, each of `size` bytes, and copies the winner to
- * `bytes`. Unless read_only both copies are healed and durable on return. VXC_ENOTFOUND when
- * neither is there, VXC_ECORRUPT naming file and offset, VXC_EIO, VXC_EREADONLY, or what judge
- * said. */
+/* Opens NAME-a and NAME-b, each of `size` bytes, and reads the newest valid copy into `bytes`.
+ * Unless `read_only`, both copies are equal and durable on return. Fails with VXC_ENOTFOUND if
+ * neither exists, VXC_ECORRUPT (with file and offset), VXC_EIO, VXC_EREADONLY or the error of
+ * `validate`. */
 int vxc_pair_open(struct vxc_pair *pair, int folder, const char *name, void *bytes, size_t size,
                   bool read_only, vxc_pair_judge_cb judge, void *data, struct vxc_error *err);
 

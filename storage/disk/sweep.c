@@ -7,9 +7,10 @@
 
 enum {
     CREDIT_DIVISOR = 4,
-    MEMORY_DIVISOR = 6,         /* with short keys, enough for a state of ten times the memory */
+    /* 1/6 of the memory can queue a state ten times the memory, if keys are short */
+    MEMORY_DIVISOR = 6,
     QUEUED_BYTES_MAX = 1 << 30, /* the offset of a note has 32 bits */
-    SORTED_RANGES_MAX = 16384,  /* if so many arrive in order, collecting more gains nothing */
+    SORTED_RANGES_MAX = 16384,  /* if this many arrive in order, queuing more gains nothing */
 };
 
 struct range {
@@ -21,10 +22,10 @@ struct range {
 struct request {
     uint64_t first, end; /* pages */
     size_t ranges_end;
-    bool has_gaps; /* they are read too */
+    bool has_gaps; /* the gaps between the ranges are read too */
 };
 
-/* The ranges of a request that have not been passed yet. */
+/* Iterates over the ranges of a request. */
 struct cursor {
     const struct range *next, *end;
     uint64_t page_size;
@@ -109,7 +110,7 @@ int vxc_sweep_run(struct vxc_sweep *sweep, void *data, vxc_sweep_visit_cb on_vis
     struct range *ranges = ranges_of(sweep);
     const size_t count = count_of(sweep);
     struct request ring[VXC_SWEEP_REQUESTS_MAX];
-    size_t submitted = 0, visited = 0; /* ranges */
+    size_t submitted = 0, visited = 0; /* counts of ranges */
     int rv = 0;
 
     if (sweep->unsorted) {

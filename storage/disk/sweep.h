@@ -1,8 +1,10 @@
 /* Visiting scattered pages of a mapped file in file order.
  *
- * The caller queues ranges of pages in any order, each with a note. A run sorts them and reads them
- * in large requests, a few ahead of the visits. A request includes short gaps between ranges while
- * there is credit for them; each visited page earns a quarter of a page. */
+ * The caller queues ranges of pages in any order, each with a note (opaque bytes for its visitor).
+ * A run sorts them and reads them in large requests, a few ahead of the visits. A request includes
+ * short gaps between ranges while there is credit for them; each visited page earns a quarter of a
+ * page.
+ */
 #ifndef VXC_STORAGE_DISK_SWEEP_H
 #define VXC_STORAGE_DISK_SWEEP_H
 
@@ -13,20 +15,20 @@
 #include <stdint.h>
 
 enum {
-    VXC_SWEEP_REQUESTS_MAX = 4,           /* in flight; other users of the disk wait behind them */
-    VXC_SWEEP_GAP_BYTES_MAX = 128 * 1024, /* take about as long as another request */
+    VXC_SWEEP_REQUESTS_MAX = 4,           /* in flight; other disk I/O queues behind them */
+    VXC_SWEEP_GAP_BYTES_MAX = 128 * 1024, /* reading this costs about as much as a request */
 };
 
 /* Shared by the sweeps of one pass. */
 struct vxc_sweep_file {
     const uint8_t *map;
     uint64_t page_size;    /* bytes */
-    uint64_t memory_bytes; /* that the process may use */
+    uint64_t memory_bytes; /* the memory limit of the process */
     uint64_t credit_bytes;
     struct vxc_cache_window window; /* all reads go through it */
 };
 
-/* Initialize with `file` and zeros. */
+/* Initialize by setting `file` and zeroing the rest. */
 struct vxc_sweep {
     struct vxc_sweep_file *file;
     struct vxc_buffer notes; /* the caller appends to it; a run clears it */
@@ -36,12 +38,12 @@ struct vxc_sweep {
     uint64_t first, end; /* pages of the request that is being visited */
 };
 
-/* A result other than 0 ends the run. */
+/* A nonzero result stops the run. */
 typedef int (*vxc_sweep_visit_cb)(void *data, uint64_t page, const uint8_t *note);
 
-/* `note_at` is an offset in `notes`. VXC_ENOMEM. */
+/* Queues `count` pages. `note_at` is an offset in `notes`. VXC_ENOMEM. */
 int vxc_sweep_add(struct vxc_sweep *sweep, uint64_t page, uint64_t count, size_t note_at);
-/* Whether to run before more is added. This bounds the sweep's memory. */
+/* Whether the caller should run the sweep before adding more, to limit its memory. */
 bool vxc_sweep_is_due(const struct vxc_sweep *sweep);
 int vxc_sweep_run(struct vxc_sweep *sweep, void *data, vxc_sweep_visit_cb on_visit);
 /* Whether these pages have just been read as a gap. If so, the caller uses them now, and their

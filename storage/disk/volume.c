@@ -17,7 +17,7 @@
 #define SMB2_SUPER_MAGIC 0xFE534D42
 #endif
 
-/* The beginning of a name is enough: nfs4, smb3, fuse.gcsfuse, … */
+/* Prefixes of type names, so "nfs" also matches nfs4. */
 static const char *const remote[] = {
     "nfs",         "cifs",          "smb",           "afs",        "coda",
     "ncp",         "davfs",         "fuse.sshfs",    "fuse.s3",    "fuse.gcsfuse",
@@ -25,7 +25,7 @@ static const char *const remote[] = {
     "fuse.nfs",    "fuse.blobfuse", "fuse.mount-s3", "fuse.s3fs",  "fuse.geesefs"};
 static const char *const doubtful[] = {"fuse.",  "9p",     "virtiofs", "ceph",   "vboxsf",
                                        "vmhgfs", "prl_fs", "lustre",   "beegfs", "gpfs"};
-/* Local ones with a program in the kernel's place. */
+/* FUSE file systems that are local. */
 static const char *const local[] = {"fuse.fuse-overlayfs", "fuseblk"};
 
 static bool is_among(const char *type, const char *const *names, size_t count)
@@ -52,7 +52,7 @@ enum vxc_volume vxc_volume_judge(const char *type)
                : VXC_VOLUME_LOCAL;
 }
 
-/* Where /proc is missing, the numbers of those that matter most. */
+/* Fallback without /proc: recognizes the most important types by their magic numbers. */
 static const char *name_of_magic(int fd)
 {
     struct statfs fs;
@@ -85,7 +85,7 @@ static bool find_type(FILE *mounts, dev_t device, char type[VXC_VOLUME_TYPE_SIZE
         unsigned above;
         unsigned below;
 
-        /* NOLINTNEXTLINE(cert-err34-c): the kernel writes no number that does not fit */
+        /* NOLINTNEXTLINE(cert-err34-c): the kernel's numbers cannot overflow */
         if (end != NULL && sscanf(line, "%*u %*u %u:%u", &above, &below) == 2 &&
             makedev(above, below) == device && sscanf(end, " - %63s", type) == 1) {
             found = true;

@@ -1,9 +1,9 @@
-/* What kind of file system a data directory lies on, and whether the node may.
+/* Classifies the file system of a data directory, and decides whether a node may use it.
  *
- * The state is mapped into memory and locked between processes. A file system that is served by
- * another machine keeps neither promise, and its answer to a flush is worth what the other machine
- * makes of it. What virtual machines and containers share with their host is often like that, but
- * may be all there is: it is allowed, and said.
+ * The state is memory-mapped and uses file locks. A network file system guarantees neither, and its
+ * flushes are only as reliable as the server. Directories that a virtual machine or container
+ * shares with its host often have the same problems, but may be the only choice, so they are
+ * allowed with a warning.
  */
 #ifndef VXC_STORAGE_DISK_VOLUME_H
 #define VXC_STORAGE_DISK_VOLUME_H
@@ -13,22 +13,21 @@
 #include <stddef.h>
 
 enum vxc_volume {
-    VXC_VOLUME_LOCAL,    /* a disk of this machine, or memory; also what is not known */
-    VXC_VOLUME_DOUBTFUL, /* it may work */
-    VXC_VOLUME_REMOTE,   /* no place for a state */
+    VXC_VOLUME_LOCAL,    /* a local disk, memory, or an unknown type */
+    VXC_VOLUME_DOUBTFUL, /* allowed with a warning */
+    VXC_VOLUME_REMOTE,   /* a network file system; unsuitable for the state */
 };
 
-enum { VXC_VOLUME_TYPE_SIZE = 64 }; /* bytes of a type's name with its NUL */
+enum { VXC_VOLUME_TYPE_SIZE = 64 }; /* bytes of a type name, including the NUL */
 
-/* Judges a file system by its type in /proc/self/mountinfo: "ext4", "nfs4", "fuse.sshfs". */
+/* Classifies a file system by its type in /proc/self/mountinfo, such as "ext4" or "fuse.sshfs". */
 enum vxc_volume vxc_volume_judge(const char *type);
 
-/* Judges the file system of an open file or folder. *type is its name, "" when that is not known.
- */
+/* Classifies the file system of `fd`. `type` receives its name, or "" if unknown. */
 enum vxc_volume vxc_volume_of(int fd, char type[VXC_VOLUME_TYPE_SIZE]);
 
-/* Returns VXC_EUNSUPPORTED, with what to do instead, for a file system on which no new data
- * directory may begin. */
+/* Returns VXC_EUNSUPPORTED, with a remedy, if the file system is unsuitable for a new data
+ * directory. */
 int vxc_volume_check(int fd, const char *path, struct vxc_error *err);
 
 #endif

@@ -22,7 +22,8 @@ struct judge_data {
     const struct vxc_log_options *options;
 };
 
-/* A copy of another node or cluster is final: healing must never change whose log this is. */
+/* Validates one copy of the base record. A copy from another node or cluster fails the open,
+ * because a repair must never change the log's owner. */
 static int judge_base(void *data, const void *bytes, size_t size, uint64_t *sequence,
                       struct vxc_error *err)
 {
@@ -57,7 +58,8 @@ int log_base_store(struct vxc_log *log, struct vxc_log_base_record record)
     uint8_t bytes[VXC_LOG_BASE_SIZE];
     int rv;
 
-    record.sequence = ++log->record.sequence; /* whatever of it may be on the disk is older now */
+    /* even after a failure, which may leave a copy on disk */
+    record.sequence = ++log->record.sequence;
     vxc_log_base_encode(&record, bytes);
     rv = vxc_pair_store(&log->base_pair, bytes);
     if (rv == 0) {
@@ -95,7 +97,7 @@ uint8_t *log_copy_configuration(const struct vxc_log_base *base)
     return configuration;
 }
 
-/* Takes over the copy of the configuration. */
+/* Sets the base in memory, and takes ownership of `configuration`. */
 static void base_take(struct vxc_log *log, const struct vxc_log_base *base, uint8_t *configuration)
 {
     log->base = *base;
@@ -105,8 +107,8 @@ static void base_take(struct vxc_log *log, const struct vxc_log_base *base, uint
     log->configuration = configuration;
 }
 
-/* Takes over a new base and the rest of `record`, durably; base_mutex is held. VXC_ENOMEM,
- * VXC_ENOSPC: nothing has changed. */
+/* Durably stores `record` with a new base; the caller holds base_mutex. VXC_ENOMEM and VXC_ENOSPC
+ * change nothing. */
 static int base_replace(struct vxc_log *log, const struct vxc_log_base *base,
                         struct vxc_log_base_record record)
 {
@@ -132,7 +134,7 @@ int log_base_error(const struct vxc_log *log, int rv, struct vxc_error *err)
                          rv == VXC_ENOMEM ? "out of memory" : "no space left on the disk");
 }
 
-/* A folder with segments but without a base record lost something; without both it is a new log. */
+/* Without a base record, the log is new only if it also has no segments. */
 static int check_no_segments(struct vxc_log *log, struct vxc_error *err)
 {
     DIR *dir = opendir(log->path);
@@ -197,7 +199,7 @@ static int base_open(struct vxc_log *log, const struct vxc_log_options *options,
         rv = base_create(log, options, err);
     } else if (rv == 0) {
         rv = vxc_log_base_decode(vxc_slice(bytes, sizeof bytes), &log->record, err);
-        vxc_check(rv == 0); /* just judged */
+        vxc_check(rv == 0); /* validated by check_base_copy() */
     } else {
         (void)vxc_error_prefix(err, "%s", log->path);
     }
@@ -216,7 +218,8 @@ static int base_open(struct vxc_log *log, const struct vxc_log_options *options,
         (options->cluster_id_lo != 0 || options->cluster_id_hi != 0)) {
         struct vxc_log_base_record record = log->record;
 
-        record.identity.cluster_id_lo = options->cluster_id_lo; /* known from now on */
+        /* record the newly known cluster id */
+        record.identity.cluster_id_lo = options->cluster_id_lo;
         record.identity.cluster_id_hi = options->cluster_id_hi;
         rv = log_base_store_first(log, record, err);
     }
@@ -224,8 +227,8 @@ static int base_open(struct vxc_log *log, const struct vxc_log_options *options,
     return rv;
 }
 
-/* A running node recycles or removes segments under a read-only log. That is not corruption.
- * Returns VXC_EBUSY if it has dropped the segment with this number, and otherwise `rv`. */
+/* A running node may recycle or remove segments while a read-only log reads them, which is not
+ * corruption. Returns VXC_EBUSY if the node has dropped `segment`, and otherwise `rv`. */
 static int check_not_dropped(const struct vxc_log *log, uint64_t segment, int rv,
                              struct vxc_error *err)
 {
@@ -256,7 +259,7 @@ static int explain_read_failure(const struct vxc_log *log, int rv, struct vxc_er
     return rv == 0 ? 0 : check_not_dropped(log, log->record.first_segment, rv, err);
 }
 
-/* ---- birth and death ---- */
+/* ---- opening and closing ---- */
 
 static uint64_t segment_size_of(uint64_t option, uint64_t otherwise)
 {
@@ -307,7 +310,7 @@ static void log_free(struct vxc_log *log)
     vxc_log_index_deinit(&log->index);
     vxc_pair_close(&log->base_pair);
     if (log->folder >= 0) {
-        (void)close(log->folder); /* opened for reading */
+        (void)close(log->folder); /* read-only */
     }
     (void)pthread_mutex_destroy(&log->base_mutex);
     vxc_free(log->configuration);
@@ -316,7 +319,7 @@ static void log_free(struct vxc_log *log)
     vxc_free(log);
 }
 
-/* After recovery of a log that will be written to. */
+/* Prepares a recovered log for writing. */
 static int make_ready(struct vxc_log *log, struct vxc_error *err)
 {
     const struct log_segment *current = log_segment_current(log);
@@ -326,10 +329,10 @@ static int make_ready(struct vxc_log *log, struct vxc_error *err)
     if (current != NULL && log->record.head_segment < current->number) {
         struct vxc_log_base_record record = log->record;
 
-        record.head_segment = current->number; /* a crash came between its name and this */
+        record.head_segment = current->number; /* a crash interrupted the segment's activation */
         rv = log_base_store_first(log, record, err);
     }
-    if (current == NULL) { /* a log without any room is not ready */
+    if (current == NULL) { /* without a segment, the log needs a spare now */
         rv = log_spare_prepare_now(log, err);
     }
     if (rv == 0) {
@@ -380,7 +383,7 @@ static int open_once(const char *path, const struct vxc_log_options *options,
 
 free_log:
     if (device != NULL) {
-        log->device = NULL; /* stays the caller's */
+        log->device = NULL; /* the caller keeps ownership */
     }
     log_free(log);
     return rv;
@@ -534,7 +537,7 @@ void vxc_log_stats(const struct vxc_log *log, struct vxc_log_stats *stats)
     if (log->spare.state == SPARE_READY) {
         stats->bytes_on_disk += log->spare.size;
     } else if (log->spare.state == SPARE_PREPARING && !log->no_spare) {
-        /* The job allocates first, but will probably fail if the last one did. */
+        /* Count the job's allocation, unless it will probably fail like the last one. */
         stats->bytes_on_disk +=
             log->growth_retry_us == 0 ? log->prepare.size : log->prepare.size_before;
     }
@@ -570,7 +573,7 @@ uint64_t vxc_log_entry_bytes_after(const struct vxc_log *log, uint64_t index)
     return bytes;
 }
 
-/* ---- a new base ---- */
+/* ---- resetting the base ---- */
 
 int log_check_new_base(const struct vxc_log *log, const struct vxc_log_base *base,
                        struct vxc_error *err)
@@ -598,8 +601,8 @@ int vxc_log_reset(struct vxc_log *log, const struct vxc_log_base *base, struct v
     log_unit_forget_waiting(log);
     log_settle(log);
     (void)pthread_mutex_lock(&log->base_mutex);
-    /* One record makes the old segments past and the new ones not yet needed. A crash from here on
-     * leaves files with lower numbers, which open removes. */
+    /* This one record retires all existing segments and requires no new one. A crash after it
+     * leaves only lower-numbered files, which open removes. */
     record = log->record;
     record.first_segment = log->next_segment;
     record.head_segment = log->next_segment - 1;

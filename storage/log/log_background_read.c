@@ -1,8 +1,9 @@
 /* Background reads, so that the loop does not wait for the disk while a peer catches up.
  *
- * Segments bypass the page cache, so the kernel cannot read ahead. A thread reads a range of
- * durable units into a window instead, and log_read.c copies from there. It is not the thread that
- * prepares segments, because writes wait for that one. */
+ * Segments bypass the page cache, so the kernel cannot read ahead. Instead, a thread reads a range
+ * of durable units into a window, from which log_read.c copies. This thread is separate from the
+ * one that prepares segments, because writes wait for that one.
+ */
 #include "storage/log/log_internal.h"
 
 #include "base/memory.h"
@@ -16,20 +17,20 @@
 enum {
     WINDOWS = 16,             /* one for each member that may be reading */
     WINDOW_SIZE = 512 * 1024, /* bytes: about a millisecond of work for the loop */
-    WINDOW_IDLE_MS = 1000,    /* after the last prefetch, all memory is released */
+    WINDOW_IDLE_MS = 1000,    /* idle time after which all memory is released */
 };
 
 struct window {
     struct vxc_log_job job;
-    uint64_t first_index, end_index; /* it holds [first, end); both 0 = nothing */
+    uint64_t first_index, end_index; /* holds entries [first, end); both 0 = empty */
     uint64_t used;                   /* the value of `calls` at its last use */
     bool is_reading;
 
-    /* the thread's while is_reading */
+    /* owned by the thread while is_reading */
     int folder;
     char name[VXC_LOG_SEGMENT_NAME_SIZE];
     uint64_t segment, offset, size;
-    uint8_t *bytes; /* NULL: the read has failed */
+    uint8_t *bytes; /* NULL: the read failed */
 };
 
 struct log_background_read {
@@ -52,7 +53,7 @@ static void read_window(struct vxc_log_job *job)
         w->bytes = NULL;
     }
     if (fd >= 0) {
-        (void)close(fd); /* opened for reading */
+        (void)close(fd); /* read-only */
     }
 }
 
@@ -74,7 +75,8 @@ static uint64_t durable_end(const struct vxc_log *log, const struct log_segment 
     return segment->offset;
 }
 
-/* Covers the entries from one place of the index to a later one, or to the end of the segment. */
+/* Extends the window from the location of `index` to a later location, or to the end of the
+ * segment. */
 static void plan_window(const struct vxc_log *log, uint64_t index, struct window *w)
 {
     const struct vxc_log_place *from = vxc_log_index_find(&log->index, index);
@@ -157,7 +159,7 @@ bool vxc_log_background_read(struct vxc_log *log, uint64_t index)
     w->used = p->calls;
     w->is_reading = true;
     vxc_segment_worker_submit(p->reader, &w->job);
-    if (log->device->event_fd < 0) { /* there is no thread */
+    if (log->device->event_fd < 0) { /* without a thread, the job ran inline */
         vxc_segment_worker_collect(p->reader);
     }
     return !w->is_reading;

@@ -1,7 +1,8 @@
-/* Compaction: the base moves up, and the segments below it are dropped.
+/* Log compaction: advances the base and drops the segments below it.
  *
- * The new base record must be durable first. The keeper writes it, because on a saturated disk that
- * can take longer than an election timeout. */
+ * The new base record must be durable first. The segment worker writes it, because on a saturated
+ * disk that can take longer than an election timeout.
+ */
 #include "storage/log/log_internal.h"
 
 #include "base/check.h"
@@ -9,8 +10,8 @@
 
 #include <inttypes.h>
 
-/* How many segments from the front hold only entries at or below `index` and exceed the trailing
- * part. Never the current one; a segment begins where the one before has ended. */
+/* Counts the leading segments that hold only entries up to `index`, minus those retained within
+ * trailing_bytes. The current segment is never included. A segment ends where the next begins. */
 static size_t droppable(const struct vxc_log *log, uint64_t index, uint64_t trailing_bytes)
 {
     size_t covered = 0;

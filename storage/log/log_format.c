@@ -10,8 +10,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Base record and segment header begin alike, so that in every version the CRC can be checked
- * before the version is believed: magic (8 bytes), u32 CRC of all that follows it, u16 version. */
+/* The base record and the segment header share a prefix, so that in every version the CRC can be
+ * checked before the version is trusted: magic (8 bytes), u32 CRC of all that follows, u16
+ * version. */
 enum { AT_MAGIC = 0, AT_CRC = 8, AT_VERSION = 12, AT_BODY = 16 };
 
 static const uint8_t BASE_MAGIC[8] = "VXCBASE\n";
@@ -22,7 +23,7 @@ static_assert(VXC_LOG_UNIT_SIZE_MAX <= UINT32_MAX, "a unit's size fits its field
 static_assert(VXC_LOG_UNIT_SIZE_MAX + VXC_LOG_BLOCK_SIZE <= VXC_LOG_SEGMENT_SIZE_MIN,
               "the largest unit fits a segment");
 
-/* Writes words one after the other into memory that is known to suffice. */
+/* Writes integers sequentially into a buffer that is known to be large enough. */
 struct cursor {
     uint8_t *at;
 };
@@ -221,7 +222,7 @@ bool vxc_log_segment_parse(const char *name, uint64_t *number, uint64_t *first_i
     }
     i = strtoull(end + 1, &end, 10);
     vxc_log_segment_name(n, i, again);
-    if (strcmp(name, again) != 0) { /* only the one spelling counts; catches overflow too */
+    if (strcmp(name, again) != 0) { /* accept only the canonical form; also catches overflow */
         return false;
     }
     *number = n;

@@ -1,13 +1,13 @@
-/* The log's formats: encode and decode, pure. docs/reference/format.md says the same in words.
+/* Encoders and decoders for the Raft log's files; no I/O. docs/reference/format.md specifies them.
  *
- * A log is one base record and segments. A segment is one header block and then units, each at a
- * multiple of VXC_LOG_BLOCK_SIZE; a unit is a header and records, padded with zeros. All numbers
+ * A log is one base record and segments. A segment is a header block followed by units, each at a
+ * multiple of VXC_LOG_BLOCK_SIZE. A unit is a header and records, padded with zeros. All numbers
  * are little-endian. Decoders accept arbitrary bytes and never read beyond them. They fail with
  * VXC_EVERSION, or with VXC_ECORRUPT and an offset relative to those bytes.
  *
- *     base-a, base-b      the base record, 16 KiB, kept as a pair (storage/disk/pair.h)
- *     NNNNNNNNNN-IIII….log  segment N, whose first unit begins at entry I
- *     spare               the next segment, preallocated, not part of the log yet
+ *     base-a, base-b          two copies of the base record, 16 KiB (storage/disk/pair.h)
+ *     NNNNNNNNNN-IIII....log  segment N, whose first unit begins at entry I
+ *     spare                   the next segment, preallocated, not part of the log yet
  */
 #ifndef VXC_STORAGE_LOG_LOG_FORMAT_H
 #define VXC_STORAGE_LOG_LOG_FORMAT_H
@@ -20,34 +20,34 @@
 #include <stdint.h>
 
 #define VXC_LOG_FORMAT_VERSION     1u
-#define VXC_LOG_BASE_SIZE          (16u * VXC_KIB) /* fixed, so that writing it needs no space */
+#define VXC_LOG_BASE_SIZE          (16u * VXC_KIB) /* fixed, so that rewriting it needs no space */
 #define VXC_LOG_BASE_HEADER_SIZE   128u            /* bytes before the configuration */
 #define VXC_LOG_CONFIGURATION_MAX  (VXC_LOG_BASE_SIZE - VXC_LOG_BASE_HEADER_SIZE) /* bytes */
 #define VXC_LOG_UNIT_HEADER_SIZE   96u                                            /* bytes */
 #define VXC_LOG_RECORD_HEADER_SIZE 32u                                            /* bytes */
-#define VXC_LOG_RECORD_ALIGN       8u  /* bytes; records begin at multiples of it */
-#define VXC_LOG_SEGMENT_NAME_SIZE  48u /* bytes, with the closing NUL */
-/* The largest unit holds one largest entry alone. */
+#define VXC_LOG_RECORD_ALIGN       8u  /* record alignment in bytes */
+#define VXC_LOG_SEGMENT_NAME_SIZE  48u /* bytes, including the NUL */
+/* The largest unit holds a single entry of the maximum size. */
 #define VXC_LOG_UNIT_SIZE_MAX                                                                      \
     ((VXC_LOG_UNIT_HEADER_SIZE + VXC_LOG_RECORD_HEADER_SIZE + VXC_ENTRY_SIZE_MAX +                 \
       VXC_LOG_BLOCK_SIZE) /                                                                        \
      VXC_LOG_BLOCK_SIZE * VXC_LOG_BLOCK_SIZE)
 
-/* Whose log it is. */
+/* Identifies a log and its owner. */
 struct vxc_log_identity {
-    uint64_t log_id; /* random, drawn when the log was created: no block of another log fits */
+    uint64_t log_id; /* random, chosen at creation, so that blocks of another log are rejected */
     uint64_t node_id;
     uint64_t cluster_id_lo, cluster_id_hi; /* 0, 0 = not known yet */
 };
 
 struct vxc_log_base_record {
     struct vxc_log_identity identity;
-    uint64_t sequence;         /* of this record; the higher one counts */
-    uint64_t first_segment;    /* segments with a lower number are no longer part of the log */
-    uint64_t head_segment;     /* segments from first to this one exist; lower than first = none */
+    uint64_t sequence;         /* of this record; the copy with the higher one wins */
+    uint64_t first_segment;    /* segments with a lower number are not part of the log */
+    uint64_t head_segment;     /* segments first_segment to this one exist; none if it is lower */
     uint64_t start_sequence;   /* of the first unit in first_segment after a reset */
     uint64_t durable_sequence; /* units up to it were durable when the record was written */
-    uint64_t index;            /* the base: all up to it is in the synced state */
+    uint64_t index;            /* the base: entries up to it are in the flushed state */
     uint64_t term;
     uint64_t configuration_index;
     struct vxc_slice configuration; /* borrowed from the encoded bytes after a decode */
@@ -55,34 +55,34 @@ struct vxc_log_base_record {
 
 struct vxc_log_segment_header {
     struct vxc_log_identity identity;
-    uint64_t number;         /* +1 per segment */
-    uint64_t size;           /* bytes of the whole file */
-    uint64_t first_index;    /* last index before it, plus 1 */
+    uint64_t number;         /* incremented for each segment */
+    uint64_t size;           /* file size in bytes */
+    uint64_t first_index;    /* the log's last index + 1 when the segment was started */
     uint64_t first_sequence; /* of its first unit */
-    uint64_t prev_term;      /* of entry first_index − 1 */
-    uint32_t prev_chain;     /* CRC of the record of entry first_index − 1 */
+    uint64_t prev_term;      /* of entry first_index - 1 */
+    uint32_t prev_chain;     /* CRC of the record of entry first_index - 1 */
 };
 
 enum vxc_log_unit_kind {
     VXC_LOG_UNIT_ENTRIES = 1,  /* `count` records from first_index on */
-    VXC_LOG_UNIT_MARKER = 2,   /* nothing but the durable sequence it carries */
-    VXC_LOG_UNIT_TRUNCATE = 3, /* entries from first_index on are gone */
+    VXC_LOG_UNIT_MARKER = 2,   /* only records the durable sequence */
+    VXC_LOG_UNIT_TRUNCATE = 3, /* removes the entries from first_index on */
 };
 
 struct vxc_log_unit_header {
     uint32_t size;      /* bytes, a multiple of VXC_LOG_BLOCK_SIZE */
     uint16_t kind;      /* enum vxc_log_unit_kind */
-    uint32_t count;     /* records */
+    uint32_t count;     /* number of records */
     uint32_t body_size; /* bytes of records after the header */
     uint64_t log_id;
-    uint64_t segment;          /* number and … */
-    uint64_t offset;           /* … place: a misplaced unit does not count */
-    uint64_t sequence;         /* +1 per unit over the whole life of the log */
+    uint64_t segment; /* with `offset`, the unit's location; a unit found elsewhere is invalid */
+    uint64_t offset;
+    uint64_t sequence;         /* incremented for each unit over the lifetime of the log */
     uint64_t durable_sequence; /* units up to it were durable when this one was issued */
-    uint64_t durable_index;    /* entries up to it were (for people; the sequence decides) */
-    uint64_t first_index;      /* entries: of the first record; marker: last index + 1 */
-    uint64_t prev_term;        /* of entry first_index − 1 */
-    uint32_t prev_chain;       /* CRC of the record of entry first_index − 1 */
+    uint64_t durable_index;    /* durable_sequence as an entry index; informational */
+    uint64_t first_index;      /* of the first record; for a marker, last index + 1 */
+    uint64_t prev_term;        /* of entry first_index - 1 */
+    uint32_t prev_chain;       /* CRC of the record of entry first_index - 1 */
     uint32_t last_chain;       /* CRC of its last record; 0 = not recorded */
 };
 
@@ -90,8 +90,8 @@ struct vxc_log_record {
     uint64_t index;
     uint64_t term;
     uint16_t type;  /* enum vxc_log_entry_type */
-    uint32_t chain; /* CRC of the record before */
-    uint32_t crc;   /* of this record: over all of its header behind the CRC and its payload */
+    uint32_t chain; /* CRC of the previous record */
+    uint32_t crc;   /* covers the rest of this record's header, and its payload */
     struct vxc_slice payload;
 };
 
@@ -116,25 +116,26 @@ void vxc_log_unit_encode(const struct vxc_log_unit_header *header,
 int vxc_log_unit_decode(struct vxc_slice bytes, struct vxc_log_unit_header *header,
                         struct vxc_log_fault *fault);
 
-/* Bytes that a record with this payload takes, padding included. */
+/* Encoded size of a record with this payload, including padding. */
 uint32_t vxc_log_record_size(size_t payload_size);
 
-/* Writes header, payload and padding; returns the record's CRC, the chain of the next one. */
+/* Writes header, payload and padding; returns the record's CRC, which is the next record's
+ * `chain`. */
 uint32_t vxc_log_record_encode(const struct vxc_log_record *record, uint8_t *out);
 
-/* Payload and CRC of a record in memory that is known to be whole. */
+/* Payload and CRC of an encoded record that is known to be intact. */
 struct vxc_slice vxc_log_record_payload(const uint8_t *record);
 uint32_t vxc_log_record_crc(const uint8_t *record);
 
-/* The record at the beginning of `bytes`; *size is what it takes. Index, chain and term are for the
- * caller to compare. */
+/* Decodes the record at the start of `bytes`, and sets *size to its encoded size. The caller checks
+ * index, chain and term. */
 int vxc_log_record_decode(struct vxc_slice bytes, struct vxc_log_record *record, uint32_t *size,
                           struct vxc_error *err);
 
-/* Checks a whole unit whose header was decoded: records intact, consecutive, chained, terms never
- * falling, count, size and last CRC as in the header. On success *last_term and *last_chain are
- * those of its last record (of the header when it has none). `visit` sees each record in order. It
- * and `fault` may be NULL. */
+/* Verifies a unit whose header was decoded: the records are intact, consecutive and chained, terms
+ * never decrease, and count, size and last CRC match the header. On success, *last_term and
+ * *last_chain are those of the last record (of the header if there is none). `visit` is called for
+ * each record in order. `visit` and `fault` may be NULL. */
 typedef void (*vxc_log_record_cb)(void *data, const struct vxc_log_record *record, uint32_t offset);
 int vxc_log_unit_check(struct vxc_slice unit, const struct vxc_log_unit_header *header,
                        uint64_t *last_term, uint32_t *last_chain, vxc_log_record_cb visit,
@@ -143,7 +144,7 @@ int vxc_log_unit_check(struct vxc_slice unit, const struct vxc_log_unit_header *
 void vxc_log_segment_name(uint64_t number, uint64_t first_index,
                           char out[VXC_LOG_SEGMENT_NAME_SIZE]);
 
-/* False when `name` is not a segment's. */
+/* Returns false if `name` is not a segment file name. */
 bool vxc_log_segment_parse(const char *name, uint64_t *number, uint64_t *first_index);
 
 #endif

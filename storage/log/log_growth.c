@@ -1,7 +1,7 @@
-/* The size of the next segment.
+/* Chooses the size of the next segment.
  *
  * On a full disk the log works by recycling two files, so the smaller of them (pair_size) limits
- * the entries that it can promise to store. vxc_log_grow() therefore replaces both the spare and
+ * the entries that it is guaranteed to store. vxc_log_grow() therefore replaces both the spare and
  * the current segment. A quickly filled segment enlarges only the following ones.
  */
 #include "storage/log/log_internal.h"
@@ -71,7 +71,8 @@ void log_growth_on_spare(struct vxc_log *log)
 {
     const struct log_segment *current = log_segment_current(log);
 
-    raise_size(log, &log->segment_size, log->spare.size); /* that of an earlier run */
+    /* a spare from an earlier run may be larger */
+    raise_size(log, &log->segment_size, log->spare.size);
     if (current != NULL) {
         raise_size(log, &log->pair_size, vxc_min_u64(current->size, log->spare.size));
     }

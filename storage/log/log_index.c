@@ -8,7 +8,7 @@
 
 enum { CAPACITY_FIRST = 16 };
 
-/* Makes room for one more item of the given size. */
+/* Ensures capacity for one more item. */
 static int grow(void **items, size_t count, size_t *capacity, size_t item_size)
 {
     size_t more = *capacity == 0 ? CAPACITY_FIRST : *capacity * 2;
@@ -117,7 +117,6 @@ const struct vxc_log_run *vxc_log_index_run(const struct vxc_log_index *ix, uint
     return low == 0 ? NULL : &ix->runs[low - 1];
 }
 
-/* How many places are at or before index. */
 static size_t places_before(const struct vxc_log_index *ix, uint64_t index)
 {
     size_t low = 0;

@@ -1,11 +1,10 @@
-/* What the log knows of its entries without their bytes: term and type as runs, and a place on disk
- * every VXC_LOG_INDEX_STRIDE bytes to begin looking from.
+/* The in-memory index of the Raft log: terms and types as runs, and a disk location every
+ * VXC_LOG_INDEX_STRIDE bytes from which to scan for an entry.
  *
- * Terms and types change rarely, so millions of entries are a few runs; places are bounded by the
- * bytes on disk (16 KiB of memory per 64 MiB), not by the number of entries. Both lists ascend by
- * index, and places ascend by position as well: whatever is looked up at a place and onwards, the
- * first unit that holds the index is the one that counts. That is why a truncation asks for a new
- * place.
+ * Terms and types rarely change, so millions of entries are a few runs. The number of locations
+ * depends on the bytes on disk (24 KiB of memory per 64 MiB), not on the entry count. Both lists
+ * are sorted by index, and locations also by position. Scanning from a location, the first unit
+ * that holds an index must be the live one, so a truncation forces a new location.
  */
 #ifndef VXC_STORAGE_LOG_LOG_INDEX_H
 #define VXC_STORAGE_LOG_LOG_INDEX_H
@@ -14,18 +13,18 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define VXC_LOG_INDEX_STRIDE (64u * 1024u) /* bytes of log between two places */
+#define VXC_LOG_INDEX_STRIDE (64u * 1024u) /* bytes of log between two locations */
 
 struct vxc_log_run {
-    uint64_t first_index; /* up to the next run's, or the last index */
+    uint64_t first_index; /* the run extends to the next run, or to the last index */
     uint64_t term;
     uint16_t type;
 };
 
 struct vxc_log_place {
-    uint64_t index;   /* first entry of the unit there */
-    uint64_t segment; /* number */
-    uint64_t offset;  /* of the unit, bytes */
+    uint64_t index;   /* first entry of the unit */
+    uint64_t segment; /* segment number */
+    uint64_t offset;  /* byte offset of the unit */
 };
 
 struct vxc_log_index {
@@ -33,29 +32,28 @@ struct vxc_log_index {
     size_t run_count, run_capacity;
     struct vxc_log_place *places;
     size_t place_count, place_capacity;
-    bool want_place; /* the next unit gets a place in any case */
+    bool want_place; /* record the next unit's location regardless of the stride */
 };
 
 void vxc_log_index_deinit(struct vxc_log_index *ix);
 
-/* Adds the next entry. VXC_ENOMEM leaves the index as it was. */
+/* Adds the next entry. VXC_ENOMEM leaves the index unchanged. */
 int vxc_log_index_add(struct vxc_log_index *ix, uint64_t index, uint64_t term, uint16_t type);
 
-/* Notes the place of a unit with entries. VXC_ENOMEM is harmless: lookups then begin further ahead.
- */
+/* Records the location of a unit with entries, if one is due. Skipped if out of memory. */
 void vxc_log_index_place(struct vxc_log_index *ix, uint64_t index, uint64_t segment,
                          uint64_t offset);
 
-/* Removes the entries ≥ index. Later ones are added behind them. */
+/* Removes the entries from `index` on. */
 void vxc_log_index_truncate(struct vxc_log_index *ix, uint64_t index);
 
-/* Removes the entries < index and the places in segments < segment. */
+/* Removes the entries below `index`, and the locations in segments below `segment`. */
 void vxc_log_index_drop(struct vxc_log_index *ix, uint64_t index, uint64_t segment);
 
-/* The run that holds index, or NULL when it lies before the first. */
+/* The run that contains `index`, or NULL if it precedes the first run. */
 const struct vxc_log_run *vxc_log_index_run(const struct vxc_log_index *ix, uint64_t index);
 
-/* The last place at or before index, or NULL. */
+/* The last location at or before `index`, or NULL. */
 const struct vxc_log_place *vxc_log_index_find(const struct vxc_log_index *ix, uint64_t index);
 
 #endif

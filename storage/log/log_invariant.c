@@ -1,5 +1,6 @@
-/* What holds for a writable log between any two calls. Fields that the keeper's thread or the
- * device writes are not read here. */
+/* Invariants of a writable Raft log, which hold between any two calls. Fields that the segment
+ * worker or the device writes are not read here.
+ */
 #include "storage/log/log_internal.h"
 
 #include "base/check.h"
@@ -27,13 +28,14 @@ static void check_pipeline(const struct vxc_log *log)
     vxc_check(log->units_flushed <= log->units_end);
     vxc_check(log->units_end - log->units_begin <= log->unit_mask + 1);
 
-    /* Recovery tells a torn tail from corruption by this bound and by consecutive sequences. */
+    /* Recovery relies on this limit and on consecutive sequences to distinguish a torn tail from
+     * corruption. */
     vxc_check(in_flight <= VXC_LOG_INFLIGHT_MAX);
     vxc_check(log->durable_sequence + in_flight + 1 == log->next_sequence);
     vxc_check(log->marked_sequence <= log->durable_sequence);
     vxc_check(log->content_sequence < log->next_sequence);
 
-    /* An entry that is not durable is in a unit that will make it so. */
+    /* Every entry that is not yet durable is in a pending unit. */
     vxc_check(in_flight > 0 || log->durable_index == log->issued_index);
     vxc_check(log->units_issued < log->units_end || log->issued_index == log->last_index);
 }
@@ -62,7 +64,7 @@ static void check_unit(const struct vxc_log *log, uint64_t position)
     }
     if (unit->refused) {
         vxc_check(!unit->written);
-        vxc_check(log->no_blocks); /* or it would never be submitted again */
+        vxc_check(log->no_blocks); /* otherwise the unit would never be resubmitted */
     }
 }
 
@@ -120,7 +122,7 @@ static void check_segments(const struct vxc_log *log)
     vxc_check(dropped_bytes <= log->stats.bytes_dropped); /* the rest is being unlinked */
 }
 
-/* Both lists are searched by bisection. */
+/* Both lists must be sorted, for binary search. */
 static void check_index(const struct vxc_log *log)
 {
     const struct vxc_log_index *index = &log->index;

@@ -33,7 +33,7 @@ struct write_list {
 struct threaded {
     struct vxc_log_device device;
     pthread_t thread;
-    pthread_mutex_t mutex; /* guards all below */
+    pthread_mutex_t mutex; /* protects the fields below */
     pthread_cond_t work;
     struct write_list waiting;
     struct write_list done;
@@ -53,7 +53,7 @@ static void list_push(struct write_list *list, struct vxc_log_write *write)
     list->end = &write->next;
 }
 
-/* Writes all, then flushes each file once: this is the thread's group commit. */
+/* Group commit: performs all writes, then flushes each file once. */
 static void write_all(struct vxc_log_write *first)
 {
     int flushed_fd = -1;
@@ -76,7 +76,7 @@ static void *threaded_run(void *data)
 {
     struct threaded *t = data;
 
-    (void)pthread_setname_np(pthread_self(), "vxc-log"); /* for people who look at threads */
+    (void)pthread_setname_np(pthread_self(), "vxc-log"); /* only for diagnostics */
     (void)pthread_mutex_lock(&t->mutex);
     for (;;) {
         struct vxc_log_write *batch;
@@ -141,7 +141,7 @@ static void threaded_free(struct vxc_log_device *device)
     (void)pthread_join(t->thread, NULL);
     (void)pthread_cond_destroy(&t->work);
     (void)pthread_mutex_destroy(&t->mutex);
-    (void)close(device->event_fd); /* carries no data */
+    (void)close(device->event_fd); /* an eventfd has no data to lose */
     vxc_free(t);
 }
 

@@ -1,11 +1,11 @@
-/* How write units reach the disk: submit a write, collect it when it is durable.
+/* The log device: the interface through which write units are submitted, and collected once
+ * durable.
  *
- * Three kinds of device stand behind one small table of functions: io_uring on the loop thread
- * (files opened O_DSYNC, so a finished write is a durable one), a thread with pwrite and one
- * fdatasync for all writes it finds waiting, and whatever a test or the simulator supplies. Writes
- * may finish in any order. A device never retries a failed write. One that found no space (ENOSPC,
- * EDQUOT) is tried again by the log, with the same bytes at the same place; the outcome of any
- * other is unknown, and the log ends the process.
+ * There are three implementations: io_uring on the loop thread (with O_DSYNC, so a completed write
+ * is durable), a thread with pwrite and one fdatasync per batch, and devices of tests or the
+ * simulator. Writes may complete in any order. A device never retries a failed write. The log
+ * retries one that found no space (ENOSPC, EDQUOT), with the same bytes and offset. Any other
+ * failure has an unknown outcome, so the log aborts the process.
  */
 #ifndef VXC_STORAGE_LOG_LOG_IO_H
 #define VXC_STORAGE_LOG_LOG_IO_H
@@ -15,41 +15,41 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* One write in flight; memory of the caller until collected. */
+/* One write. The caller owns it, and keeps it valid until it is collected. */
 struct vxc_log_write {
     void *owner;      /* for the caller */
     int fd;           /* from vxc_log_open_for_device(), with the device's open_flags */
     uint64_t offset;  /* aligned to VXC_LOG_BLOCK_SIZE, as are size and data */
     const void *data; /* borrowed until collected */
     size_t size;
-    int result;                 /* 0 = durable; else the errno of what failed */
+    int result;                 /* 0 = durable; otherwise an errno value */
     struct vxc_log_write *next; /* for the device */
 };
 
 struct vxc_log_device {
     const char *name; /* "io_uring", "thread" */
-    int open_flags;   /* to open segments with: O_DSYNC or 0 */
-    int event_fd;     /* readable when collect() or the keeper has something; -1 = inline keeper */
+    int open_flags;   /* extra flags for opening segments: O_DSYNC or 0 */
+    int event_fd;     /* readable when a write or job has completed; -1 = jobs run inline */
     void (*submit)(struct vxc_log_device *device, struct vxc_log_write *write);
-    /* One finished write, or NULL when none is. Clear event_fd first, then collect until NULL. */
+    /* Returns one completed write, or NULL. Clear event_fd first, then collect until NULL. */
     struct vxc_log_write *(*collect)(struct vxc_log_device *device);
-    /* Blocks until event_fd is readable, or (a simulated device) makes some progress itself. */
+    /* Blocks until event_fd is readable. A simulated device makes progress instead. */
     void (*wait)(struct vxc_log_device *device);
     void (*free)(struct vxc_log_device *device); /* nothing may be in flight */
 };
 
-/* VXC_EUNSUPPORTED when io_uring is asked for by name and the kernel or a filter forbids it; with
- * VXC_LOG_IO_AUTO the thread takes over then. */
+/* VXC_EUNSUPPORTED if VXC_LOG_IO_URING is requested and the kernel or a filter forbids it.
+ * VXC_LOG_IO_AUTO falls back to the thread. */
 int vxc_log_device_create(enum vxc_log_io kind, struct vxc_log_device **device,
                           struct vxc_error *err);
 
-/* For the implementations: the io_uring device (VXC_EUNSUPPORTED, VXC_ENOMEM), and a `wait`. */
+/* For device implementations: creates the io_uring device (VXC_EUNSUPPORTED, VXC_ENOMEM); a default
+ * `wait`. */
 int vxc_log_ring_create(struct vxc_log_device **device);
 void vxc_log_device_await_event(struct vxc_log_device *device);
 
-/* As vxc_log_open, on a device of the caller's (taken on success, NULL = by options->io). One
- * without event_fd gets its housekeeping done inline: nothing runs on another thread, for the
- * simulator. */
+/* Like vxc_log_open(), but on the caller's device (taken on success; NULL = use options->io). A
+ * device without event_fd runs all jobs inline, so that the simulator has no threads. */
 int vxc_log_open_on(const char *path, const struct vxc_log_options *options,
                     struct vxc_log_device *device, struct vxc_log **log, struct vxc_error *err);
 

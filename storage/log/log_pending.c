@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 enum {
-    POLL_MS = 10,    /* between tests; a blocking lock request could not be canceled */
+    POLL_MS = 10,    /* poll interval; a blocking lock request could not be canceled */
     REPORT_MS = 200, /* a healthy disk completes a write sooner */
 };
 
@@ -22,7 +22,8 @@ int vxc_log_open_for_device(int folder, const char *name, int flags, int *fd)
     const int rv = vxc_disk_open_block(folder, name, O_RDWR | flags, fd);
 
     if (rv == 0) {
-        (void)fcntl(*fd, F_OFD_SETLK, &shared); /* otherwise has_unlocked_write() applies */
+        /* on failure, has_unlocked_write() is the fallback */
+        (void)fcntl(*fd, F_OFD_SETLK, &shared);
     }
     return rv;
 }
@@ -34,7 +35,8 @@ static bool is_locked(int fd)
     return fcntl(fd, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
 }
 
-/* The kernel refuses a read lease on such a file. False if this user cannot take leases on it. */
+/* The kernel refuses a read lease on a file that is open for writing. False if this user cannot
+ * take leases on it. */
 static bool is_open_for_writing(int fd)
 {
     /* A concurrent open() signals the lease holder. Unlike SIGIO, SIGURG is ignored by default. */
@@ -48,9 +50,10 @@ static bool is_open_for_writing(int fd)
     return false;
 }
 
-/* Releases up to 0.2.0 take no lock, but their pending write keeps the segment open for writing.
- * So does an idle child of their host program, and some network file systems refuse every lease.
- * Both also affect the base record, which is always open but never written through the ring. */
+/* Releases up to 0.2.0 take no lock, but their pending write keeps the segment open for writing. An
+ * idle child of their host program, or a network file system that refuses all leases, looks the
+ * same. Those two cases also affect the base record, which is always open but never written through
+ * io_uring. */
 static bool has_unlocked_write(int folder, int segment)
 {
     const int base =
@@ -58,7 +61,7 @@ static bool has_unlocked_write(int folder, int segment)
     const bool pending = base >= 0 && !is_open_for_writing(base);
 
     if (base >= 0) {
-        (void)close(base); /* opened for reading */
+        (void)close(base); /* read-only */
     }
     return pending;
 }
@@ -79,7 +82,7 @@ static int await_file(int folder, const char *name, void *data, vxc_log_pending_
         }
         (void)poll(NULL, 0, POLL_MS);
     }
-    (void)close(fd); /* opened for reading */
+    (void)close(fd); /* read-only */
     return rv;
 }
 
@@ -124,6 +127,6 @@ int vxc_log_await_pending(const char *path, struct vxc_error *err, void *data,
             (void)vxc_error_set(err, rv, "%s/%s: open: %s", path, entry->d_name, strerror(errno));
         }
     }
-    (void)closedir(directory); /* opened for reading */
+    (void)closedir(directory); /* read-only */
     return rv;
 }

@@ -3,7 +3,7 @@
  * The kernel completes an io_uring write even if its process was killed and the data directory lock
  * has been released. Such a write would overwrite the entries of the next process. It keeps its
  * open file description alive, so segments are written through a description that holds a lock
- * (F_OFD_SETLK). The lock follows the file through renames and ends after the last write.
+ * (F_OFD_SETLK). The lock follows the file through renames and is released after the last write.
  */
 #ifndef VXC_STORAGE_LOG_LOG_PENDING_H
 #define VXC_STORAGE_LOG_LOG_PENDING_H

@@ -1,9 +1,9 @@
-/* Entries back from disk: through one window, so that reading on in order costs one read per
- * LOG_READ_WINDOW, and through the places of log_index for a jump.
+/* Reads entries from disk. A buffered window makes sequential reading cost one read per
+ * LOG_READ_WINDOW; random access starts from a location in log_index.h.
  *
- * Where a truncation has left dead units behind, the place found for an index lies behind them
- * (log_index.h), so the first unit from there on that holds the index is the live one. Whatever is
- * read is checked again: header, record CRC, index and the term that the log remembers.
+ * The location found for an index is after any truncated units that held it, so the first unit from
+ * there on that holds the index is the live one. Every read verifies the unit header, the record's
+ * CRC and index, and the expected term.
  */
 #include "storage/log/log_internal.h"
 
@@ -30,7 +30,7 @@ void log_read_written(struct vxc_log *log, uint64_t segment, uint64_t offset)
 static void close_segment(struct log_reader *r)
 {
     if (r->fd >= 0) {
-        (void)close(r->fd); /* opened for reading */
+        (void)close(r->fd); /* read-only */
         r->fd = -1;
     }
     r->at_unit = false;
@@ -39,7 +39,7 @@ static void close_segment(struct log_reader *r)
 
 void log_read_reset(struct vxc_log *log)
 {
-    close_segment(&log->reader); /* or a removed segment would keep its disk space */
+    close_segment(&log->reader); /* otherwise a removed segment would keep its disk space */
     log_background_read_reset(log);
 }
 
@@ -80,7 +80,7 @@ static int open_segment(struct vxc_log *log, const struct log_segment *segment,
     return 0;
 }
 
-/* Has [offset, offset + size) of the segment in the window. */
+/* Ensures that the window holds [offset, offset + size) of the segment. */
 static int fill(struct vxc_log *log, const struct log_segment *segment, uint64_t offset,
                 size_t size, struct vxc_error *err)
 {
@@ -118,7 +118,7 @@ static int fill(struct vxc_log *log, const struct log_segment *segment, uint64_t
     return 0;
 }
 
-/* The live unit with this entry, looked for from a place on. */
+/* Scans from the nearest location to the live unit that holds entry `index`. */
 static int seek_unit(struct vxc_log *log, uint64_t index, struct vxc_error *err)
 {
     struct log_reader *r = &log->reader;
@@ -131,14 +131,14 @@ static int seek_unit(struct vxc_log *log, uint64_t index, struct vxc_error *err)
     offset = place->offset;
     if (r->at_unit && r->unit.first_index <= index &&
         (r->segment > number || (r->segment == number && r->unit.offset >= offset))) {
-        number = r->segment; /* further on than the place: reading in order */
+        number = r->segment; /* sequential read: continue from the current unit */
         offset = r->unit.offset;
     }
     while ((segment = segment_by_number(log, number)) != NULL) {
         struct vxc_log_unit_header h;
         int rv;
 
-        if (offset + VXC_LOG_BLOCK_SIZE > segment->offset) { /* behind its last unit */
+        if (offset + VXC_LOG_BLOCK_SIZE > segment->offset) { /* past the segment's last unit */
             number++;
             offset = VXC_LOG_BLOCK_SIZE;
             continue;
@@ -187,7 +187,7 @@ static int read_record(struct vxc_log *log, uint64_t index, struct vxc_log_recor
         r->at_unit = false;
         return rv;
     }
-    if (r->record_index > index) { /* a step back within the unit */
+    if (r->record_index > index) { /* reading backward: restart the unit */
         r->record_index = r->unit.first_index;
         r->record_offset = VXC_LOG_UNIT_HEADER_SIZE;
     }
@@ -206,7 +206,7 @@ static int read_record(struct vxc_log *log, uint64_t index, struct vxc_log_recor
                                  r->unit.offset + r->record_offset, r->record_index);
         }
         if (record->index == index) {
-            return 0; /* stays at it: asked again, it is found again */
+            return 0; /* stay on this record, in case it is requested again */
         }
         r->record_index++;
         r->record_offset += size;

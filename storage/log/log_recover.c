@@ -1,23 +1,23 @@
-/* Recovery: what is on disk → what the log holds. storage/README.md has the rules.
+/* Recovery: rebuilds the Raft log from its segments. storage/README.md has the rules.
  *
- * Units are read in order of segment and place; each must carry the next sequence. The first place
- * where the next unit is not found is the end of the log, or a hole. Whatever lies behind it is
- * searched for valid unit headers (right log, segment and place), and the highest durable sequence
- * that any of them carries, or that the base record carries, decides: if it reaches the missing
- * unit, that one was durable once, and this is damage: reported, never cut. If not, it is a torn
- * tail: at most VXC_LOG_INFLIGHT_MAX units that were in flight together, none of which was ever
- * acknowledged unless the last marker was lost with it (docs/reference/format.md, "Undetectable
- * corruption"). A torn tail is cut: the base record stops counting later segments, these are
- * unlinked, the torn units in this one are zeroed, and all is flushed before open returns.
+ * Units are read in order of segment and offset, and each must have the next sequence number. The
+ * first missing unit (the hole) is either the end of the log or corruption. Everything after it is
+ * searched for valid unit headers (matching log, segment and offset). If the highest durable
+ * sequence in those or in the base record reaches the missing unit, that unit was once durable:
+ * this is corruption, which is reported and never truncated. Otherwise it is a torn tail: at most
+ * VXC_LOG_INFLIGHT_MAX units that were in flight together. None was acknowledged, unless the last
+ * marker was lost too (docs/reference/format.md, "Undetectable corruption"). A torn tail is erased:
+ * later segments are removed from the base record and unlinked, the torn units are zeroed, and
+ * everything is flushed before open returns.
  *
- * A recycled segment ends in the units of its earlier uses. They name other segments, so they are
- * neither entries nor evidence, and they are left in place.
+ * A recycled segment ends in units from its earlier uses. They name other segments, so they are
+ * ignored and left in place.
  *
  * Searching only the in-flight window would suffice for torn writes. The full search also finds
  * corruption that extends beyond that window.
  *
- * The state covers the trailing log, so corruption there need not stop the node: a writable log
- * drops its trailing segments, as a compaction would.
+ * The state covers the trailing log (the entries up to the base), so corruption there need not stop
+ * the node: a writable log drops those segments, as a compaction would.
  */
 #include "storage/log/log_internal.h"
 
@@ -38,7 +38,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* One segment file as found in the folder. */
 struct found {
     uint64_t number;
     uint64_t first_index;
@@ -49,29 +48,29 @@ struct scan {
     struct vxc_log *log;
     struct vxc_error *err;
     bool may_write;
-    struct found *files; /* in order of number, from record.first_segment on */
+    struct found *files; /* sorted by number, from record.first_segment on */
     size_t file_count, file_capacity;
-    /* the window, for one segment at a time */
+    /* read window over one segment at a time */
     int fd;
-    size_t fd_file; /* whose it is: of files[] */
+    size_t fd_file; /* index in files[] of the open file */
     uint8_t *window;
     size_t capacity;
     uint64_t window_offset;
     size_t window_size;
-    /* what was seen */
-    uint64_t sequence; /* that the next unit must carry; 0 = not known yet */
-    uint64_t evidence; /* highest durable sequence that anything valid carries */
-    uint64_t content;  /* sequence of the last unit that is no marker */
-    /* the first place without its unit */
+    /* results so far */
+    uint64_t sequence; /* expected in the next unit; 0 = not known yet */
+    uint64_t evidence; /* highest durable sequence in the base record or any valid unit header */
+    uint64_t content;  /* sequence of the last unit that is not a marker */
+    /* the hole: where the first expected unit is missing */
     size_t hole_file;
     uint64_t hole_offset;
     struct vxc_error hole_err; /* its offset is relative to the file */
     uint64_t torn_end;         /* in the hole's file: end of the last unit with a valid header */
-    /* where a record visit adds to */
+    /* first error in add_record() */
     int visit_rv;
 };
 
-/* ---- the folder ---- */
+/* ---- listing the segment files ---- */
 
 static int compare_found(const void *a, const void *b)
 {
@@ -95,7 +94,7 @@ static int note_file(struct scan *s, const char *name)
     }
     if (f.number < s->log->record.first_segment) {
         if (s->may_write) {
-            (void)log_spare_salvage(s->log, name); /* dropped before; harmless if it stays */
+            (void)log_spare_salvage(s->log, name); /* a dropped segment; harmless if it stays */
         }
         return 0;
     }
@@ -124,7 +123,7 @@ static int list_files(struct scan *s)
     if (dir == NULL) {
         rv = vxc_error_set(s->err, VXC_EIO, "%s: read directory: %s", log->path, strerror(errno));
         if (fd >= 0) {
-            (void)close(fd); /* opened for reading */
+            (void)close(fd); /* read-only */
         }
         return rv;
     }
@@ -143,7 +142,7 @@ static int list_files(struct scan *s)
     return rv;
 }
 
-/* Every number from first_segment to head_segment must be there, and once only. */
+/* Each segment from first_segment to head_segment must exist exactly once. */
 static int check_files(struct scan *s)
 {
     const struct vxc_log_base_record *record = &s->log->record;
@@ -170,7 +169,7 @@ static int check_files(struct scan *s)
 
 /* ---- reading ---- */
 
-/* Has [offset, offset + size) in the window; VXC_EIO. */
+/* Ensures that the window holds [offset, offset + size). VXC_EIO, VXC_ENOMEM. */
 static int fill(struct scan *s, const struct log_segment *segment, uint64_t offset, uint64_t size)
 {
     uint64_t wanted = size > LOG_SCAN_WINDOW ? size : LOG_SCAN_WINDOW;
@@ -226,7 +225,7 @@ static int check_owner(struct scan *s, const struct log_segment *segment,
     return 0;
 }
 
-/* Whoever looks whether the log goes on in the next file has read its beginning: it is kept. */
+/* Keeps the window if file i is already open, because check_continuation() has read its start. */
 static int open_file(struct scan *s, size_t i)
 {
     int rv;
@@ -236,7 +235,7 @@ static int open_file(struct scan *s, size_t i)
     }
     s->window_size = 0;
     if (s->fd >= 0) {
-        (void)close(s->fd); /* opened for reading */
+        (void)close(s->fd); /* read-only */
     }
     rv = vxc_disk_open_block(s->log->folder, s->files[i].name, O_RDONLY, &s->fd);
     if (rv != 0) {
@@ -248,8 +247,8 @@ static int open_file(struct scan *s, size_t i)
     return 0;
 }
 
-/* Opens file i as the next segment of the log and reads its header. *bad: the header or the size of
- * the file is damaged (text in hole_err); other errors are final. */
+/* Opens file i as `segment` and reads its header. *bad: the file is empty or its header is corrupt
+ * (details in hole_err). Returned errors abort the recovery. */
 static int open_segment(struct scan *s, size_t i, struct log_segment *segment, bool *bad)
 {
     struct vxc_log *log = s->log;
@@ -311,7 +310,7 @@ static int open_segment(struct scan *s, size_t i, struct log_segment *segment, b
     return 0;
 }
 
-/* The first segment of the log says where the log begins. */
+/* Initializes the start of the log from its first segment. */
 static void begin_at(struct scan *s, const struct log_segment *segment)
 {
     struct vxc_log *log = s->log;
@@ -361,7 +360,7 @@ static void describe_hole(struct scan *s, uint64_t offset, const char *text)
     (void)vxc_error_set(&s->hole_err, VXC_ECORRUPT, "offset %" PRIu64 ": %s", offset, text);
 }
 
-/* Takes the unit at `offset` into the log. *bad: it is not a valid next unit (text in hole_err). */
+/* Adds the unit at `offset` to the log. *bad: it is not a valid next unit (details in hole_err). */
 static int take_unit(struct scan *s, struct log_segment *segment, uint64_t offset, bool *bad)
 {
     struct vxc_log *log = s->log;
@@ -397,7 +396,7 @@ static int take_unit(struct scan *s, struct log_segment *segment, uint64_t offse
     s->visit_rv = 0;
     rv = vxc_log_unit_check(vxc_slice(at(s, offset), h.size), &h, &term, &chain, add_record, s,
                             &fault);
-    if (rv != 0) { /* its first records may be whole, but a unit counts as one */
+    if (rv != 0) { /* a unit is valid only as a whole, so drop its intact records too */
         describe_hole(s, offset + fault.offset, fault.text);
         vxc_log_index_truncate(&log->index, h.first_index);
         return 0;
@@ -426,9 +425,10 @@ static int take_unit(struct scan *s, struct log_segment *segment, uint64_t offse
     return 0;
 }
 
-/* ---- behind a hole ---- */
+/* ---- searching beyond a hole ---- */
 
-/* Looks at every block from `offset` on for unit headers of this segment, which are evidence. */
+/* Checks every block from `offset` on for a valid unit header of this segment, and updates
+ * max_durable_sequence and *torn_end. */
 static int search(struct scan *s, const struct log_segment *segment, uint64_t offset,
                   uint64_t *torn_end)
 {
@@ -456,7 +456,7 @@ static int search(struct scan *s, const struct log_segment *segment, uint64_t of
     return 0;
 }
 
-/* A hole whose missing unit was durable, or in a segment whose header was, is damage. */
+/* A hole is corruption if the missing unit, or the bad segment header, was once durable. */
 static int judge_hole(struct scan *s, const struct log_segment *segment, bool header_bad)
 {
     bool damage = s->evidence >= s->sequence ||
@@ -472,7 +472,7 @@ static int judge_hole(struct scan *s, const struct log_segment *segment, bool he
                          s->sequence, s->evidence);
 }
 
-/* All that is behind the end of segment `i`, in it and in later files. */
+/* Searches the rest of segment `i` and all later files, then classifies the hole. */
 static int search_rest(struct scan *s, size_t i, const struct log_segment *segment, bool header_bad)
 {
     struct log_segment later;
@@ -500,7 +500,7 @@ static int search_rest(struct scan *s, size_t i, const struct log_segment *segme
 
 /* ---- the scan ---- */
 
-/* Whether segment i + 1 goes on where segment i stopped: then nothing is missing in between. */
+/* Sets *continues if segment i + 1 starts with the next expected sequence number. */
 static int goes_on(struct scan *s, size_t i, bool *yes)
 {
     struct log_segment next;
@@ -515,15 +515,15 @@ static int goes_on(struct scan *s, size_t i, bool *yes)
     memset(&next, 0, sizeof next);
     rv = open_segment(s, i + 1, &next, &bad);
     if (rv == 0 && !bad) {
-        /* Its first unit is judged as any other; a truncation may begin it, so no more is asked. */
+        /* Compare only the sequence: the first unit may be a truncation, and is validated later. */
         *yes = next.first_sequence == s->sequence;
     }
     s->hole_err = hole_err;
     return rv;
 }
 
-/* A running node may have filled the hole, and written the evidence, after the hole was read. It
- * was the end of the log at that time. */
+/* A running node may have filled the hole, and recorded it as durable, after this scan read it. The
+ * hole was then simply the end of the log. */
 static bool was_filled(struct scan *s, size_t i, struct log_segment *segment)
 {
     bool bad = true;
@@ -571,7 +571,7 @@ static int scan_segment(struct scan *s, size_t i, bool *end)
     if (rv != 0 || bad) {
         return rv;
     }
-    /* Here ends what is whole. Look behind it, in this segment again. */
+    /* The intact log ends here. Reopen this segment and search beyond the hole. */
     *end = true;
     s->hole_offset = segment->offset;
     if (i + 1 < s->file_count) {
@@ -584,14 +584,15 @@ static int scan_segment(struct scan *s, size_t i, bool *end)
     return rv == VXC_ECORRUPT && log->read_only && was_filled(s, i, segment) ? 0 : rv;
 }
 
-/* ---- cutting ---- */
+/* ---- erasing a torn tail ---- */
 
 static int io_error(struct scan *s, const char *name, const char *step, int rv)
 {
     return vxc_error_set(s->err, rv, "%s/%s: %s: %s", s->log->path, name, step, strerror(errno));
 }
 
-/* Flushes a kept segment: what was read may have come from a cache that a power cut would empty. */
+/* Zeroes the given range and flushes the segment: the scan may have read cached data that a power
+ * failure would lose. */
 static int flush_file(struct scan *s, const char *name, uint64_t zero_from, uint64_t zero_to)
 {
     int fd;
@@ -613,8 +614,7 @@ static int flush_file(struct scan *s, const char *name, uint64_t zero_from, uint
     return rv;
 }
 
-/* Segments after the hole's are no longer part of the log: first in the base record, then for good.
- */
+/* Removes all but the first `keep` segments: first from the base record, then from the disk. */
 static int cut_segments(struct scan *s, size_t keep)
 {
     struct vxc_log *log = s->log;
@@ -652,7 +652,7 @@ static int cut(struct scan *s)
     size_t keep = s->file_count == 0 ? 0 : s->hole_file + (header_bad ? 0 : 1);
     int rv;
 
-    if (header_bad) { /* the last segment never came to be */
+    if (header_bad) { /* the last segment was never activated */
         vxc_free(log->segments[--log->segment_count]);
         if (log->segment_count > 0) {
             struct log_segment *last = log_segment_current(log);
@@ -670,7 +670,7 @@ static int cut(struct scan *s)
     return rv;
 }
 
-/* Opens the last segment for writing, where the log goes on. */
+/* Opens the last segment for appending. */
 static int open_current(struct scan *s)
 {
     struct vxc_log *log = s->log;
@@ -688,7 +688,7 @@ static int open_current(struct scan *s)
     return 0;
 }
 
-/* ---- against the base ---- */
+/* ---- checking the log against its base ---- */
 
 static int check_base(struct scan *s)
 {
@@ -746,7 +746,7 @@ static int recover(struct scan *s)
     return rv;
 }
 
-/* The number of the first segment after the trailing log, judged by the names of the files. */
+/* The number of the first segment after the trailing log, according to the file names. */
 static uint64_t first_needed_segment(const struct scan *s)
 {
     const struct vxc_log_base_record *record = &s->log->record;
@@ -760,7 +760,7 @@ static uint64_t first_needed_segment(const struct scan *s)
     return number;
 }
 
-/* Replaces what the log holds with the result of one scan. Sets *needed_segment even on failure. */
+/* Rebuilds the in-memory log with one scan. Sets *needed_segment even on failure. */
 static int scan_log(struct vxc_log *log, bool may_write, uint64_t *needed_segment,
                     struct vxc_error *err)
 {
@@ -789,7 +789,7 @@ static int scan_log(struct vxc_log *log, bool may_write, uint64_t *needed_segmen
         log->issued_index = log->last_index;
     }
     if (s.fd >= 0) {
-        (void)close(s.fd); /* opened for reading */
+        (void)close(s.fd); /* read-only */
     }
     *needed_segment = first_needed_segment(&s);
     vxc_disk_memory_free(s.window);
@@ -808,7 +808,7 @@ int log_recover(struct vxc_log *log, struct vxc_error *err)
     }
     log->trailing_corruption = *err;
     log->record.first_segment = needed;
-    rv = scan_log(log, false, &needed, err); /* nothing changes unless the rest is intact */
+    rv = scan_log(log, false, &needed, err); /* dry run: change nothing unless the rest is intact */
     if (rv != 0 || log->read_only) {
         return rv;
     }

@@ -48,11 +48,11 @@ static struct vxc_log_write *ring_collect(struct vxc_log_device *device)
 
         io_uring_cqe_seen(&ring->uring, cqe);
         if (result == -EINTR || result == -EAGAIN) {
-            ring_submit(device, write); /* not begun, says the kernel: the same write once more */
+            ring_submit(device, write); /* the write did not start, so resubmit it */
             continue;
         }
-        /* A short write is how a disk becomes full, be it that the blocks were reserved: some file
-         * systems write to others. */
+        /* A short write means that the disk is full. On a copy-on-write file system, this can
+         * happen despite preallocation. */
         write->result = result < 0 ? -result : (size_t)result == write->size ? 0 : ENOSPC;
         return write;
     }
@@ -64,7 +64,7 @@ static void ring_free(struct vxc_log_device *device)
     struct ring *ring = (struct ring *)device;
 
     io_uring_queue_exit(&ring->uring);
-    (void)close(device->event_fd); /* carries no data */
+    (void)close(device->event_fd); /* an eventfd has no data to lose */
     vxc_free(ring);
 }
 

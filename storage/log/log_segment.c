@@ -1,9 +1,9 @@
-/* Where units go: the current segment, and the rotation to the spare (log_spare.c).
+/* The current segment, and the rotation to the spare (log_spare.c).
  *
  * A spare becomes the current segment at once, in memory. An activation job then writes its header,
  * renames it and records it in the base record. No unit is written before that is durable, so a
  * file named "spare" never contains units of a segment that is or will be part of the log. The next
- * spare is prepared only afterward, so the name never means two files.
+ * spare is prepared only afterward, so the name never refers to two files.
  */
 #include "storage/log/log_internal.h"
 
@@ -76,7 +76,7 @@ static int give_name(struct log_segment *segment, const char **step)
     return 0;
 }
 
-/* Any step may find no space; the next try goes on from there. */
+/* Any step may run out of space; a retry resumes after the rename if that succeeded. */
 static int activate(struct log_segment *segment, const char **step)
 {
     struct vxc_log *log = segment->log;
@@ -87,7 +87,7 @@ static int activate(struct log_segment *segment, const char **step)
         *step = "directory fsync";
         rv = vxc_disk_sync_directory(log->folder);
     }
-    if (rv == 0) { /* from now on a log without this segment is a damaged one */
+    if (rv == 0) { /* once recorded, a missing segment is corruption */
         (void)pthread_mutex_lock(&log->base_mutex);
         record = log->record;
         record.head_segment = segment->number;
@@ -114,7 +114,8 @@ static void activate_done(struct vxc_log_job *job)
     struct vxc_log *log = job->data;
     struct log_segment *segment = log_segment_current(log);
 
-    vxc_check(job == &segment->job); /* the spare after it is not there yet: it is still current */
+    /* still the current segment, because no new spare exists yet */
+    vxc_check(job == &segment->job);
     segment->activating = false;
     segment->active =
         log_job_succeeded(log, job->rv, ENOSPC, &log->no_name, "activating a segment");
@@ -165,7 +166,7 @@ static bool rotate(struct vxc_log *log, uint64_t need, uint64_t first_index, uin
     }
     if (log->spare.size < need) {
         log->wanted_size = need;
-        log_spare_close(log); /* upkeep makes a larger one */
+        log_spare_close(log); /* log_spare_maintain() prepares a larger one */
         return false;
     }
     log_growth_on_rotation(log, log->spare.size);
@@ -173,7 +174,7 @@ static bool rotate(struct vxc_log *log, uint64_t need, uint64_t first_index, uin
     log->no_segment = segment == NULL;
     if (segment == NULL) {
         log->lack = VXC_ENOMEM;
-        return false; /* tried again at the next issue */
+        return false; /* retried by the next log_issue() */
     }
     segment->number = log->next_segment++;
     segment->size = log->spare.size;
@@ -211,7 +212,7 @@ bool log_segment_room(struct vxc_log *log, uint64_t size, uint64_t first_index, 
     return current->active;
 }
 
-/* Bytes that wait to be written with `more` behind them, and the room that is there for them. */
+/* The bytes waiting to be written, and the preallocated space available for them. */
 struct outlook {
     uint64_t waiting, room;
 };
@@ -241,13 +242,13 @@ bool log_segment_is_full(const struct vxc_log *log, uint64_t more)
         return false;
     }
     if (log->no_blocks) {
-        return true; /* what is reserved is of no use */
+        return true; /* preallocated space is not writable */
     }
     o = look_ahead(log, more);
     return o.waiting > o.room;
 }
 
-/* What makes room has its place even when there is no further segment. */
+/* Space reserved for entries that free space, so that they fit even without a new segment. */
 static uint64_t reserve(const struct vxc_log *log)
 {
     return vxc_min_u64(VXC_LOG_RESERVE, log->segment_size_max / 16);
@@ -259,7 +260,7 @@ struct vxc_log_space vxc_log_space(const struct vxc_log *log)
     struct outlook o;
 
     if (log->pair_size < vxc_min_u64(VXC_LOG_SEGMENT_SIZE_MIN, log->segment_size_max)) {
-        space.entry_max = log->pair_size - 2 * VXC_LOG_BLOCK_SIZE; /* less all headers */
+        space.entry_max = log->pair_size - 2 * VXC_LOG_BLOCK_SIZE; /* minus all headers */
         space.can_grow = !log_segment_no_space(log) && log_growth_may_try(log);
     }
     if (!log_segment_no_space(log)) {
@@ -289,7 +290,8 @@ bool vxc_log_awaits_segment(struct vxc_log *log, size_t size)
     return !log_segment_no_space(log) && log->spare.state != SPARE_READY;
 }
 
-/* A unit that waits for its place starts the next segment. */
+/* Rotates early if the current segment is below required_size. The first unissued unit, if any,
+ * starts the new segment. */
 static void leave_small_segment(struct vxc_log *log)
 {
     const struct log_segment *current = log_segment_current(log);
@@ -322,7 +324,7 @@ void log_segment_upkeep(struct vxc_log *log)
     if (current == NULL || current->active) {
         log_spare_upkeep(log);
     }
-    /* Full segments whose units are all durable are at rest; open ones are the latest few. */
+    /* Close the full segments whose units are all durable. Only the latest few are open. */
     for (size_t i = log->segment_count; i > 1 && log->segments[i - 2]->fd >= 0; i--) {
         if (log->segments[i - 1]->first_sequence <= log->durable_sequence + 1) {
             (void)close(log->segments[i - 2]->fd);
@@ -331,7 +333,7 @@ void log_segment_upkeep(struct vxc_log *log)
     }
 }
 
-/* ---- the end of segments ---- */
+/* ---- truncating and dropping segments ---- */
 
 /* A segment that was started for the truncation's own unit already begins at `index`, and earlier
  * ones can begin after it. */
@@ -360,7 +362,8 @@ void log_segment_deinit(struct vxc_log *log)
 {
     for (size_t i = 0; i < log->segment_count; i++) {
         if (log->segments[i]->fd >= 0) {
-            (void)close(log->segments[i]->fd); /* all in it is durable, or was never promised */
+            /* its contents are durable, or were never acknowledged */
+            (void)close(log->segments[i]->fd);
         }
         vxc_free(log->segments[i]);
     }

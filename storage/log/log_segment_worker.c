@@ -15,7 +15,7 @@ struct job_list {
 struct vxc_segment_worker {
     int event_fd;
     pthread_t thread;
-    pthread_mutex_t mutex; /* guards all below */
+    pthread_mutex_t mutex; /* protects the fields below */
     pthread_cond_t work;
     struct job_list waiting;
     struct job_list finished;
@@ -52,7 +52,7 @@ static void *keeper_run(void *data)
 {
     struct vxc_segment_worker *keeper = data;
 
-    (void)pthread_setname_np(pthread_self(), "vxc-segments"); /* for people who look at threads */
+    (void)pthread_setname_np(pthread_self(), "vxc-segments"); /* only for diagnostics */
     (void)pthread_mutex_lock(&keeper->mutex);
     for (;;) {
         struct vxc_log_job *job = list_pop(&keeper->waiting);

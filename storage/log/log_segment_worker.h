@@ -1,9 +1,9 @@
-/* The keeper: one thread for the log's slow housekeeping (create or recycle the next segment,
- * put it in place, unlink old ones), so that the loop never waits for the file system's journal.
+/* The segment worker: a thread for the Raft log's slow file operations (creating, recycling,
+ * activating and unlinking segments), so that the loop never waits for the file system's journal.
  *
- * Jobs run one after the other in the order of submission. A job is memory of the caller, embedded
- * in what it works on; from submit to collect it belongs to the keeper. Without an event descriptor
- * jobs run inside submit: then there is no thread.
+ * Jobs run one at a time in submission order. The caller allocates a job, usually inside the object
+ * that it works on, and must not touch it between submit and collect. Without an event descriptor
+ * there is no thread, and jobs run inside submit.
  */
 #ifndef VXC_STORAGE_LOG_LOG_SEGMENT_WORKER_H
 #define VXC_STORAGE_LOG_LOG_SEGMENT_WORKER_H
@@ -11,7 +11,7 @@
 struct vxc_segment_worker;
 
 struct vxc_log_job {
-    void (*run)(struct vxc_log_job *job);  /* on the keeper's thread */
+    void (*run)(struct vxc_log_job *job);  /* on the worker thread */
     void (*done)(struct vxc_log_job *job); /* on the loop thread, from vxc_segment_worker_collect */
     void *data;                            /* for the caller */
     int rv;                                /* result, set by run */
@@ -25,7 +25,7 @@ void vxc_segment_worker_submit(struct vxc_segment_worker *keeper, struct vxc_log
 /* Calls done() of every finished job. */
 void vxc_segment_worker_collect(struct vxc_segment_worker *keeper);
 
-/* Runs what was submitted to its end, collects it, stops the thread. NULL is fine. */
+/* Finishes and collects all submitted jobs, then stops the thread. Accepts NULL. */
 void vxc_segment_worker_free(struct vxc_segment_worker *keeper);
 
 #endif

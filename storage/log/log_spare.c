@@ -11,7 +11,7 @@
  *
  * A file that is smaller than the wanted size is extended, or used as it is if that fails.
  *
- * A dropped segment is unlinked instead after VXC_LOG_RECYCLE_MS, if those that wait exceed
+ * A dropped segment is unlinked instead after VXC_LOG_RECYCLE_MS, if the waiting ones exceed
  * VXC_LOG_RECYCLE_BYTES_MAX or an eighth of the free disk space, or if a reader holds a shared
  * flock on it. Closing and recovery unlink all but one that can replace a missing or smaller spare.
  *
@@ -36,7 +36,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* ---- preparation, on the keeper's thread ---- */
+/* ---- preparation, on the segment worker ---- */
 
 /* Whether the file was last used as a segment that this log has dropped. */
 static bool was_dropped(const struct prepare_job *p, int fd, uint8_t *block)
@@ -48,8 +48,8 @@ static bool was_dropped(const struct prepare_job *p, int fd, uint8_t *block)
            header.identity.log_id == p->log_id && header.number < p->first_segment;
 }
 
-/* Keeps the contents of a dropped segment and erases anything else: releases that write units
- * before the rename can leave some with the number of the next segment. */
+/* Keeps the contents of a dropped segment and erases anything else: release 0.1.0 writes units
+ * before the rename, so it can leave some with the next segment's number. */
 static int inspect(const struct prepare_job *p, struct log_spare *made, uint64_t size)
 {
     uint8_t *bytes = vxc_disk_memory(LOG_READ_WINDOW);
@@ -74,7 +74,7 @@ static int inspect(const struct prepare_job *p, struct log_spare *made, uint64_t
     return rv;
 }
 
-/* Gives the file all blocks up to `size`. It already has that of `kept`. */
+/* Allocates the file's blocks up to `size`. The file is currently `kept` bytes long. */
 static int allocate(struct log_spare *made, uint64_t kept, uint64_t size)
 {
     const uint64_t written = made->recycled ? kept : 0;
@@ -86,7 +86,7 @@ static int allocate(struct log_spare *made, uint64_t kept, uint64_t size)
         return 0; /* a full XFS refuses to allocate even blocks that the file already has */
     }
     if (rv == VXC_ENOSPC && kept == size && vxc_disk_is_filled(made->fd, size)) {
-        rv = 0; /* the same for an unused spare */
+        rv = 0; /* an unused spare also has all its blocks already */
     }
     if (rv == 0 && !reserved) { /* only writing reserves space on this file system */
         rv = vxc_disk_zero(made->fd,
@@ -124,7 +124,7 @@ static int make(const struct prepare_job *p, struct log_spare *made)
                                                  : vxc_error_from_errno(errno);
 }
 
-/* Whether another process, such as vxc dump, is reading the segment. */
+/* Whether another process, such as `vxc dump`, is reading the segment. */
 static bool is_read(int folder, const char *name)
 {
     const int fd = openat(folder, name, O_RDWR | O_CLOEXEC);
@@ -138,7 +138,7 @@ static bool is_read(int folder, const char *name)
     return locked;
 }
 
-/* Renames a segment to the spare, or else unlinks it. */
+/* Renames a segment to "spare", or unlinks it if it is being read or the rename fails. */
 static int recycle(int folder, const char *name)
 {
     return !is_read(folder, name) && renameat(folder, name, folder, LOG_SPARE_NAME) == 0
@@ -152,7 +152,7 @@ static void prepare_run(struct vxc_log_job *job)
     struct log_spare made = {.state = SPARE_READY, .fd = -1};
 
     if (p->source != NULL) {
-        (void)recycle(p->folder, p->source->name); /* otherwise the next open removes it */
+        (void)recycle(p->folder, p->source->name); /* on failure, the next open removes it */
     }
     job->rv = vxc_log_open_for_device(p->folder, LOG_SPARE_NAME, O_CREAT | p->open_flags, &made.fd);
     if (job->rv == 0) {
@@ -166,7 +166,7 @@ static void prepare_run(struct vxc_log_job *job)
         p->made = made;
     } else if (made.fd >= 0) {
         (void)close(made.fd);
-        (void)unlinkat(p->folder, LOG_SPARE_NAME, 0); /* releases what it reserved */
+        (void)unlinkat(p->folder, LOG_SPARE_NAME, 0); /* release the partly allocated space */
     }
 }
 
@@ -182,7 +182,8 @@ static void unlink_run(struct vxc_log_job *job)
 {
     const struct log_segment *segment = log_segment_of(job);
 
-    (void)unlinkat(segment->log->folder, segment->name, 0); /* otherwise the next open removes it */
+    /* on failure, the next open removes it */
+    (void)unlinkat(segment->log->folder, segment->name, 0);
 }
 
 static void unlink_done(struct vxc_log_job *job)
@@ -203,7 +204,7 @@ static void unlink_start(struct vxc_log *log, struct log_segment *segment)
 void log_spare_offer(struct vxc_log *log, struct log_segment *segment)
 {
     if (segment->fd >= 0) {
-        (void)close(segment->fd); /* its contents are no longer needed */
+        (void)close(segment->fd); /* its contents are obsolete */
     }
     log->stats.bytes_dropped += segment->size;
     if (segment->size < log->pair_size || segment->size > log->segment_size_max ||
@@ -347,7 +348,7 @@ void log_spare_deinit(struct vxc_log *log)
         struct log_segment *segment = log->dropped;
 
         log->dropped = segment->older;
-        (void)log_spare_salvage(log, segment->name); /* otherwise the next open does */
+        (void)log_spare_salvage(log, segment->name); /* on failure, the next open removes it */
         forget(log, segment);
     }
 }

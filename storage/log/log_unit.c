@@ -1,4 +1,4 @@
-/* Write units in memory: the ring, the buffers' pool, entries into units and back. */
+/* Write units in memory: their ring, their buffer pool, and adding and finding entries. */
 #include "storage/log/log_internal.h"
 
 #include "base/check.h"
@@ -68,7 +68,7 @@ static void unit_give_back(struct vxc_log *log, struct log_unit *unit)
     log->pool_bytes += unit->capacity;
 }
 
-/* The ring doubles when full; positions stay, for they are taken modulo its size. */
+/* Doubles the ring if it is full. Positions stay valid, because they are taken modulo its size. */
 static int ring_reserve(struct vxc_log *log)
 {
     size_t size = log->units == NULL ? 0 : log->unit_mask + 1;
@@ -154,7 +154,7 @@ uint32_t log_unit_last_chain(const struct log_unit *unit)
 
 void log_unit_cut(struct log_unit *unit, uint64_t index)
 {
-    /* Wholly cut units begin at the cut, so that the ring stays in order for log_unit_find. */
+    /* An emptied unit starts at `index`, so that the ring stays sorted for log_unit_find(). */
     if (index <= unit->first_index) {
         unit->first_index = index;
         unit->size = VXC_LOG_UNIT_HEADER_SIZE;
@@ -171,7 +171,7 @@ struct log_unit *log_unit_find(const struct vxc_log *log, uint64_t index)
     uint64_t high = log->units_end;
     struct log_unit *unit;
 
-    while (low < high) { /* the last unit that begins at or before index */
+    while (low < high) { /* find the last unit that begins at or before index */
         uint64_t middle = low + (high - low) / 2;
         if (log_unit_at(log, middle)->first_index <= index) {
             low = middle + 1;

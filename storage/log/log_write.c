@@ -1,14 +1,13 @@
-/* From append to durable: units are filled, placed, issued, collected; truncation and markers.
+/* The write path of the Raft log: append, issue and completion, plus truncation and markers.
  *
- * At most VXC_LOG_INFLIGHT_MAX units are issued beyond the contiguous durable prefix (not merely
- * unfinished: a unit that finished early still counts), so a crash leaves a hole of fewer units
- * than that. While all slots are taken the last unit stays open and collects more entries: group
- * commit.
+ * At most VXC_LOG_INFLIGHT_MAX units are issued beyond the contiguous durable prefix (including any
+ * that completed out of order), which limits the hole that a crash can leave. While all slots are
+ * taken, the last unit stays open and collects more entries (group commit).
  *
  * A truncation waits for all writes in flight and then appends a truncation unit. A truncated entry
  * cannot reappear: recovery replays units in sequence and never accepts one whose predecessor is
  * missing, so it cannot read a later entry without the truncation. If the truncation unit is lost,
- * the log is as it was before, and no other node has been told otherwise. The CRC chain and the
+ * the log is as it was before, and the truncation was never acknowledged. The CRC chain and the
  * terms, which never decrease, are a second check.
  */
 #include "storage/log/log_internal.h"
@@ -23,7 +22,7 @@
 #include <string.h>
 #include <sys/eventfd.h>
 
-/* ---- how the disk does ---- */
+/* ---- flush latency ---- */
 
 enum { PEAK_PERIOD_US = VXC_LOG_RECENT_MS * 1000 / 2 };
 
@@ -35,7 +34,7 @@ static void note_flush(struct vxc_log *log, uint64_t now_us, uint64_t took_us)
     vxc_peak_add(&log->recent, now_us, PEAK_PERIOD_US, took_us);
 }
 
-/* For how long the disk has made nothing durable of what waits for it; 0 = nothing waits for it. */
+/* How long flushed units have waited without any becoming durable; 0 if none wait for the disk. */
 static uint64_t waiting_us(const struct vxc_log *log, uint64_t now_us)
 {
     return log->units_durable == log->units_flushed || log_segment_no_space(log) ||
@@ -51,7 +50,7 @@ uint64_t log_recent_us(const struct vxc_log *log, uint64_t now_us)
 
 /* ---- append ---- */
 
-/* The unit that takes the next entry, or NULL. */
+/* The unit that receives the next entry, or NULL. */
 static struct log_unit *open_unit(const struct vxc_log *log)
 {
     struct log_unit *unit;
@@ -81,7 +80,7 @@ static int unit_for(struct vxc_log *log, uint32_t size, struct log_unit **found)
     }
     if (!fits) {
         if (unit != NULL && log->unit_capacity < LOG_UNIT_SIZE_TARGET) {
-            log->unit_capacity *= 2; /* one turn fills more than a unit */
+            log->unit_capacity *= 2; /* this turn overflowed the unit's buffer */
         }
         rv = log_unit_begin(log, VXC_LOG_UNIT_ENTRIES, size, &unit);
         if (rv != 0) {
@@ -134,7 +133,7 @@ int vxc_log_append(struct vxc_log *log, uint64_t index, uint64_t term, uint16_t 
 
 /* ---- issue ---- */
 
-/* The next buffer is as large as the recent units ask for, shrinking slowly. */
+/* Sizes the next unit's buffer at twice this unit's size, but shrinks it only slowly. */
 static void learn_capacity(struct vxc_log *log, size_t size)
 {
     size_t want = 2 * size;
@@ -196,7 +195,7 @@ static bool issue_unit(struct vxc_log *log, struct log_unit *unit)
     return true;
 }
 
-/* What found no space: the same bytes at the same place, until there is some. */
+/* Resubmits the writes that found no space, with the same bytes and offsets. */
 static void issue_again(struct vxc_log *log)
 {
     if (!log->no_blocks || vxc_clock_now_us() < log->retry_us) {
@@ -224,11 +223,11 @@ void log_issue(struct vxc_log *log)
     log_segment_upkeep(log);
 }
 
-/* All that was appended is to be written. */
+/* Marks all units as flushed, and issues as many as possible. */
 static void issue_all(struct vxc_log *log)
 {
     if (log->units_durable == log->units_flushed) {
-        log->moved_us = vxc_clock_now_us(); /* nothing has waited until now */
+        log->moved_us = vxc_clock_now_us(); /* the wait starts now */
     }
     log->units_flushed = log->units_end;
     log_issue(log);
@@ -236,7 +235,7 @@ static void issue_all(struct vxc_log *log)
 
 bool vxc_log_is_out_of_space(const struct vxc_log *log)
 {
-    /* One that waits for the activation of its segment will be written soon. */
+    /* A unit that only waits for its segment's activation is not out of space. */
     return log->units_issued < log->units_flushed && log->units_issued == log->units_durable &&
            log_segment_is_full(log, 0);
 }
@@ -252,7 +251,7 @@ int vxc_log_flush(struct vxc_log *log)
 
 /* ---- completion ---- */
 
-/* Nothing is lost: the bytes are still in memory, and nobody was told that they are durable. */
+/* A retry is safe: the bytes are still in memory, and were not reported as durable. */
 static void refuse(struct vxc_log *log, struct log_unit *unit)
 {
     unit->refused = true;
@@ -295,7 +294,7 @@ static void collect_writes(struct vxc_log *log)
     }
 }
 
-/* Moves over the contiguous prefix of written units. */
+/* Advances over the contiguous prefix of written units. True if durable_index changed. */
 static bool advance(struct vxc_log *log)
 {
     uint64_t before = log->durable_index;
@@ -328,7 +327,7 @@ bool vxc_log_poll(struct vxc_log *log)
     }
     if (log->device->event_fd >= 0) {
         eventfd_t count;
-        (void)eventfd_read(log->device->event_fd, &count); /* nothing to read: nothing to clear */
+        (void)eventfd_read(log->device->event_fd, &count); /* fails only if already clear */
     }
     vxc_segment_worker_collect(log->keeper);
     collect_writes(log);
@@ -338,7 +337,7 @@ bool vxc_log_poll(struct vxc_log *log)
     return moved;
 }
 
-/* Something will finish: a write, a job. */
+/* Whether a write or a job is in flight. */
 static bool is_waiting_for_disk(const struct vxc_log *log)
 {
     if (log->jobs > 0) {
@@ -357,7 +356,7 @@ static void wait_for_progress(struct vxc_log *log)
     if (is_waiting_for_disk(log)) {
         log->device->wait(log->device);
     } else {
-        (void)poll(NULL, 0, LOG_SPACE_RETRY_MS / 10); /* no space: until it is tried again */
+        (void)poll(NULL, 0, LOG_SPACE_RETRY_MS / 10); /* no space: sleep until the retry */
     }
     (void)vxc_log_poll(log);
 }
@@ -389,7 +388,7 @@ void vxc_log_sync(struct vxc_log *log)
     if (log->read_only) {
         return;
     }
-    (void)vxc_log_flush(log); /* lack of space shows in the loop */
+    (void)vxc_log_flush(log); /* the loop below detects lack of space */
     (void)vxc_log_poll(log);
     while (log->units_durable < log->units_end) {
         if (log_segment_no_space(log) && !is_waiting_for_disk(log)) {
@@ -433,7 +432,7 @@ uint64_t vxc_log_idle(struct vxc_log *log, uint64_t now_ms)
         log->idle_since_ms = now_ms;
     }
     if (log_segment_no_space(log)) {
-        log_issue(log); /* tries again when it is time */
+        log_issue(log); /* retries once the delay has passed */
         return LOG_SPACE_RETRY_MS;
     }
     if (log->content_sequence <= log->marked_sequence ||
@@ -457,7 +456,7 @@ void log_unit_forget_waiting(struct vxc_log *log)
     log->units_flushed = log->units_issued;
 }
 
-/* In memory: entries ≥ index are gone. */
+/* Removes the entries from `index` on, in memory only. */
 static void forget_entries(struct vxc_log *log, uint64_t index, uint64_t prev_term,
                            uint32_t prev_chain)
 {
@@ -478,7 +477,7 @@ static void forget_entries(struct vxc_log *log, uint64_t index, uint64_t prev_te
     }
 }
 
-/* Units that were never issued are simply shortened; there is nothing on disk to take back. */
+/* Truncates within the unissued units, which needs no disk write. */
 static void truncate_waiting(struct vxc_log *log, uint64_t index, uint64_t prev_term,
                              uint32_t prev_chain)
 {
@@ -531,7 +530,7 @@ int vxc_log_truncate(struct vxc_log *log, uint64_t index, struct vxc_error *err)
     if (rv != 0) {
         vxc_fatal("%s: out of memory while truncating", log->path);
     }
-    /* Nothing appended from now on counts as durable before this unit does. */
+    /* Later appends cannot become durable before this truncation unit. */
     vxc_log_sync(log);
     return 0;
 }

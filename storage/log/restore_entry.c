@@ -30,7 +30,7 @@ enum {
     AT_TOKEN_AT = 56,
     AT_ENTRY_SIZE = 60,
     FLAG_STARTED = 1,
-    CLOCKS_DIFFER_US = 60000000, /* a minute: less is the grain of file times, or a slow disk */
+    CLOCKS_DIFFER_US = 60000000, /* a minute; less may be timestamp granularity or a slow disk */
 };
 
 static const uint8_t magic[8] = "VXCREST\n";
@@ -66,7 +66,7 @@ int vxc_restore_entry_encode(const struct vxc_restore_entry *b, struct vxc_buffe
     if (vxc_buffer_reserve(out, sizeof head + b->entry.size) != 0) {
         return VXC_ENOMEM;
     }
-    (void)vxc_buffer_append(out, head, sizeof head); /* there is room */
+    (void)vxc_buffer_append(out, head, sizeof head); /* reserved above */
     (void)vxc_buffer_append(out, b->entry.data, b->entry.size);
     return 0;
 }
@@ -97,7 +97,7 @@ int vxc_restore_entry_decode(struct vxc_slice bytes, struct vxc_restore_entry *b
     return has_token(b) && b->entry.size == vxc_load_u32(head + AT_ENTRY_SIZE) ? 0 : VXC_ECORRUPT;
 }
 
-/* ---- its file ---- */
+/* ---- the file ---- */
 
 static int failed(struct vxc_error *err, const char *data, const char *doing)
 {
@@ -124,7 +124,7 @@ static int write_file(int folder, const char *data, struct vxc_slice bytes, stru
         rv = failed(err, data, "rename");
     }
     if (rv != 0) {
-        (void)unlinkat(folder, part, 0); /* the error that matters is told */
+        (void)unlinkat(folder, part, 0); /* best effort: *err is already set */
     }
     return rv;
 }
@@ -144,12 +144,12 @@ int vxc_restore_entry_write(const char *data, const struct vxc_restore_entry *b,
              ? vxc_error_set(err, rv, "%s/" VXC_RESTORE_ENTRY_FILE ": %s", data, vxc_strerror(rv))
              : write_file(folder, data, vxc_buffer_slice(&bytes), err);
     vxc_buffer_free(&bytes);
-    (void)close(folder); /* only read from */
+    (void)close(folder); /* read-only */
     return rv;
 }
 
-/* Of the data directory `name` in an open folder. Anything but a sound file is none:
- * VXC_ENOTFOUND. */
+/* Reads the record of data directory `name`, relative to dir_fd. VXC_ENOTFOUND if it is missing or
+ * invalid. */
 static int read_file(int folder, const char *name, uint8_t bytes[VXC_RESTORE_ENTRY_SIZE_MAX + 1],
                      struct vxc_restore_entry *b)
 {
@@ -164,7 +164,7 @@ static int read_file(int folder, const char *name, uint8_t bytes[VXC_RESTORE_ENT
         return VXC_ENOTFOUND;
     }
     size = read(fd, bytes, VXC_RESTORE_ENTRY_SIZE_MAX + 1);
-    (void)close(fd); /* only read from */
+    (void)close(fd); /* read-only */
     return size > 0 && vxc_restore_entry_decode(vxc_slice(bytes, (size_t)size), b) == 0
                ? 0
                : VXC_ENOTFOUND;
@@ -181,8 +181,8 @@ uint64_t vxc_restore_entry_token(uint64_t wall_us, uint64_t known)
                : known + VXC_RESTORE_TOKENS_STEP + (is_time ? wall_us / 1000 : 0);
 }
 
-/* The highest first token of the data directories that lie beside this one, and of itself. Nobody
- * else's file may bring this cluster near the end of all tokens. */
+/* The highest first token of this data directory and its siblings. Huge values are ignored, so that
+ * a foreign file cannot exhaust this cluster's tokens. */
 static uint64_t look_around(const char *data)
 {
     char *path = vxc_format("%s/..", data);
@@ -203,14 +203,13 @@ static uint64_t look_around(const char *data)
         }
     }
     if (folder != NULL) {
-        (void)closedir(folder); /* only read from */
+        (void)closedir(folder); /* read-only */
     }
     return token;
 }
 
-/* The wall clock. Where the folder, which was just written to, shows another time, that counts: a
- * process may have a clock of its own, but all that ever ran on this volume share the file
- * system's. */
+/* The wall clock, or the just-written directory's mtime if they differ widely: a process may have
+ * its own clock, but all users of this volume share the file system's. */
 static uint64_t now_us(const char *data)
 {
     const struct vxc_clock *clock = vxc_clock_system();
@@ -255,9 +254,9 @@ int vxc_restore_entry_append(const char *data, struct vxc_log *log, struct vxc_r
 
 /* ---- the first start ---- */
 
-/* Has nobody seen the entry? A node of an older release may have run here without a word in the
- * file: a primary would have raised the vote's term, and whoever follows one has its entries. A
- * start that was cut off may have removed the entry. */
+/* Whether the entry is still unknown to other nodes. An older release may have run here without
+ * updating the file, but as primary it would have raised the vote's term, and as a follower it
+ * would have received entries. An interrupted start may have removed the entry. */
 static bool is_untouched(const struct vxc_restore_entry *b, const struct vxc_log *log,
                          const struct vxc_vote *vote)
 {
@@ -274,12 +273,12 @@ static int replace_entry(const char *data, struct vxc_log *log, struct vxc_resto
     int rv = vxc_log_last_index(log) < b->index ? 0 : vxc_log_truncate(log, b->index, err);
 
     if (rv == VXC_ENOSPC) {
-        return 0; /* the one that the restore has made does as well */
+        return 0; /* the entry from the restore is good enough */
     }
     return rv != 0 ? rv : vxc_restore_entry_append(data, log, b, err);
 }
 
-/* What cannot be opened is left to the node, which knows what to say and what to do about it. */
+/* If the log or the vote cannot be opened, the node's own startup reports it. */
 static int begin(const char *data, uint64_t node_id, struct vxc_restore_entry *b,
                  struct vxc_error *err)
 {
@@ -337,6 +336,6 @@ int vxc_restore_entry_start(const char *data, uint64_t node_id, struct vxc_error
             rv = failed(err, data, "fsync directory");
         }
     }
-    (void)close(folder); /* only read from */
+    (void)close(folder); /* read-only */
     return rv;
 }

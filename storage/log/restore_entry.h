@@ -1,20 +1,20 @@
-/* How the log of a restored node begins: with one entry that nobody else has yet, as if this node
- * had been primary for a moment and had ended before it could send it. The entry begins the new
- * cluster and says which fencing token is given first. It is an ordinary entry, so every release
- * applies it alike, and of the nodes of one cluster the first primary's counts: the others give
- * theirs up. Each node has another term for it, and none of them votes in any of these terms.
+/* The restore entry: the only entry in the log of a restored node.
  *
- * The first token is the clock in microseconds, and somewhat ahead of it
- * (VXC_RESTORE_TOKENS_AHEAD). Whatever is restored later gets higher ones, then, be the snapshot
- * older or newer. A clock that was set back does not matter as long as others know better: the
- * state, and the restored data directories beside this one. Then the token is as much above theirs
- * as no cluster gives in a day (VXC_RESTORE_TOKENS_STEP), and by the milliseconds of the clock, so
- * that whatever is restored later from the same snapshot gets higher ones here, too.
+ * It looks as if this node had briefly been the primary and had stopped before replicating it. The
+ * entry bootstraps the new cluster and sets the first fencing token. It is an ordinary entry, so
+ * every release applies it alike. The first primary's entry wins, and the other nodes discard
+ * theirs. Each node's entry has a different term, and no node votes in any of these terms.
  *
- * A directory may lie for long until it is used. So its first start takes the token anew, and
- * DATA/restored says whether that has happened. The file stays, for the neighbours.
+ * The first token is the wall clock in microseconds plus VXC_RESTORE_TOKENS_AHEAD, so a later
+ * restore gets higher tokens, whichever snapshot it uses. If the clock was set back, the state or a
+ * restored sibling directory may show a higher token. The first token then exceeds that one by
+ * VXC_RESTORE_TOKENS_STEP (19 hours' worth at a million tokens per second) plus the clock in
+ * milliseconds, so that later restores of the same snapshot still get higher tokens.
  *
- * Blocks; before a node opens its log.
+ * A restored directory may stay unused for a long time, so its first start chooses the token again.
+ * DATA/restored records whether that has happened, and remains for sibling directories to read.
+ *
+ * All functions block. Call them before the node opens its log.
  */
 #ifndef VXC_STORAGE_LOG_RESTORE_ENTRY_H
 #define VXC_STORAGE_LOG_RESTORE_ENTRY_H
@@ -29,44 +29,44 @@
 
 enum {
     VXC_RESTORE_ENTRY_HEAD_SIZE = 72,
-    VXC_RESTORE_ENTRY_ENTRY_MAX = 440, /* bytes; a bootstrap takes less than 100 */
+    VXC_RESTORE_ENTRY_ENTRY_MAX = 440, /* bytes; a bootstrap entry needs less than 100 */
     VXC_RESTORE_ENTRY_SIZE_MAX = VXC_RESTORE_ENTRY_HEAD_SIZE + VXC_RESTORE_ENTRY_ENTRY_MAX,
 };
 
 struct vxc_restore_entry {
-    uint64_t index;         /* of the entry: the first one behind the log's base */
-    uint64_t term;          /* of the entry; no other node has one of this term */
-    uint64_t vote_term;     /* the highest of all nodes: in none up to it anybody votes */
-    uint64_t known;         /* the state gives no token below this one */
-    uint64_t token;         /* the first one, as the entry says; 0 = not taken yet */
-    bool started;           /* a node has begun with it */
-    uint32_t token_at;      /* where it stands in the entry, as u64 */
+    uint64_t index;     /* of the entry: the log's base + 1 */
+    uint64_t term;      /* of the entry; unique to this node */
+    uint64_t vote_term; /* highest entry term of all nodes; no node votes in a term up to it */
+    uint64_t known;     /* the state's next fencing token */
+    uint64_t token;     /* the first fencing token, as stored in the entry; 0 = not chosen yet */
+    bool started;       /* a node has started with this entry */
+    uint32_t token_at;  /* offset of the token (u64) in the entry */
     struct vxc_slice entry; /* payload of a command entry */
 };
 
-/* Appends; VXC_EINVAL for an entry that is too large or has no room for the token, VXC_ENOMEM. */
+/* Appends the record to `out`. VXC_EINVAL if the entry is too large or cannot hold the token;
+ * VXC_ENOMEM. */
 int vxc_restore_entry_encode(const struct vxc_restore_entry *beginning, struct vxc_buffer *out);
 /* VXC_ECORRUPT, VXC_EVERSION. The entry points into `bytes`. */
 int vxc_restore_entry_decode(struct vxc_slice bytes, struct vxc_restore_entry *beginning);
 
-/* The token that a node restored at `wall_us` begins with, when others know of `known`. */
+/* The first token for a restore at `wall_us`, given the highest known token. */
 uint64_t vxc_restore_entry_token(uint64_t wall_us, uint64_t known);
 
-/* Takes the token for the data directory `data` and appends the entry to its log, which ends in
- * front of it; durable on return. beginning->token is set, and what the entry says at token_at.
- * VXC_ENOSPC, VXC_ENOMEM. */
+/* Chooses the token and durably appends the entry, with the token at token_offset, to the log,
+ * which must end just before it. Sets restore->token. VXC_ENOSPC, VXC_ENOMEM. */
 int vxc_restore_entry_append(const char *data, struct vxc_log *log,
                              struct vxc_restore_entry *beginning, struct vxc_error *err);
 
-/* Writes DATA/restored whole, or not at all; durable but for its name. */
+/* Writes DATA/restored atomically. The caller must flush the directory. */
 int vxc_restore_entry_write(const char *data, const struct vxc_restore_entry *beginning,
                             struct vxc_error *err);
 
-/* Index of the entry in a data directory that no node has begun with yet; 0 = there is none. */
+/* Index of the restore entry if no node has started in this data directory yet; otherwise 0. */
 uint64_t vxc_restore_entry_waiting(const char *data);
 
-/* Part of each start: takes the token anew if this is the first one. Anything else is left
- * alone. */
+/* Called on each start. On the first start after a restore, chooses the token again; otherwise does
+ * nothing. */
 int vxc_restore_entry_start(const char *data, uint64_t node_id, struct vxc_error *err);
 
 #endif

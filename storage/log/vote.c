@@ -12,18 +12,18 @@
 #include <string.h>
 #include <unistd.h>
 
-/* One copy on disk (little-endian; docs/reference/format.md). The CRC covers all that follows it
- * and stands at the same place in every version, so that it can be checked before the version is
- * believed. */
+/* Layout of one copy (little-endian; docs/reference/format.md). The CRC covers all that follows it
+ * and has the same offset in every version, so that it can be checked before the version is
+ * trusted. */
 enum {
     AT_MAGIC = 0,       /* 8 bytes */
-    AT_CRC = 8,         /* u32 over bytes 12–63 */
+    AT_CRC = 8,         /* u32 over bytes 12-63 */
     AT_VERSION = 12,    /* u16 */
     AT_RESERVED = 14,   /* u16, zero */
     AT_NODE_ID = 16,    /* u64 */
     AT_CLUSTER_LO = 24, /* u64; 0, 0 = not bound to a cluster yet */
     AT_CLUSTER_HI = 32, /* u64 */
-    AT_SEQUENCE = 40,   /* u64; +1 per store */
+    AT_SEQUENCE = 40,   /* u64; incremented by each store */
     AT_TERM = 48,       /* u64 */
     AT_VOTED_FOR = 56,  /* u64 */
     VOTE_SIZE = 64,
@@ -41,7 +41,7 @@ struct record {
 
 struct vxc_vote_file {
     struct vxc_pair pair;
-    struct record record; /* as stored last */
+    struct record record; /* as last stored */
 };
 
 static void record_encode(const struct record *r, uint8_t out[VOTE_SIZE])
@@ -101,7 +101,8 @@ int vxc_vote_decode(const void *bytes, uint64_t size, struct vxc_vote *vote, uin
     return 0;
 }
 
-/* A valid copy of another node is final (VXC_EFOREIGN), or a healed pair could change its owner. */
+/* Validates one copy. Another node's copy fails the open (VXC_EFOREIGN), because a repair must
+ * never change the owner. */
 static int judge(void *data, const void *bytes, size_t size, uint64_t *sequence,
                  struct vxc_error *err)
 {
@@ -145,13 +146,13 @@ int vxc_vote_open(const char *path, int create, uint64_t node_id, struct vxc_vot
     } else if (rv == VXC_ENOTFOUND) {
         (void)vxc_error_set(err, rv, "vote-a and vote-b are missing");
     }
-    (void)close(folder); /* opened for reading: nothing can be lost */
+    (void)close(folder); /* read-only */
     if (rv != 0) {
         (void)vxc_error_prefix(err, "%s", path);
         goto free_file;
     }
     rv = record_decode(bytes, sizeof bytes, &f->record, err);
-    vxc_check(rv == 0); /* just judged or just encoded */
+    vxc_check(rv == 0); /* just validated or encoded */
     *vote = f->record.vote;
     *file = f;
     return 0;
@@ -166,7 +167,8 @@ static int store(struct vxc_vote_file *file, struct record record)
     uint8_t bytes[VOTE_SIZE];
     int rv;
 
-    record.sequence = ++file->record.sequence; /* whatever of it may be on the disk is older now */
+    /* even after a failure, which may leave a copy on disk */
+    record.sequence = ++file->record.sequence;
     record_encode(&record, bytes);
     rv = vxc_pair_store(&file->pair, bytes);
     if (rv == 0) {
@@ -216,7 +218,7 @@ int vxc_vote_store(struct vxc_vote_file *file, const struct vxc_vote *vote)
 {
     struct record record = file->record;
 
-    /* The engine's term never goes back, and within a term a vote once given stays. */
+    /* The term never decreases, and a vote never changes within a term. */
     vxc_check(vote->term >= file->record.vote.term);
     vxc_check(vote->term > file->record.vote.term || file->record.vote.voted_for == 0 ||
               vote->voted_for == file->record.vote.voted_for);

@@ -15,17 +15,17 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { COPY_BYTES = 1024 * 1024 }; /* between two steps of write-back */
+enum { COPY_BYTES = 1024 * 1024 }; /* per write-back step */
 
 static int failed(struct vxc_error *err, const char *doing, const char *path)
 {
-    /* A file size limit is to the user what a full disk is. */
+    /* A file size limit is reported as a full disk. */
     int code = errno == EFBIG ? VXC_ENOSPC : vxc_error_from_errno(errno);
 
     return vxc_error_set(err, code, "%s: %s: %s", path, doing, strerror(errno));
 }
 
-/* True when the descriptor is what the name means: another process may just have published it. */
+/* Whether `path` still refers to `fd`; another process may just have renamed it. */
 static bool is_named(int fd, const char *path)
 {
     struct stat mine;
@@ -35,7 +35,7 @@ static bool is_named(int fd, const char *path)
            mine.st_dev == named.st_dev;
 }
 
-/* What messages call the part. */
+/* The name of the part for error messages. */
 static const char *name_of(const struct vxc_atomic_file *a)
 {
     return a->named ? a->part : a->in_place ? vxc_temporary_directory() : a->path;
@@ -70,7 +70,7 @@ static int open_named(struct vxc_atomic_file *a, struct vxc_error *err)
         return failed(err, "create", a->part);
     }
     if (flock(a->fd, LOCK_EX | LOCK_NB) != 0 || !is_named(a->fd, a->part)) {
-        (void)close(a->fd); /* another's: not ours to empty or remove */
+        (void)close(a->fd); /* another save owns it, so leave it intact */
         a->fd = -1;
         return fail_locked(a, err);
     }
@@ -89,7 +89,7 @@ int vxc_atomic_file_open(struct vxc_atomic_file *a, const char *path, struct vxc
     return set_names(a, path, err) != 0 ? VXC_ENOMEM : open_named(a, err);
 }
 
-/* Frees the name of the part, unless another save holds its lock. */
+/* Removes a leftover part, unless another save holds its lock. */
 static int remove_stale_part(const struct vxc_atomic_file *a, struct vxc_error *err)
 {
     const int fd = open(a->part, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
@@ -103,7 +103,7 @@ static int remove_stale_part(const struct vxc_atomic_file *a, struct vxc_error *
     } else {
         rv = unlink(a->part) == 0 ? 0 : failed(err, "remove", a->part);
     }
-    (void)close(fd); /* read-only */
+    (void)close(fd);
     return rv;
 }
 
@@ -140,7 +140,7 @@ int vxc_atomic_file_open_destination(struct vxc_atomic_file *a, const char *path
         return errno == EOPNOTSUPP ? open_named(a, err) : failed(err, "create", a->target);
     }
     (void)vxc_close_on_fork(a->fd);
-    (void)flock(a->fd, LOCK_EX | LOCK_NB); /* for the moment in which it has the part's name */
+    (void)flock(a->fd, LOCK_EX | LOCK_NB); /* protects it once it is linked as the part */
     return remove_stale_part(a, err);
 }
 
@@ -169,7 +169,8 @@ int vxc_atomic_file_flush(struct vxc_atomic_file *a, struct vxc_error *err)
 
 /* ---- publishing ---- */
 
-/* Space is reserved first, so that a full disk leaves the old contents intact. */
+/* Copies `from` over `to`. Space is reserved first, so that a full disk leaves the old contents
+ * intact. */
 static bool overwrite(int from, int to)
 {
     struct vxc_disk_trickle trickle = {0};
@@ -201,7 +202,7 @@ static int publish_in_place(struct vxc_atomic_file *a, struct vxc_error *err)
     return rv;
 }
 
-/* A link cannot replace a file, so the part gets its own name first. */
+/* Links an unnamed file as the part, because a link cannot replace the target directly. */
 static int name_part(struct vxc_atomic_file *a, struct vxc_error *err)
 {
     if (vxc_unnamed_link(a->fd, AT_FDCWD, a->part) != 0) {
@@ -221,7 +222,7 @@ static int rename_part(struct vxc_atomic_file *a, int folder, const char *parent
     if (vxc_disk_sync_directory(folder) != 0) {
         return failed(err, "flush", parent);
     }
-    return vxc_atomic_file_flush(a, err); /* the link count of a part that had no name */
+    return vxc_atomic_file_flush(a, err); /* persists the link count of a formerly unnamed part */
 }
 
 int vxc_atomic_file_publish(struct vxc_atomic_file *a, struct vxc_error *err)
@@ -239,17 +240,17 @@ int vxc_atomic_file_publish(struct vxc_atomic_file *a, struct vxc_error *err)
     }
     rv = a->named ? 0 : name_part(a, err);
     rv = rv != 0 ? rv : rename_part(a, folder, parent, err);
-    (void)close(folder); /* only read from */
+    (void)close(folder);
     return rv;
 }
 
 void vxc_atomic_file_close(struct vxc_atomic_file *a)
 {
     if (a->named) {
-        (void)unlink(a->part); /* one that stays is overwritten by the next save */
+        (void)unlink(a->part); /* a leftover is overwritten by the next save */
     }
     if (a->fd >= 0) {
-        (void)close(a->fd); /* flushed, or of no use */
+        (void)close(a->fd); /* already flushed, or discarded */
     }
     vxc_free(a->part);
     vxc_free(a->target);

@@ -11,7 +11,7 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
-enum { LINKS_MAX = 40 }; /* followed in a row, as the kernel does */
+enum { LINKS_MAX = 40 }; /* symbolic links in a row; the kernel's limit */
 
 static int failed(const char *path, struct vxc_error *err)
 {
@@ -21,7 +21,8 @@ static int failed(const char *path, struct vxc_error *err)
                          path, strerror(errno));
 }
 
-/* A link in /proc stands for an open file, whatever name it shows. False: it is an ordinary one. */
+/* Classifies a link in /proc, which denotes an open file regardless of its target text. Returns
+ * false for an ordinary link. */
 static bool take_descriptor(struct vxc_destination *d, const char *directory)
 {
     char real[PATH_MAX], own[PATH_MAX];
@@ -40,7 +41,7 @@ static bool take_descriptor(struct vxc_destination *d, const char *directory)
     return true;
 }
 
-/* Returns false with errno set. */
+/* Resolves symbolic links in d->path. On failure, returns false with errno set. */
 static bool follow_links(struct vxc_destination *d)
 {
     for (int i = 0; i < LINKS_MAX; i++) {

@@ -1,4 +1,4 @@
-/* What kind of file a path given by a user leads to. The kind decides how it can be written. */
+/* Classifies a user-specified output path. The kind of file decides how it can be written. */
 #ifndef VXC_STORAGE_SNAPSHOT_DESTINATION_H
 #define VXC_STORAGE_SNAPSHOT_DESTINATION_H
 
@@ -19,7 +19,8 @@ struct vxc_destination {
     char path[PATH_MAX]; /* with symbolic links followed, dangling ones too */
 };
 
-/* VXC_EINVAL: a directory, block device or socket, or a loop of links; VXC_EREADONLY, VXC_EIO. */
+/* Resolves and classifies `path`. VXC_EINVAL: a directory, block device or socket, or a loop of
+ * links; VXC_EREADONLY, VXC_EIO. */
 int vxc_destination_find(const char *path, struct vxc_destination *destination,
                          struct vxc_error *err);
 

@@ -1,12 +1,12 @@
-/* What differs between two states: two walks in step, object by object, element by element. */
+/* Compares two states by iterating over both in key order, object by object and row by row. */
 #include "storage/snapshot/internal.h"
 
-/* One side of a walk over rows; what distinguishes a row is its key behind `skip` bytes. */
+/* A cursor over one state's rows. Keys are compared without their first `skip` bytes. */
 struct side {
     struct vxc_store_cursor *cursor;
     size_t skip;
     bool there;
-    struct vxc_slice key; /* without what is skipped */
+    struct vxc_slice key; /* without the skipped prefix */
     struct vxc_slice body;
 };
 
@@ -26,7 +26,7 @@ static int step(struct side *side, struct vxc_error *err)
     return rv == VXC_ENOTFOUND ? 0 : rv;
 }
 
-/* prefix == NULL: this side has nothing. */
+/* Positions the side at the first row with `prefix`. A NULL prefix means no rows. */
 static int begin(struct side *side, struct vxc_store *store, enum vxc_database db,
                  const struct vxc_row_key *prefix, struct vxc_error *err)
 {

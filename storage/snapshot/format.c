@@ -11,7 +11,7 @@ static const uint8_t MAGIC[8] = "VXCIMAGE";
 static const uint8_t CHUNK_MARK[4] = "CHNK";
 static const uint8_t TRAILER_MARK[4] = "TAIL";
 
-/* Header; all parts: docs/reference/format.md. The CRC covers what follows it. */
+/* Field offsets in the header (docs/reference/format.md). The CRC covers what follows it. */
 enum {
     AT_CRC = 8,
     AT_SIZE = 12,
@@ -35,15 +35,15 @@ enum {
 static_assert((int)AT_CONFIGURATION == (int)VXC_SNAPSHOT_HEADER_SIZE_MIN,
               "the fixed part of the header");
 
-/* Chunk head. */
+/* Field offsets in a chunk's head. */
 enum { CHUNK_CRC = 4, CHUNK_NUMBER = 8, CHUNK_RAW = 12, CHUNK_STORED = 16, CHUNK_FLAGS = 20 };
 enum { CHUNK_PACKED = 1 };
 
-/* Trailer. */
+/* Field offsets in the trailer. */
 enum { TRAILER_SIZE = 4, TRAILER_DATABASES = 8, TRAILER_CHUNKS = 16 };
 enum { TRAILER_RAW = 24, TRAILER_AT = 32 };
 enum {
-    TRAILER_TAIL_SIZE = VXC_SNAPSHOT_SHA256_SIZE + 4, /* and the CRC */
+    TRAILER_TAIL_SIZE = VXC_SNAPSHOT_SHA256_SIZE + 4, /* SHA-256 and CRC */
     TRAILER_SIZE_MIN = VXC_SNAPSHOT_TRAILER_HEAD_SIZE + TRAILER_TAIL_SIZE,
 };
 
@@ -52,7 +52,7 @@ static int damaged(struct vxc_error *err, uint64_t offset, const char *what)
     return vxc_error_set(err, VXC_ECORRUPT, "offset %" PRIu64 ": %s", offset, what);
 }
 
-/* ---- compressions ---- */
+/* ---- compression ---- */
 
 static const char *const compression_names[VXC_SNAPSHOT_CODECS] = {"none", "lz4", "zlib"};
 
@@ -85,7 +85,7 @@ uint64_t vxc_snapshot_rows(const struct vxc_snapshot_metadata *info)
 
 size_t vxc_snapshot_stored_size_max(const struct vxc_snapshot_metadata *info)
 {
-    /* What does not shrink is stored plainly, so packed bytes are never more than raw ones. */
+    /* A chunk that does not shrink is stored raw, so it never exceeds chunk_size. */
     return info->chunk_size;
 }
 
@@ -102,7 +102,7 @@ bool vxc_snapshot_pack(enum vxc_snapshot_codec compression, const uint8_t *raw, 
     if (compression == VXC_SNAPSHOT_CODEC_ZLIB) {
         uLongf size = room;
         if (compress2(out, &size, raw, raw_size, Z_DEFAULT_COMPRESSION) != Z_OK) {
-            return false; /* does not fit: saves nothing */
+            return false; /* it would not be smaller */
         }
         *stored_size = (uint32_t)size;
         return size < raw_size;
@@ -157,7 +157,7 @@ int vxc_snapshot_header_encode(const struct vxc_snapshot_metadata *info, struct 
     if (vxc_buffer_reserve(out, size) != 0) {
         return VXC_ENOMEM;
     }
-    (void)vxc_buffer_append(out, head, sizeof head); /* there is room */
+    (void)vxc_buffer_append(out, head, sizeof head); /* space is reserved */
     (void)vxc_buffer_append(out, info->configuration, info->configuration_size);
     bytes = out->data + start;
     vxc_store_u32(bytes + AT_CRC, vxc_crc32(0, bytes + AT_SIZE, size - AT_SIZE));
@@ -317,7 +317,7 @@ int vxc_snapshot_trailer_begin(const struct vxc_snapshot_metadata *info, struct 
     if (vxc_buffer_reserve(out, VXC_SNAPSHOT_TRAILER_SIZE_MAX) != 0) {
         return VXC_ENOMEM;
     }
-    /* There is room for all of it. */
+    /* The space is reserved, so none of these can fail. */
     (void)vxc_buffer_append(out, head, sizeof head);
     for (int db = 0; db < VXC_DB_COUNT; db++) {
         struct vxc_slice name = vxc_slice_of_string(vxc_database_name((enum vxc_database)db));
@@ -342,7 +342,7 @@ int vxc_snapshot_trailer_seal(const uint8_t sha256[VXC_SNAPSHOT_SHA256_SIZE],
     if (vxc_buffer_reserve(out, TRAILER_TAIL_SIZE) != 0) {
         return VXC_ENOMEM;
     }
-    (void)vxc_buffer_append(out, sha256, VXC_SNAPSHOT_SHA256_SIZE); /* there is room */
+    (void)vxc_buffer_append(out, sha256, VXC_SNAPSHOT_SHA256_SIZE); /* space is reserved */
     (void)vxc_buffer_put_u32(out, trailer_crc(out->data, out->size + 4));
     return 0;
 }
@@ -357,8 +357,8 @@ int vxc_snapshot_trailer_size(const uint8_t *head, uint64_t offset, uint32_t *si
     return 0;
 }
 
-/* A database that this program does not know is of no use to it: nothing would be restored of it.
- */
+/* Reads the trailer's database list. An unknown database is an error, since it could not be
+ * restored. */
 static int read_databases(struct vxc_reader *reader, uint32_t count,
                           struct vxc_snapshot_metadata *info)
 {

@@ -1,7 +1,8 @@
-/* The bytes of image files: header, chunks, trailer. Pure; docs/reference/format.md has the layout.
+/* Encodes and decodes the header, chunks and trailer of snapshot files. No I/O;
+ * docs/reference/format.md has the layout.
  *
- * Every part has its CRC at the same place in every version, so that it is checked before anything
- * else is believed. Errors speak of offsets within the file.
+ * Each section has its CRC at the same position in every version, so it can be checked before any
+ * other field is trusted. Errors report file offsets.
  */
 #ifndef VXC_STORAGE_SNAPSHOT_FORMAT_H
 #define VXC_STORAGE_SNAPSHOT_FORMAT_H
@@ -9,16 +10,16 @@
 #include "storage/snapshot/snapshot.h"
 
 #define VXC_SNAPSHOT_VERSION 1u
-/* Bytes that a paced writer compresses between two pauses, in about 150 us. The scheduler lets even
- * a thread of low priority finish its time slice, so a request can wait for a whole chunk. */
+/* Bytes that a throttled writer compresses between two pauses, in about 150 us. The scheduler lets
+ * even a thread of low priority finish its time slice, so a request can wait for a whole chunk. */
 #define VXC_SNAPSHOT_CHUNK_SIZE     (64u * 1024)
 #define VXC_SNAPSHOT_CHUNK_SIZE_MIN 4096u
-#define VXC_SNAPSHOT_CHUNK_SIZE_MAX (16u * VXC_MIB) /* bytes a reader is ready to allocate */
+#define VXC_SNAPSHOT_CHUNK_SIZE_MAX (16u * VXC_MIB) /* limits a reader's allocation */
 
 enum {
-    VXC_SNAPSHOT_PREFIX_SIZE = 16, /* of the header: magic, CRC, size */
+    VXC_SNAPSHOT_PREFIX_SIZE = 16, /* start of the header: magic, CRC, size */
     VXC_SNAPSHOT_HEADER_SIZE_MIN = 108,
-    VXC_SNAPSHOT_HEADER_SIZE_LIMIT = 65536, /* of headers of any version */
+    VXC_SNAPSHOT_HEADER_SIZE_LIMIT = 65536, /* for headers of any version */
     VXC_SNAPSHOT_CHUNK_HEAD_SIZE = 24,
     VXC_SNAPSHOT_TRAILER_HEAD_SIZE = 40,
     VXC_SNAPSHOT_TRAILER_SIZE_MAX =
@@ -27,70 +28,71 @@ enum {
 
 /* ---- header ---- */
 
-/* Appends; VXC_ENOMEM. */
+/* Appends the header. VXC_ENOMEM. */
 int vxc_snapshot_header_encode(const struct vxc_snapshot_metadata *info, struct vxc_buffer *out);
 
-/* How many bytes the header has, from its first VXC_SNAPSHOT_PREFIX_SIZE ones. */
+/* Reads the header's size from its first VXC_SNAPSHOT_PREFIX_SIZE bytes. */
 int vxc_snapshot_header_size(const uint8_t *prefix, uint32_t *size, struct vxc_error *err);
-/* The whole header. VXC_ECORRUPT, or VXC_EVERSION when it is intact and newer. */
+/* Decodes the whole header. VXC_ECORRUPT, or VXC_EVERSION if it is intact but newer. */
 int vxc_snapshot_header_decode(const uint8_t *bytes, uint32_t size,
                                struct vxc_snapshot_metadata *info, struct vxc_error *err);
 
 /* ---- chunks ---- */
 
 struct vxc_snapshot_chunk {
-    uint32_t crc; /* of what follows it, to the chunk's end */
+    uint32_t crc; /* of the rest of the chunk */
     uint32_t number;
     uint32_t raw_size;
-    uint32_t stored_size; /* bytes behind the head */
-    bool packed;          /* else they are the state as it is */
+    uint32_t stored_size; /* bytes after the head */
+    bool packed;          /* otherwise stored raw */
 };
 
 enum vxc_snapshot_part { VXC_SNAPSHOT_PART_CHUNK, VXC_SNAPSHOT_PART_TRAILER };
 
-/* What begins here? `bytes` are at least four. VXC_ECORRUPT. */
+/* Identifies a chunk or the trailer from its first four bytes. VXC_ECORRUPT. */
 int vxc_snapshot_part_of(const uint8_t *bytes, uint64_t offset, enum vxc_snapshot_part *part,
                          struct vxc_error *err);
 
-/* Fills in crc. */
+/* Encodes the chunk's head, and sets chunk->crc. */
 void vxc_snapshot_chunk_encode(struct vxc_snapshot_chunk *chunk, const uint8_t *stored,
                                uint8_t out[VXC_SNAPSHOT_CHUNK_HEAD_SIZE]);
-/* The head alone: bounds, before anything is read or allocated by them. */
+/* Decodes a chunk's head and checks its sizes, before they are used to read or allocate. */
 int vxc_snapshot_chunk_decode(const uint8_t head[VXC_SNAPSHOT_CHUNK_HEAD_SIZE], uint64_t offset,
                               const struct vxc_snapshot_metadata *info, uint64_t number,
                               struct vxc_snapshot_chunk *chunk, struct vxc_error *err);
-/* Head and bytes against the CRC. */
+/* Checks the CRC of the head and the stored bytes. */
 int vxc_snapshot_chunk_check(const struct vxc_snapshot_chunk *chunk,
                              const uint8_t head[VXC_SNAPSHOT_CHUNK_HEAD_SIZE],
                              const uint8_t *stored, uint64_t offset, struct vxc_error *err);
 
 /* Largest stored_size that a chunk of this file can have. */
 size_t vxc_snapshot_stored_size_max(const struct vxc_snapshot_metadata *info);
-/* Packs raw bytes; false when that saves nothing (then they are stored as they are). `out` has
+/* Returns false if compression saves nothing; the chunk is then stored raw. `out` has
  * vxc_snapshot_stored_size_max() bytes. */
 bool vxc_snapshot_pack(enum vxc_snapshot_codec compression, const uint8_t *raw, uint32_t raw_size,
                        uint8_t *out, size_t capacity, uint32_t *stored_size);
-/* Exactly raw_size bytes must come out: else VXC_ECORRUPT. */
+/* VXC_ECORRUPT unless the result has exactly raw_size bytes. */
 int vxc_snapshot_unpack(enum vxc_snapshot_codec compression, const struct vxc_snapshot_chunk *chunk,
                         const uint8_t *stored, uint8_t *raw, uint64_t offset,
                         struct vxc_error *err);
 
 /* ---- trailer ---- */
 
-/* Appends all but the SHA-256 and the CRC, which seal() puts behind it. `out` holds nothing else;
- * info->file_bytes is where it begins. */
+/* Writes the trailer to the empty buffer `out`, except for the SHA-256 and the CRC, which
+ * vxc_snapshot_trailer_seal() appends. info->file_bytes is the trailer's offset. */
 int vxc_snapshot_trailer_begin(const struct vxc_snapshot_metadata *info, struct vxc_buffer *out);
 int vxc_snapshot_trailer_seal(const uint8_t sha256[VXC_SNAPSHOT_SHA256_SIZE],
                               struct vxc_buffer *out);
 
-/* How many bytes the trailer has, from its first VXC_SNAPSHOT_TRAILER_HEAD_SIZE ones. */
+/* Reads the trailer's size from its first VXC_SNAPSHOT_TRAILER_HEAD_SIZE bytes. */
 int vxc_snapshot_trailer_size(const uint8_t *head, uint64_t offset, uint32_t *size,
                               struct vxc_error *err);
-/* The trailer at the end of a file of `offset + size` bytes, of which `bytes` are the last: read
- * without what is before it, so *info takes over what it says. */
+/* Finds and decodes the trailer in `bytes`, the last `size` bytes of the file, at `offset`. The
+ * chunks are not read, so *info gets the trailer's counts unchecked. */
 int vxc_snapshot_trailer_find(const uint8_t *bytes, uint32_t size, uint64_t offset,
                               struct vxc_snapshot_metadata *info, struct vxc_error *err);
-/* The whole trailer; what it says is held against *info, which a reader has counted itself. */
+/* Decodes the whole trailer, and compares its counts with those that the reader has accumulated in
+ * *info. */
 int vxc_snapshot_trailer_decode(const uint8_t *bytes, uint32_t size, uint64_t offset,
                                 struct vxc_snapshot_metadata *info, struct vxc_error *err);
 

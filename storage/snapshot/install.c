@@ -31,7 +31,7 @@ enum {
 
 static const uint8_t magic[8] = "VXCINST\n";
 
-/* ---- the record ---- */
+/* ---- encoding of the intent ---- */
 
 int vxc_install_encode(const struct vxc_install *install, struct vxc_buffer *out)
 {
@@ -55,7 +55,7 @@ int vxc_install_encode(const struct vxc_install *install, struct vxc_buffer *out
     if (vxc_buffer_reserve(out, sizeof head + configuration.size) != 0) {
         return VXC_ENOMEM;
     }
-    (void)vxc_buffer_append(out, head, sizeof head); /* there is room */
+    (void)vxc_buffer_append(out, head, sizeof head); /* space is reserved */
     (void)vxc_buffer_append(out, configuration.data, configuration.size);
     return 0;
 }
@@ -102,8 +102,8 @@ int vxc_install_decode(struct vxc_slice bytes, struct vxc_install *install, stru
 struct place {
     const char *data;
     const struct vxc_install_watch *watch;
-    int fd;       /* of the data directory */
-    int incoming; /* of DATA/incoming; -1 = absent */
+    int fd;       /* the data directory */
+    int incoming; /* DATA/incoming; -1 = absent */
 };
 
 static void step(const struct place *p, const char *name)
@@ -134,7 +134,7 @@ static int open_place(struct place *p, struct vxc_error *err)
 static void close_place(struct place *p)
 {
     if (p->incoming >= 0) {
-        (void)close(p->incoming); /* only read from, as is the next one */
+        (void)close(p->incoming);
     }
     if (p->fd >= 0) {
         (void)close(p->fd);
@@ -172,7 +172,7 @@ static int write_record(const struct place *p, struct vxc_slice bytes, struct vx
         rv = failed(p, err, "rename", "install.part");
     }
     if (rv != 0) {
-        (void)unlinkat(p->fd, "install.part", 0); /* the error that matters is told */
+        (void)unlinkat(p->fd, "install.part", 0); /* the earlier error is the one reported */
         return rv;
     }
     step(p, "intent named");
@@ -191,9 +191,9 @@ bool vxc_install_keeps_log(const struct vxc_log *log, const struct vxc_log_base 
     if (vxc_log_last_index(log) < base->index) {
         return false;
     }
-    vxc_check(first <= base->index + 1); /* nobody asks for an image that leaves a gap */
-    /* 0: the one in front of the first entry that is left. What a log let go of was committed, as
-     * is that where an image ends: they are the same. */
+    vxc_check(first <= base->index + 1); /* a snapshot that leaves a gap is never requested */
+    /* Term 0 means the last compacted entry. It and the snapshot's last entry are both committed,
+     * so their terms match. */
     return term == base->term || term == 0;
 }
 
@@ -208,7 +208,7 @@ int vxc_install_plan(const char *data, const struct vxc_install *install,
         rv = vxc_error_set(err, VXC_ENOTFOUND, "%s/incoming/state: the received state is missing",
                            data);
     }
-    /* the new state's name, before the intent speaks of it */
+    /* Make the new state's directory entry durable before the intent refers to it. */
     if (rv == 0 && vxc_disk_sync_directory(p.incoming) != 0) {
         rv = failed(&p, err, "flush", "incoming");
     }
@@ -223,7 +223,7 @@ int vxc_install_plan(const char *data, const struct vxc_install *install,
     return rv;
 }
 
-/* VXC_ENOTFOUND without text when there is none. */
+/* Reads the intent. Returns VXC_ENOTFOUND, without setting `err`, if there is none. */
 static int read_record(const struct place *p, uint8_t bytes[VXC_INSTALL_SIZE_MAX + 1],
                        struct vxc_install *install, struct vxc_error *err)
 {
@@ -237,7 +237,7 @@ static int read_record(const struct place *p, uint8_t bytes[VXC_INSTALL_SIZE_MAX
     size = read(fd, bytes, VXC_INSTALL_SIZE_MAX + 1);
     rv = size < 0 ? failed(p, err, "read", "install")
                   : vxc_install_decode(vxc_slice(bytes, (size_t)size), install, err);
-    (void)close(fd); /* only read from */
+    (void)close(fd);
     if (rv == VXC_ECORRUPT) {
         (void)vxc_error_prefix(err, "%s/install (progress record of a snapshot installation)",
                                p->data);
@@ -253,13 +253,14 @@ static void remove_inside(const struct place *p, const char *name)
 {
     char *path = vxc_format("%s/incoming/%s", p->data, name);
 
-    if (path != NULL) { /* else it stays until the next start */
+    if (path != NULL) { /* otherwise the next start removes it */
         vxc_snapshot_remove_directory(path);
         vxc_free(path);
     }
 }
 
-/* The old state aside, unless a crash came behind that; the new one to its place, likewise. */
+/* Moves the old state away and the new one into place, skipping any move that was done before a
+ * crash. */
 static int replace_state(const struct place *p, struct vxc_error *err)
 {
     if (!is_there(p->incoming, "state")) {
@@ -316,7 +317,7 @@ static int reset_log(const struct place *p, const struct vxc_install *install, u
     return rv;
 }
 
-/* In a term that this node had not heard of it has voted for nobody. */
+/* Raises the stored term to the snapshot's. This node cannot have voted in that newer term. */
 static int raise_vote(const struct place *p, const struct vxc_install *install, uint64_t node_id,
                       struct vxc_error *err)
 {
@@ -364,14 +365,13 @@ static int carry_out(const struct place *p, const struct vxc_install *install, u
     return rv != 0 ? rv : remove_record(p, err);
 }
 
-/* The file of an image that was still arriving, with a note of whose it is: it may be gone on
- * with. */
+/* Whether a partial snapshot download exists, with the record that is needed to resume it. */
 static bool has_arrival(const struct place *p)
 {
     return is_there(p->incoming, "image.part") && is_there(p->incoming, "image.source");
 }
 
-/* What is in it is nobody's; what cannot be removed is tried again at the next start. */
+/* Cleans up DATA/incoming, except for a resumable download. The next start retries any failure. */
 static void remove_leftovers(const struct place *p, bool installed)
 {
     char *path;

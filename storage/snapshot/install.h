@@ -1,21 +1,22 @@
-/* Putting an image in the place of the state, so that a crash at any moment leaves a whole node.
+/* Replaces a node's state with a received snapshot, so that a crash at any point is recoverable.
  *
- *   DATA/incoming/state   the new state: unpacked, checked, flushed
- *   DATA/install          the intent: where the new state ends and what becomes of the log
+ *   DATA/incoming/state   the new state: unpacked, verified, flushed
+ *   DATA/install          the intent: the new state's last entry, and whether the log is kept
  *
- * Order: the new state is durable → plan() writes the intent (aside, flushed, renamed, folder
- * flushed) → nobody has log, vote and state open → finish(): the old state moves aside, the new one
- * to its place; the log is emptied and begins behind the new state, unless the intent says that it
- * goes on; a vote of a lower term than the state is raised to it, for nobody; the intent is
- * removed, and then what is left in DATA/incoming.
+ * Once the new state is durable, vxc_install_plan() writes the intent atomically. The caller closes
+ * the log, vote and state, and then vxc_install_finish():
  *
- * Each step can be repeated, so with an intent present finish() goes on where a crash has stopped
- * it, and without one it only removes leftovers: it is the first thing that a start does to a data
- * directory. The vote stays: whoever installs a state forgets nobody it has voted for.
- * A restored directory's first start takes its first fencing token there, too
- * (storage/log/restore_entry.h).
+ * - moves the old state away and the new one into place;
+ * - resets the log to start after the new state, unless the intent keeps it;
+ * - raises the vote's term to the state's if it is lower, with no vote cast;
+ * - removes the intent, and then the rest of DATA/incoming.
  *
- * Loop thread, or before there is one.
+ * Each step is idempotent, so vxc_install_finish() resumes after a crash. Without an intent it only
+ * removes leftovers. Every start calls it before anything else touches the data directory. The vote
+ * file is kept, so the node cannot vote twice in a term. On the first start of a restored
+ * directory, it also chooses the first fencing token (storage/log/restore_entry.h).
+ *
+ * Call on the loop thread, or before it starts.
  */
 #ifndef VXC_STORAGE_SNAPSHOT_INSTALL_H
 #define VXC_STORAGE_SNAPSHOT_INSTALL_H
@@ -30,40 +31,40 @@
 
 enum {
     VXC_INSTALL_HEAD_SIZE = 64,
-    VXC_INSTALL_CONFIGURATION_MAX = 4096, /* bytes; as in an image */
+    VXC_INSTALL_CONFIGURATION_MAX = 4096, /* bytes; the same as in a snapshot */
     VXC_INSTALL_SIZE_MAX = VXC_INSTALL_HEAD_SIZE + VXC_INSTALL_CONFIGURATION_MAX,
 };
 
 struct vxc_install {
     uint8_t cluster_id[VXC_INSTALL_CLUSTER_ID_SIZE];
-    struct vxc_log_base base; /* where the new state ends; its configuration is borrowed */
-    bool keep_log;            /* it has the entries behind the state, or what it has is newer */
+    struct vxc_log_base base; /* the new state's last entry; its configuration is borrowed */
+    bool keep_log;            /* the log continues from the new state */
 };
 
-/* Appends; VXC_EINVAL for a configuration that is too large or absent, VXC_ENOMEM. */
+/* Appends the intent. VXC_EINVAL if the configuration is too large or absent; VXC_ENOMEM. */
 int vxc_install_encode(const struct vxc_install *install, struct vxc_buffer *out);
 /* VXC_ECORRUPT, VXC_EVERSION. The configuration points into `bytes`. */
 int vxc_install_decode(struct vxc_slice bytes, struct vxc_install *install, struct vxc_error *err);
 
-/* For tests: called before and after each step that changes something. NULL: nobody looks. */
+/* Test hook, called before and after each step that changes a file. Pass NULL for none. */
 struct vxc_install_watch {
     void *data;
     void (*on_step)(void *data, const char *step);
 };
 
-/* keep_log for an image that ends at `base`: does this log have the entries behind it, or end with
- * it? Where not, all that it has is in the image, or was never committed. The image does not end
- * further back than in front of the log's first entry. */
+/* Whether the log can be kept after installing a snapshot that ends at `base`, because it contains
+ * that entry or starts right after it. Otherwise all its entries are in the snapshot or were never
+ * committed. There must be no gap between `base` and the log's first entry. */
 bool vxc_install_keeps_log(const struct vxc_log *log, const struct vxc_log_base *base);
 
-/* Writes the intent, durably. The new state lies in DATA/incoming/state, durably: VXC_ENOTFOUND
- * else. On failure there is none. */
+/* Writes the intent durably. The new state must be durable in DATA/incoming/state; VXC_ENOTFOUND if
+ * it is missing. A failure leaves no intent. */
 int vxc_install_plan(const char *data, const struct vxc_install *install,
                      const struct vxc_install_watch *watch, struct vxc_error *err);
 
-/* Carries out an intent if there is one (*installed), and empties DATA/incoming; without an intent
- * an image that was still arriving stays there (cluster/snapshot/fetch.h). A failure leaves what the next
- * call goes on with. VXC_ECORRUPT, VXC_EFOREIGN, VXC_ENOSPC, VXC_EIO. */
+/* Executes the intent if there is one (*installed), and empties DATA/incoming. Without an intent, a
+ * partial download is kept (cluster/snapshot/fetch.h). After a failure, the next call resumes.
+ * VXC_ECORRUPT, VXC_EFOREIGN, VXC_ENOSPC, VXC_EIO. */
 int vxc_install_finish(const char *data, uint64_t node_id, const struct vxc_install_watch *watch,
                        bool *installed, struct vxc_error *err);
 

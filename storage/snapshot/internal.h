@@ -1,4 +1,4 @@
-/* Inside the images: what snapshot.c, diff.c and restore.c share. */
+/* Helpers shared by the files of storage/snapshot. */
 #ifndef VXC_STORAGE_SNAPSHOT_INTERNAL_H
 #define VXC_STORAGE_SNAPSHOT_INTERNAL_H
 
@@ -8,23 +8,25 @@
  * volume counts as an empty directory, as it does for vxcd. */
 bool vxc_snapshot_is_volume_entry(const char *name);
 
-/* Opens the folder `path`, made when absent (*made). VXC_EEXISTS unless it is empty. */
+/* Opens the directory `path`, creating it if absent (*created). VXC_EEXISTS unless it is empty. */
 int vxc_snapshot_take_directory(const char *path, int *folder, bool *made, struct vxc_error *err);
 
-/* Reads the rest of the image into data.mdb in the open folder: there whole and flushed, or not at
- * all. `path` names the folder. Until it is complete the file is data.mdb.part, or `unnamed`. */
+/* Unpacks the rest of the snapshot into data.mdb in the open directory `path`, atomically and
+ * durably. Until it is complete, the file is data.mdb.part, or has no name if `unnamed`. */
 int vxc_snapshot_unpack_state(struct vxc_snapshot_reader *reader, int folder, const char *path,
                               bool unnamed, const struct vxc_snapshot_progress *progress,
                               struct vxc_error *err);
 
-/* Walks all rows of an unpacked state folder and holds it against what the image says. */
+/* Verifies all rows of an unpacked state directory, and compares it with the snapshot's
+ * metadata. */
 int vxc_snapshot_check_state(const char *path, const struct vxc_snapshot_metadata *info,
                              const struct vxc_snapshot_progress *progress, struct vxc_error *err);
 
-/* Removes a folder with the files in it, as far as that goes. Takes no memory. */
+/* Removes a directory and its files, ignoring errors. Does not allocate memory. */
 void vxc_snapshot_remove_directory(const char *path);
 
-/* First object with an id ≥ from; body borrowed until the store's reads end. VXC_ENOTFOUND. */
+/* Finds the first object with an id >= `from`. `body` is borrowed until the store's reads end.
+ * VXC_ENOTFOUND. */
 int vxc_snapshot_next_object(struct vxc_store *store, enum vxc_database db, uint64_t from,
                              uint64_t *object_id, struct vxc_slice *body, struct vxc_error *err);
 

@@ -1,5 +1,6 @@
-/* The new owner may be able to write to the directory already. So every entry is opened without
- * following links, and is examined and changed through that descriptor. */
+/* The new owner may already be able to write to the directory, so every entry is opened without
+ * following links, and is examined and changed through that descriptor.
+ */
 #include "storage/snapshot/owner.h"
 
 #include "storage/snapshot/internal.h"
@@ -30,7 +31,7 @@ static int set_tree(int fd, int depth, uid_t user, gid_t group)
         dir = listing < 0 ? NULL : fdopendir(listing);
         error = dir == NULL ? errno : 0;
         if (dir == NULL && listing >= 0) {
-            (void)close(listing); /* read-only */
+            (void)close(listing);
         }
     }
     while (dir != NULL && error == 0 && (entry = readdir(dir)) != NULL) {
@@ -49,7 +50,7 @@ static int set_tree(int fd, int depth, uid_t user, gid_t group)
         fchownat(fd, "", user, group, AT_EMPTY_PATH) != 0) {
         error = errno;
     }
-    (void)close(fd); /* read-only */
+    (void)close(fd);
     return error;
 }
 

@@ -13,7 +13,7 @@
 
 enum {
     CANCEL_POLL_MS = 100,     /* while a stream has no data */
-    PIPE_BYTES = 1024 * 1024, /* lets the writer run ahead; the most without privilege */
+    PIPE_BYTES = 1024 * 1024, /* lets the writer run ahead; the unprivileged maximum */
 };
 
 int vxc_snapshot_report_progress(const struct vxc_snapshot_progress *progress,
@@ -65,7 +65,7 @@ static int read_failed(const struct vxc_snapshot_reader *r, struct vxc_error *er
                                r->offset, strerror(errno));
 }
 
-/* Reads exactly `size` bytes and moves on. A file that ends before is damage where it ends. */
+/* Reads exactly `size` bytes and advances the offset. A premature end is VXC_ECORRUPT. */
 static int take(struct vxc_snapshot_reader *r, void *out, size_t size, struct vxc_error *err)
 {
     uint8_t *p = out;
@@ -187,7 +187,7 @@ int vxc_snapshot_reader_begin(int fd, const char *path, struct vxc_snapshot_read
 int vxc_snapshot_reader_open(const char *path, struct vxc_snapshot_reader *reader,
                              struct vxc_error *err)
 {
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK); /* a pipe must not hold us up */
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK); /* do not block on a FIFO */
 
     if (fd < 0) {
         return vxc_error_set(err, errno == ENOENT ? VXC_ENOTFOUND : vxc_error_from_errno(errno),
@@ -222,7 +222,7 @@ int vxc_snapshot_reader_open_input(const char *path, const struct vxc_snapshot_p
 void vxc_snapshot_reader_close(struct vxc_snapshot_reader *reader)
 {
     if (reader->fd >= 0) {
-        (void)close(reader->fd); /* only read from */
+        (void)close(reader->fd);
     }
     EVP_MD_CTX_free(reader->sha);
     vxc_free(reader->stored);

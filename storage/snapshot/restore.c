@@ -1,9 +1,9 @@
-/* A new data directory from an image.
+/* Creates a new data directory from a snapshot.
  *
- * Order matters: `state/` is there from the first moment on and `node` comes last, and vxcd refuses
- * a folder that holds a state without `node`. So a restore that was killed leaves something that
- * neither starts as an empty node nor as half a state. One that fails, or ends the process because
- * memory or the disk failed, leaves the folder as it was.
+ * The order matters: `state/` is created first and `node` last, and vxcd refuses a directory with a
+ * state but no `node`. A killed restore therefore starts neither as an empty node nor with half a
+ * state. A restore that fails, even by a fatal memory or disk error, leaves the directory as it
+ * was.
  */
 #include "storage/snapshot/snapshot.h"
 
@@ -22,24 +22,24 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define IDENTITY_FOLDER "restoring" /* where the hook puts `node` */
+#define IDENTITY_FOLDER "restoring" /* where the hook writes `node` */
 
 struct restore {
-    struct vxc_snapshot_reader *reader; /* borrowed, as are the next ones */
+    struct vxc_snapshot_reader *reader; /* borrowed, like `directory`, `hooks` and `progress` */
     const char *folder;
     uint64_t node_id;
     const struct vxc_snapshot_restore_hooks *hooks;
     const struct vxc_snapshot_progress *progress;
-    int fd; /* of the folder */
+    int fd; /* of `directory` */
     bool made;
-    char *state, *log, *vote, *identity; /* paths of its parts */
-    /* of the edited state */
+    char *state, *log, *vote, *identity; /* paths within `directory` */
+    /* The log's base, taken from the edited state. */
     struct vxc_log_base base;
     struct vxc_buffer configuration;
-    struct vxc_restore_entry *beginning; /* the hook's; NULL = the log is empty */
+    struct vxc_restore_entry *beginning; /* from the hook; NULL = the log is empty */
 };
 
-/* NULL without memory. */
+/* Returns NULL if out of memory. */
 static char *path_of(const struct restore *r, const char *name)
 {
     return vxc_format("%s/%s", r->folder, name);
@@ -62,14 +62,15 @@ static int unpack(struct restore *r, const char *state, struct vxc_error *err)
         return failed(err, "create directory", state);
     }
     rv = vxc_snapshot_unpack_state(r->reader, fd, state, false, r->progress, err);
-    (void)close(fd); /* only read from */
+    (void)close(fd);
     return rv != 0 ? rv : vxc_snapshot_check_state(state, &r->reader->info, r->progress, err);
 }
 
-/* What the state says after the edit is where the log begins. */
+/* Takes the log's base from the edited state. */
 static int note_base(struct restore *r, const struct vxc_store_meta *meta, struct vxc_error *err)
 {
-    vxc_check(meta->applied_index > 0); /* the hook's promise: a state in use, of a whole entry */
+    /* the hook must leave a state that ends with a complete entry */
+    vxc_check(meta->applied_index > 0);
     vxc_check(meta->applied_term > 0);
     vxc_check(meta->applied_position == 0);
     vxc_check(meta->configuration.size > 0);
@@ -129,7 +130,8 @@ static int make_log(struct restore *r, const char *path, struct vxc_error *err)
     return rv;
 }
 
-/* Nobody has voted in this new cluster, and nobody does in the terms that it begins with. */
+/* Creates the vote file, with no vote cast, at the highest of the terms that the new cluster starts
+ * with. */
 static int make_vote(struct restore *r, const char *path, struct vxc_error *err)
 {
     struct vxc_vote_file *file;
@@ -160,7 +162,7 @@ static int make_node(struct restore *r, const char *path, struct vxc_error *err)
     if (rv != 0) {
         return rv;
     }
-    if (vxc_disk_sync_directory(r->fd) != 0) { /* before `node`: all the rest */
+    if (vxc_disk_sync_directory(r->fd) != 0) { /* everything else must be durable before `node` */
         return failed(err, "flush", r->folder);
     }
     if (renameat(r->fd, IDENTITY_FOLDER "/node", r->fd, "node") != 0) {
@@ -170,7 +172,7 @@ static int make_node(struct restore *r, const char *path, struct vxc_error *err)
     return vxc_disk_sync_directory(r->fd) == 0 ? 0 : failed(err, "flush", r->folder);
 }
 
-/* ---- all of it ---- */
+/* ---- the whole restore ---- */
 
 static int make_parts(struct restore *r, struct vxc_error *err)
 {
@@ -185,12 +187,12 @@ static int make_parts(struct restore *r, struct vxc_error *err)
     return rv != 0 ? rv : make_node(r, r->identity, err);
 }
 
-/* The folder as it was. */
+/* Removes everything that the restore has created. */
 static void remove_parts(void *data)
 {
     const struct restore *r = data;
 
-    (void)unlinkat(r->fd, "node", 0); /* first: without it nothing starts here */
+    (void)unlinkat(r->fd, "node", 0); /* first, so that no node can start here */
     (void)unlinkat(r->fd, VXC_RESTORE_ENTRY_FILE, 0);
     (void)unlinkat(r->fd, VXC_RESTORE_ENTRY_FILE ".part", 0);
     vxc_snapshot_remove_directory(r->identity);
@@ -216,7 +218,7 @@ static int make_all(struct restore *r, struct vxc_error *err)
     return rv;
 }
 
-/* False without memory; to be freed in any case. */
+/* Returns false if out of memory. Call free_paths() either way. */
 static bool name_parts(struct restore *r)
 {
     r->state = path_of(r, "state");
@@ -248,7 +250,7 @@ int vxc_snapshot_restore(struct vxc_snapshot_reader *reader, const char *folder,
 
     if (rv == 0) {
         rv = make_all(&r, err);
-        (void)close(r.fd); /* only read from */
+        (void)close(r.fd);
     }
     free_names(&r);
     vxc_buffer_free(&r.configuration);

@@ -54,7 +54,8 @@ int vxc_scratch_open_store(struct vxc_scratch *s, const struct vxc_store_options
     sigset_t blocked, before;
     int rv = 0;
 
-    vxc_check(options->read_only || options->synchronous); /* others reopen their files by name */
+    /* other stores reopen their files by name */
+    vxc_check(options->read_only || options->synchronous);
     (void)sigemptyset(&blocked);
     for (size_t i = 0; i < sizeof deferred / sizeof deferred[0]; i++) {
         (void)sigaddset(&blocked, deferred[i]);

@@ -1,4 +1,4 @@
-/* Reading image files as a whole: looking, checking, unpacking. */
+/* Operations that read a whole snapshot: inspecting, verifying and unpacking. */
 #include "storage/snapshot/snapshot.h"
 
 #include "base/limits.h"
@@ -24,10 +24,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { GIVE_WAY_BYTES = 512 * 1024 }; /* are checked in about 200 us */
+enum { GIVE_WAY_BYTES = 512 * 1024 }; /* checked in about 200 us */
 
-/* Of a scratch file, these are usually discarded before the kernel writes them back. If it wrote
- * more at once, that could stall the Raft log of a node on the same disk. */
+/* A scratch file is not written back up to this size, because it is usually discarded first. If the
+ * kernel wrote more at once, that could stall the Raft log of a node on the same disk. */
 #define SCRATCH_DIRTY_BYTES_MAX (1024ull * VXC_MIB)
 
 static int failed(struct vxc_error *err, const char *doing, const char *path)
@@ -37,10 +37,10 @@ static int failed(struct vxc_error *err, const char *doing, const char *path)
     return vxc_error_set(err, code, "%s: %s: %s", path, doing, strerror(errno));
 }
 
-/* ---- from beginning to end ---- */
+/* ---- reading to the end ---- */
 
-/* A new snapshot is read back on a machine that may be serving clients. The shortest sleep ends the
- * time slice, for which their threads could wait milliseconds. */
+/* Yields the CPU every YIELD_BYTES, because the machine may be serving clients. The shortest sleep
+ * ends the time slice, for which their threads could wait milliseconds. */
 static void give_way(uint64_t before, uint64_t after)
 {
     if (before / GIVE_WAY_BYTES != after / GIVE_WAY_BYTES) {
@@ -48,8 +48,8 @@ static void give_way(uint64_t before, uint64_t after)
     }
 }
 
-/* Reads on to the end; what comes is written to `out` when that is a descriptor. Its first
- * `dirty_bytes_max` bytes are not written back, as far as there is spare memory. */
+/* Reads the rest of the snapshot, and writes the state to `out` unless that is -1. Write-back
+ * starts only after `dirty_bytes_max` bytes, or earlier if spare memory runs out. */
 static int read_all(struct vxc_snapshot_reader *r, int out, const char *out_path,
                     uint64_t dirty_bytes_max, const struct vxc_snapshot_progress *progress,
                     struct vxc_error *err)
@@ -85,7 +85,7 @@ static int read_all(struct vxc_snapshot_reader *r, int out, const char *out_path
                : rv;
 }
 
-/* Closes the reader. */
+/* Reads and checks the rest of the snapshot, and closes the reader. */
 static int inspect(struct vxc_snapshot_reader *reader, const struct vxc_snapshot_progress *progress,
                    struct vxc_snapshot_metadata *info, struct vxc_error *err)
 {
@@ -126,7 +126,7 @@ int vxc_snapshot_inspect_aside(const struct vxc_atomic_file *aside,
 
 /* ---- unpacking ---- */
 
-/* Creates the file that becomes data.mdb: without a name if that is wanted and possible. */
+/* Creates the file that becomes data.mdb, unnamed if requested and supported. Updates *unnamed. */
 static int create_state_file(int folder, const char *path, const char *part, bool *unnamed)
 {
     const int fd = *unnamed ? vxc_unnamed_open(path) : -1;
@@ -163,7 +163,7 @@ int vxc_snapshot_unpack_state(struct vxc_snapshot_reader *reader, int folder, co
         rv = failed(err, "flush", path);
     }
     if (rv != 0) {
-        (void)unlinkat(folder, part, 0); /* one of the two is there, or none */
+        (void)unlinkat(folder, part, 0); /* at most one of the two exists */
         (void)unlinkat(folder, "data.mdb", 0);
     }
     return rv;
@@ -182,7 +182,7 @@ bool vxc_snapshot_is_volume_entry(const char *name)
     return false;
 }
 
-/* VXC_EEXISTS names the first thing that is in it. */
+/* Returns VXC_EEXISTS, naming the first entry, unless the directory is empty. */
 static int check_empty(int folder, const char *path, struct vxc_error *err)
 {
     const struct dirent *entry;
@@ -193,7 +193,7 @@ static int check_empty(int folder, const char *path, struct vxc_error *err)
     if (dir == NULL) {
         rv = failed(err, "read directory", path);
         if (fd >= 0) {
-            (void)close(fd); /* only a second name of it */
+            (void)close(fd);
         }
         return rv;
     }
@@ -213,7 +213,7 @@ static int check_empty(int folder, const char *path, struct vxc_error *err)
 int vxc_snapshot_take_directory(const char *path, int *folder, bool *made, struct vxc_error *err)
 {
     struct stat status;
-    const bool absent = stat(path, &status) != 0; /* or unreachable, which the open reports */
+    const bool absent = stat(path, &status) != 0; /* or inaccessible, which the open reports */
     int rv;
 
     if (!absent && !S_ISDIR(status.st_mode)) {
@@ -225,7 +225,7 @@ int vxc_snapshot_take_directory(const char *path, int *folder, bool *made, struc
     *made = absent;
     rv = check_empty(*folder, path, err);
     if (rv != 0) {
-        (void)close(*folder); /* only read from */
+        (void)close(*folder);
     }
     return rv;
 }
@@ -239,7 +239,7 @@ int vxc_snapshot_check_target(const char *path, struct vxc_error *err)
 
     if (fd >= 0) {
         rv = check_empty(fd, path, err);
-        (void)close(fd); /* read-only */
+        (void)close(fd);
         return rv == 0 && eaccess(path, W_OK | X_OK) != 0 ? failed(err, "write", path) : rv;
     }
     if (errno != ENOENT && errno != ENOTDIR) {
@@ -272,9 +272,9 @@ int vxc_snapshot_extract(const char *path, const char *folder,
         if (rv == 0 && (rv = vxc_owner_inherit(folder, err)) != 0) {
             (void)unlinkat(fd, "data.mdb", 0);
         }
-        (void)close(fd); /* only read from */
+        (void)close(fd);
         if (rv != 0 && made) {
-            (void)rmdir(folder); /* empty again */
+            (void)rmdir(folder);
         }
     }
     if (rv == 0 && info != NULL) {
@@ -284,7 +284,7 @@ int vxc_snapshot_extract(const char *path, const char *folder,
     return rv;
 }
 
-/* ---- checking what was unpacked ---- */
+/* ---- verifying an unpacked state ---- */
 
 struct verification {
     const struct vxc_snapshot_progress *progress;
@@ -336,13 +336,13 @@ int vxc_snapshot_check_state(const char *path, const struct vxc_snapshot_metadat
         return failed(err, "open", file);
     }
     rv = check_state(fd, file, info, progress, err);
-    (void)close(fd); /* read-only */
+    (void)close(fd);
     return rv;
 }
 
 void vxc_snapshot_remove_directory(const char *path)
 {
-    _Alignas(struct dirent64) char entries[4096]; /* opendir would want memory */
+    _Alignas(struct dirent64) char entries[4096]; /* opendir() would allocate memory */
     int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     ssize_t size;
 
@@ -350,12 +350,12 @@ void vxc_snapshot_remove_directory(const char *path)
         for (ssize_t at = 0; at < size;) {
             const struct dirent64 *entry = (const struct dirent64 *)(const void *)(entries + at);
 
-            (void)unlinkat(fd, entry->d_name, 0); /* "." and ".." refuse, and are meant to */
+            (void)unlinkat(fd, entry->d_name, 0); /* fails harmlessly for "." and ".." */
             at += entry->d_reclen;
         }
     }
     if (fd >= 0) {
-        (void)close(fd); /* only read from */
+        (void)close(fd);
     }
     (void)rmdir(path);
 }
@@ -400,7 +400,7 @@ int vxc_snapshot_verify(const char *path, const char *scratch,
     return rv;
 }
 
-/* ---- views ---- */
+/* ---- browsing an unpacked state ---- */
 
 int vxc_snapshot_state_open(const char *path, const char *scratch,
                             const struct vxc_snapshot_progress *progress,
@@ -445,7 +445,7 @@ int vxc_snapshot_next_object(struct vxc_store *store, enum vxc_database db, uint
         if (rv != 0) {
             return rv;
         }
-        *object_id = vxc_load_be64(found.data); /* the walk has seen that it is there */
+        *object_id = vxc_load_be64(found.data); /* verification has checked the key's length */
         if (vxc_row_is_header(db, found)) {
             return 0;
         }

@@ -6,7 +6,7 @@
 
 #include <string.h>
 
-/* ---- what the state is ---- */
+/* ---- metadata ---- */
 
 static int read_row(MDB_txn *txn, MDB_dbi dbi, const char *name, struct vxc_slice *body,
                     struct vxc_error *err)
@@ -51,7 +51,7 @@ static int read_meta(MDB_txn *txn, MDB_dbi dbi, struct vxc_snapshot_metadata *in
     return 0;
 }
 
-/* Rows and bytes of all databases. A compact copy has the same pages under other numbers. */
+/* Counts the rows and bytes of all databases. The compact copy has the same pages, renumbered. */
 static int count_databases(struct vxc_snapshot_source *s, MDB_txn *txn,
                            struct vxc_snapshot_metadata *info, struct vxc_error *err)
 {
@@ -62,7 +62,7 @@ static int count_databases(struct vxc_snapshot_source *s, MDB_txn *txn,
         int rc;
 
         if (!s->store->db_known[db]) {
-            continue; /* the state is older than this database */
+            continue; /* the state predates this database */
         }
         rc = mdb_stat(txn, s->store->dbis[db], &stat);
         if (rc != 0) {
@@ -98,7 +98,7 @@ static int describe(struct vxc_snapshot_source *s, struct vxc_snapshot_metadata 
     return rv;
 }
 
-/* ---- all of it ---- */
+/* ---- opening ---- */
 
 static int on_verified(void *data, uint64_t bytes, struct vxc_error *err)
 {

@@ -1,6 +1,8 @@
-/* The contents of a snapshot: a copy of the last commit (storage/state/store/copy.h), and its
- * description. The store's gate is closed while that commit is described and pinned, so that both
- * agree. One thread at a time, beside the store's commits. */
+/* The input of the snapshot writer: a copy of the last commit (storage/state/store/copy.h), and its
+ * metadata. The store's `gate` mutex blocks commits while the metadata is read and the commit is
+ * pinned, so that both agree. Use from one thread at a time, which may run concurrently with
+ * commits.
+ */
 #ifndef VXC_STORAGE_SNAPSHOT_SOURCE_H
 #define VXC_STORAGE_SNAPSHOT_SOURCE_H
 
@@ -10,7 +12,7 @@
 struct vxc_snapshot_source {
     struct vxc_store *store;                      /* borrowed */
     const struct vxc_snapshot_progress *progress; /* borrowed */
-    uint64_t size; /* bytes that the copy will have, about: for progress */
+    uint64_t size; /* approximate bytes in the copy, for progress reports */
     struct vxc_store_copy copy;
 };
 

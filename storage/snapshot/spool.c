@@ -23,23 +23,24 @@ struct vxc_spool {
     pthread_cond_t changed;
     /* Under the lock: */
     uint64_t begin, end;
-    uint64_t file_offset; /* of the file's first byte in the stream; UINT64_MAX = none yet */
+    uint64_t file_offset; /* stream offset of the file's first byte; UINT64_MAX = none yet */
     int fd;
     bool is_closed;
 
-    char *path;                      /* the name that the file had, for messages */
-    struct vxc_disk_trickle trickle; /* the writer's */
-    uint64_t advised;                /* the reader's: the end of the read-ahead in the file */
+    char *path;                      /* the file's name before it was unlinked, for messages */
+    struct vxc_disk_trickle trickle; /* writer only */
+    uint64_t advised;                /* reader only: file offset where the read-ahead ends */
     uint8_t ring[RING_BYTES];
 };
 
 struct vxc_spool *vxc_spool_create(uint64_t offset)
 {
-    struct vxc_spool *s = vxc_malloc(sizeof *s); /* a small snapshot touches little of the ring */
+    /* not zeroed, so a small snapshot touches few pages */
+    struct vxc_spool *s = vxc_malloc(sizeof *s);
 
     if (s != NULL) {
         memset(s, 0, offsetof(struct vxc_spool, ring));
-        (void)pthread_mutex_init(&s->lock, NULL); /* with defaults neither fails */
+        (void)pthread_mutex_init(&s->lock, NULL); /* neither fails with default attributes */
         (void)pthread_cond_init(&s->changed, NULL);
         s->begin = s->end = offset;
         s->file_offset = UINT64_MAX;
@@ -115,7 +116,7 @@ int vxc_spool_spill(struct vxc_spool *s, const char *directory, struct vxc_error
     if (fd < 0) {
         return failed(s->path, "create", err);
     }
-    (void)unlink(s->path); /* a name that stays is removed by the next start */
+    (void)unlink(s->path); /* if this fails, the next start removes it */
     lock(s);
     s->fd = fd;
     signal_and_unlock(s);
@@ -143,7 +144,7 @@ static int write_file(struct vxc_spool *s, const void *bytes, size_t size, struc
     return 0;
 }
 
-/* Waits for space, and returns how many of `size` bytes can be put at once; 0 = it is closed. */
+/* Waits for space, and returns how many of `size` bytes can be written at once; 0 if closed. */
 static size_t reserve(struct vxc_spool *s, size_t size)
 {
     lock(s);
@@ -198,7 +199,7 @@ uint64_t vxc_spool_await(struct vxc_spool *s, uint64_t end)
     return end;
 }
 
-/* A large file does not stay in the page cache, even while it is being written. */
+/* Reads spilled bytes with read-ahead, since a large file does not stay in the page cache. */
 static int read_file(struct vxc_spool *s, uint64_t at, void *out, size_t size, uint64_t file_bytes,
                      struct vxc_error *err)
 {

@@ -18,31 +18,33 @@ struct vxc_spool;
 
 /* Offsets in the stream. */
 struct vxc_spool_range {
-    uint64_t begin, end;    /* of the bytes that can be read */
+    uint64_t begin, end;    /* the readable range */
     uint64_t spilled_bytes; /* in the file */
     bool is_spilling, is_closed;
 };
 
-/* The first byte that is put has `offset`. NULL if out of memory. */
+/* Creates a spool whose stream starts at `offset`. Returns NULL if out of memory. */
 struct vxc_spool *vxc_spool_create(uint64_t offset);
-/* Frees the blocks of a large file in steps, as vxc_disk_release() does. Accepts NULL. */
+/* Frees the spool. A large file's blocks are freed in steps, by vxc_disk_release(). Accepts
+ * NULL. */
 void vxc_spool_free(struct vxc_spool *spool, const atomic_bool *is_paced);
 
 struct vxc_spool_range vxc_spool_range(struct vxc_spool *spool);
-/* Creates the file in `directory`, without a name. Call it at most once. */
+/* Redirects further bytes to an unnamed file in `directory`. Call it at most once. */
 int vxc_spool_spill(struct vxc_spool *spool, const char *directory, struct vxc_error *err);
-/* No more bytes are put. Wakes both threads. */
+/* Ends the stream, and wakes both threads. */
 void vxc_spool_close(struct vxc_spool *spool);
 
-/* VXC_ECANCELED: the spool is closed. VXC_ENOSPC, VXC_EIO. */
+/* Appends bytes, waiting while the ring is full. VXC_ECANCELED: the spool is closed. VXC_ENOSPC,
+ * VXC_EIO. */
 int vxc_spool_put(struct vxc_spool *spool, const void *bytes, size_t size, struct vxc_error *err);
 
-/* Waits until the stream reaches `end` or is closed, and returns where it ends. */
+/* Waits until the stream reaches `end` or is closed, and returns its current end. */
 uint64_t vxc_spool_await(struct vxc_spool *spool, uint64_t end);
-/* The bytes must be within the range. VXC_EIO. */
+/* Copies bytes, which must be within the readable range. VXC_EIO. */
 int vxc_spool_get(struct vxc_spool *spool, uint64_t offset, void *out, size_t size,
                   struct vxc_error *err);
-/* The reader no longer needs the bytes before `offset`. */
+/* Discards the bytes before `offset`. */
 void vxc_spool_release(struct vxc_spool *spool, uint64_t offset);
 
 #endif

@@ -1,4 +1,4 @@
-/* What an image says of itself, without reading all of it. */
+/* Reads a snapshot's metadata from its header and trailer, without reading the chunks. */
 #include "base/memory.h"
 #include "storage/disk/disk.h"
 #include "storage/snapshot/read.h"
@@ -6,7 +6,7 @@
 #include <errno.h>
 #include <string.h>
 
-/* The reader has opened the file and checked its header. */
+/* Reads the trailer. The reader has already checked the header. */
 static int read_end(struct vxc_snapshot_reader *r, struct vxc_error *err)
 {
     const uint64_t left = r->file_size - r->offset;

@@ -32,7 +32,7 @@ int vxc_unnamed_open(const char *directory)
         return -1;
     }
     if (access(link_of(fd, link), F_OK) != 0) {
-        (void)close(fd); /* empty */
+        (void)close(fd);
         errno = EOPNOTSUPP;
         return -1;
     }

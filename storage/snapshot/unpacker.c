@@ -15,7 +15,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* The record; the snapshot's header follows it. */
+/* Layout of the position record, image.source. The snapshot's header follows it. */
 enum {
     VERSION = 2,
     AT_VERSION = 8,
@@ -34,7 +34,7 @@ static const uint8_t MAGIC[8] = "VXCPART\n";
 struct work {
     struct vxc_unpacker *receiver;
     struct vxc_snapshot_reader reader;
-    uint64_t read_offset; /* in the spool */
+    uint64_t read_offset; /* next offset to read from the spool */
     int state_fd, record_fd;
 };
 
@@ -51,7 +51,7 @@ static int failed(const struct vxc_unpacker *r, const char *doing, struct vxc_er
                          strerror(errno));
 }
 
-/* ---- the record ---- */
+/* ---- the position record ---- */
 
 void vxc_unpacker_load(struct vxc_unpacker *r)
 {
@@ -61,7 +61,7 @@ void vxc_unpacker_load(struct vxc_unpacker *r)
     const ssize_t size = fd < 0 ? -1 : read(fd, bytes, sizeof bytes);
 
     if (fd >= 0) {
-        (void)close(fd); /* read-only */
+        (void)close(fd);
     }
     r->position = (struct vxc_unpacker_position){0};
     r->info = (struct vxc_snapshot_metadata){0};
@@ -94,7 +94,8 @@ static int record_header(const struct work *w, struct vxc_error *err)
     return rv;
 }
 
-/* The sender may discard what is released, so the record comes first. */
+/* Writes the position, then releases the spool up to it. The sender may discard released bytes, so
+ * the order matters. */
 static int record_position(const struct work *w, struct vxc_error *err)
 {
     struct vxc_unpacker *r = w->receiver;
@@ -125,7 +126,8 @@ static size_t read_spool(void *data, void *out, size_t size)
     struct vxc_spool *spool = w->receiver->spool;
 
     size = (size_t)vxc_min_u64(size, vxc_spool_await(spool, w->read_offset + 1) - w->read_offset);
-    (void)vxc_spool_get(spool, w->read_offset, out, size, NULL); /* only a file can fail */
+    /* cannot fail, since it is never spilled */
+    (void)vxc_spool_get(spool, w->read_offset, out, size, NULL);
     w->read_offset += size;
     return size;
 }
@@ -150,7 +152,8 @@ static int open_files(struct work *w, struct vxc_error *err)
     return w->record_fd < 0 ? failed(r, "create a file for", err) : 0;
 }
 
-/* A power failure can lose any part of what was unpacked before. */
+/* Checks the partial state against the recorded CRC, because a power failure can lose any part of
+ * it. */
 static int check_position(const struct work *w, struct vxc_error *err)
 {
     struct vxc_unpacker *r = w->receiver;
@@ -236,7 +239,8 @@ static int publish(const struct work *w, const char *state, struct vxc_error *er
     int directory;
     int rv = fsync(w->state_fd) != 0 ? failed(r, "flush", err) : 0;
 
-    (void)unlink(path_of(r->directory, "image.source", path)); /* a start removes it too */
+    /* if this fails, the next start removes it */
+    (void)unlink(path_of(r->directory, "image.source", path));
     if (rv != 0 || vxc_disk_open_directory(state, true, &directory) != 0) {
         return rv != 0 ? rv : failed(r, "create a directory for", err);
     }
@@ -245,7 +249,7 @@ static int publish(const struct work *w, const char *state, struct vxc_error *er
         vxc_disk_sync_directory(directory) != 0) {
         rv = failed(r, "rename", err);
     }
-    (void)close(directory); /* read-only */
+    (void)close(directory);
     return rv;
 }
 
@@ -260,7 +264,7 @@ int vxc_unpacker_run(struct vxc_unpacker *r, struct vxc_error *err)
     rv = rv != 0 ? rv : unpack(&w, err);
     rv = rv != 0 ? rv : publish(&w, path_of(r->directory, "state", state), err);
     if (w.state_fd >= 0) {
-        (void)close(w.state_fd); /* flushed, or checked before it is used */
+        (void)close(w.state_fd); /* flushed, or verified before it is reused */
     }
     if (w.record_fd >= 0) {
         (void)close(w.record_fd);
@@ -272,7 +276,8 @@ void vxc_unpacker_remove(const char *directory)
 {
     char path[PATH_MAX];
 
-    (void)unlink(path_of(directory, "image.source", path)); /* first: it vouches for the part */
+    /* first, so that it never outlives the state */
+    (void)unlink(path_of(directory, "image.source", path));
     vxc_snapshot_remove_directory(path_of(directory, "state", path));
     vxc_snapshot_remove_directory(directory);
 }

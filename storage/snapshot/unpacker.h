@@ -15,8 +15,8 @@
 #include "storage/snapshot/spool.h"
 
 struct vxc_unpacker_position {
-    uint64_t peer, image; /* the sender, and its name for the snapshot; 0 = none */
-    uint64_t offset;      /* in the snapshot */
+    uint64_t peer, image; /* the sender, and its id for the snapshot; 0 = none */
+    uint64_t offset;      /* in the snapshot stream */
     uint32_t crc;         /* of the state so far */
 };
 
@@ -26,10 +26,11 @@ struct vxc_unpacker {
     struct vxc_unpacker_position position;
     struct vxc_snapshot_metadata info; /* valid if position.offset is not 0; complete at the end */
     struct vxc_snapshot_progress progress;
-    /* Decides whether the snapshot is wanted. `data` is that of `progress`. */
+    /* Returns 0 to accept the snapshot. `data` is progress.data. */
     int (*check_header)(void *data, const struct vxc_snapshot_metadata *info,
                         struct vxc_error *err);
-    /* After a failure: the stream was corrupt, or the recorded position was lost. */
+    /* Set after a failure: the stream was corrupt, or the partial state does not match the
+     * record. */
     bool is_stream_corrupt, is_position_lost;
 };
 
@@ -38,7 +39,7 @@ void vxc_unpacker_load(struct vxc_unpacker *receiver);
 /* Blocks until DIRECTORY/state is complete. VXC_ECORRUPT, VXC_EVERSION, VXC_ENOSPC, VXC_EIO,
  * VXC_ENOMEM, VXC_ECANCELED. */
 int vxc_unpacker_run(struct vxc_unpacker *receiver, struct vxc_error *err);
-/* Removes the directory, as far as that is possible. */
+/* Removes the directory, ignoring errors. */
 void vxc_unpacker_remove(const char *directory);
 
 #endif

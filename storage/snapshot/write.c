@@ -20,7 +20,7 @@ struct writer {
     uint8_t *stored;
 };
 
-/* ---- the file ---- */
+/* ---- streaming ---- */
 
 /* Adds bytes to the file and to its SHA-256. */
 static int put(struct writer *w, const void *bytes, size_t size, struct vxc_error *err)
@@ -82,7 +82,7 @@ static int put_chunks(struct writer *w, struct vxc_error *err)
             rv = rv != 0 ? rv : tell_written(w, w->source.size, err);
         }
     }
-    return rv != 0 ? rv : tell_written(w, 0, err); /* now it is known how much there was */
+    return rv != 0 ? rv : tell_written(w, 0, err); /* the total is now exact */
 }
 
 static int put_trailer(struct writer *w, struct vxc_error *err)
@@ -152,7 +152,7 @@ int vxc_snapshot_stream(struct vxc_store *store, struct vxc_snapshot_sink sink,
     return rv;
 }
 
-/* ---- to a file ---- */
+/* ---- writing to a file ---- */
 
 int vxc_snapshot_publish(struct vxc_atomic_file *aside,
                          const uint8_t sha256[VXC_SNAPSHOT_SHA256_SIZE],

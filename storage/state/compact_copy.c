@@ -10,8 +10,9 @@
 #include <unistd.h>
 
 enum {
-    PIPE_SIZE = 1024 * 1024,    /* bytes; what LMDB writes at a time, the most without privilege */
-    LEAD_BYTES = 4 * PIPE_SIZE, /* of the walk; more than the pipe and LMDB's two buffers hold */
+    PIPE_SIZE = 1024 * 1024, /* bytes; LMDB's write size, and the limit without privileges */
+    /* how far the walk runs ahead; exceeds the pipe plus LMDB's two buffers */
+    LEAD_BYTES = 4 * PIPE_SIZE,
 };
 
 static int failed(const struct vxc_compact_copy *copy, int rc, struct vxc_error *err)
@@ -23,12 +24,12 @@ static void *run_copy(void *data)
 {
     struct vxc_compact_copy *copy = data;
 
-    (void)pthread_setname_np(pthread_self(), "vxc-copy"); /* for people who look at threads */
+    (void)pthread_setname_np(pthread_self(), "vxc-copy"); /* only for diagnostics */
     copy->rc = vxc_lmdb_lock_await(vxc_lmdb_lock_of(copy->store->env), VXC_LMDB_READER_MUTEX);
     if (copy->rc == 0) {
         copy->rc = mdb_env_copyfd2(copy->store->env, copy->to, MDB_CP_COMPACT);
     }
-    (void)close(copy->to); /* the other end sees the end */
+    (void)close(copy->to); /* the reader sees EOF */
     return NULL;
 }
 
@@ -40,12 +41,12 @@ static int start(struct vxc_compact_copy *copy, struct vxc_error *err)
     if (vxc_fork_safe_pipe(ends) != 0) {
         return failed(copy, errno, err);
     }
-    (void)fcntl(ends[0], F_SETPIPE_SZ, PIPE_SIZE); /* without, it works too, slower */
+    (void)fcntl(ends[0], F_SETPIPE_SZ, PIPE_SIZE); /* only for speed */
     copy->from = ends[0];
     copy->to = ends[1];
     rc = vxc_thread_create(&copy->thread, run_copy, copy);
     if (rc != 0) {
-        (void)close(copy->from); /* nothing is in it */
+        (void)close(copy->from); /* the pipe is empty */
         (void)close(copy->to);
         copy->from = -1;
         return failed(copy, rc, err);
@@ -53,7 +54,7 @@ static int start(struct vxc_compact_copy *copy, struct vxc_error *err)
     return 0;
 }
 
-/* Its first bytes, or its end: the copy's transaction has begun, or never will. */
+/* Waits for the first bytes or EOF, after which the copy's transaction has begun or never will. */
 static int await(const struct vxc_compact_copy *copy, struct vxc_error *err)
 {
     struct pollfd ready = {.fd = copy->from, .events = POLLIN};
@@ -78,12 +79,12 @@ static int begin_walk(struct vxc_compact_copy *copy, struct vxc_error *err)
     return copy->walk != NULL ? 0 : vxc_error_set(err, VXC_ENOMEM, "out of memory");
 }
 
-/* A closed pipe ends the copy at its next write: LMDB takes the SIGPIPE on its own thread. */
+/* Closing the pipe makes LMDB's next write fail. LMDB consumes the SIGPIPE on its own thread. */
 static void stop(struct vxc_compact_copy *copy)
 {
     if (copy->from >= 0) {
-        (void)close(copy->from);                /* was only read from */
-        (void)pthread_join(copy->thread, NULL); /* fails for no thread of ours */
+        (void)close(copy->from);                /* read-only */
+        (void)pthread_join(copy->thread, NULL); /* cannot fail for a joinable thread */
         copy->from = -1;
     }
 }
@@ -124,7 +125,7 @@ int vxc_compact_copy_read(struct vxc_compact_copy *copy, void *data, size_t size
         }
         done += n < 0 ? 0 : (size_t)n;
     }
-    if (done < size && copy->from >= 0) { /* it has ended: by itself, or because it failed */
+    if (done < size && copy->from >= 0) { /* EOF: the copy has finished or failed */
         stop(copy);
         if (copy->rc != 0) {
             return failed(copy, copy->rc, err);

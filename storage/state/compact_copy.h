@@ -15,10 +15,10 @@
 
 struct vxc_compact_copy {
     struct vxc_store *store; /* borrowed */
-    pthread_t thread;        /* copies */
-    int from;                /* the pipe; -1 = no copy is in progress */
-    int to;                  /* the thread's, which closes it */
-    int rc;                  /* LMDB's result code; the thread's until joined */
+    pthread_t thread;        /* runs LMDB's copy */
+    int from;                /* read end of the pipe; -1 = no copy is in progress */
+    int to;                  /* write end of the pipe; the copy thread closes it */
+    int rc;                  /* LMDB's result code; read only after joining the thread */
     struct vxc_verify_walk *walk;
     uint64_t offset; /* bytes read so far */
 };
@@ -28,11 +28,11 @@ struct vxc_compact_copy {
 int vxc_compact_copy_begin(struct vxc_compact_copy *copy, struct vxc_store *store,
                            struct vxc_error *err);
 
-/* The next bytes: all `size` of them unless it ends before; 0 at its end. VXC_ECORRUPT. */
+/* Reads the next `size` bytes. *got is smaller only at the end of the copy. VXC_ECORRUPT. */
 int vxc_compact_copy_read(struct vxc_compact_copy *copy, void *data, size_t size, size_t *got,
                           struct vxc_error *err);
 
-/* Ends the copy, also in the middle. May be called at any time once it has begun. */
+/* Releases the copy, and cancels it if unfinished. May be called at any time after it has begun. */
 void vxc_compact_copy_end(struct vxc_compact_copy *copy);
 
 #endif

@@ -5,8 +5,9 @@
  * cannot write lock.mdb has no slot, and a node may use another lock file if that was deleted or
  * replaced. No reader can prevent this without blocking the node.
  *
- * So whatever was read, including an error or a crash, is meaningful only if
- * vxc_inspection_is_valid() is true afterwards. */
+ * Any result of a read, including an error or a crash, is therefore meaningful only if
+ * vxc_inspection_is_valid() is true afterwards.
+ */
 #ifndef VXC_STORAGE_STATE_INSPECTION_H
 #define VXC_STORAGE_STATE_INSPECTION_H
 
@@ -28,7 +29,7 @@ int vxc_inspection_lock_error(const struct vxc_inspection *inspection);
 /* Verifies the latest commit, like vxc_verify_state(). */
 int vxc_inspection_verify(const struct vxc_inspection *inspection, struct vxc_error *err);
 
-/* Borrowed. Its transactions are valid as long as the view is. */
+/* Returns the borrowed environment. Its transactions are valid as long as the view is. */
 struct MDB_env *vxc_inspection_env(const struct vxc_inspection *inspection);
 
 /* False once a node may have overwritten pages of the view. Safe in a signal handler. */

@@ -11,16 +11,16 @@
 enum {
     REGION_BYTES = 256 * 1024, /* one I/O operation on common cloud volumes */
     REGIONS_MAX = 65536,       /* limits the table to 1 MiB */
-    VISITS_MIN = 3,            /* fewer in one region are often a coincidence */
+    VISITS_MIN = 3,            /* fewer visits to a region are often a coincidence */
     START_PAGES = 8,           /* a shorter pass needs no read-ahead */
-    CONFIGURE_PAGES = 65536,   /* between checks of the file size and the memory limit */
+    CONFIGURE_PAGES = 65536,   /* pages between checks of the file size and memory limit */
     MEMORY_DIVISOR = 8,        /* the share of memory that unused regions may occupy */
 };
 
 struct vxc_read_ahead_region {
     uintptr_t number;
-    uint32_t first_visit; /* the low bits of the pass's page count at that time */
-    uint16_t visits;      /* pages */
+    uint32_t first_visit; /* the low bits of the pass's page count at the first visit */
+    uint16_t visits;      /* pages visited */
     bool requested;
 };
 
@@ -78,7 +78,8 @@ static bool has_left_window(const struct vxc_read_ahead *ahead,
     return ahead->window.size_bytes != 0 && age * ahead->page_size > ahead->window.size_bytes;
 }
 
-/* If all pages of a region have been visited, this is another pass. */
+/* Returns the table entry for a region. Resets it if it belongs to another region, has left the
+ * window, or was fully visited, which indicates a new pass. */
 static struct vxc_read_ahead_region *find_region(struct vxc_read_ahead *ahead, uintptr_t number)
 {
     struct vxc_read_ahead_region *region = &ahead->regions[number % ahead->region_count];
@@ -145,7 +146,7 @@ static void use_leaf(struct vxc_read_ahead *ahead, const void *leaf)
     vxc_cache_window_use(&ahead->window, leaf, (size_t)ahead->page_size);
 }
 
-/* Waits for the value here, so that its faults are not attributed to the next leaf. */
+/* Faults the value in now, so that its faults are not attributed to the next leaf. */
 static void use_value(struct vxc_read_ahead *ahead, MDB_val value)
 {
     const volatile uint8_t *bytes = value.mv_data;

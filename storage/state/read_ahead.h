@@ -31,7 +31,7 @@ struct vxc_read_ahead {
     size_t region_count;
     const struct vxc_mapped_file *file;
     struct vxc_cache_window window;
-    uint64_t faults; /* major ones of the thread, after the previous step */
+    uint64_t faults; /* the thread's major page faults after the previous step */
 };
 
 /* A pass that is not part of the working set, such as a snapshot, provides LMDB's map in `file`

@@ -7,7 +7,7 @@
 
 #include "base/check.h"
 
-enum { HASH_KEPT_SIZE = 16 }; /* bytes of the SHA-256 that stand for the rest of a long key */
+enum { HASH_KEPT_SIZE = 16 }; /* bytes of the SHA-256 that replace the rest of a long key */
 
 const char *vxc_database_name(enum vxc_database db)
 {
@@ -69,7 +69,7 @@ bool vxc_row_is_header(enum vxc_database db, struct vxc_slice key)
 }
 
 /* The key's hash seeds that of the body, so that no byte can move between them unnoticed. A
- * header's digest slot is left out by hashing the parts around it, again one seeding the other. */
+ * header's digest slot is skipped by chaining the hashes of the parts around it. */
 uint64_t vxc_row_checksum(enum vxc_database db, struct vxc_slice key, struct vxc_slice body)
 {
     uint64_t sum = XXH3_64bits_withSeed(key.data, key.size, (XXH64_hash_t)db + 1);

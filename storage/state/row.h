@@ -1,13 +1,13 @@
-/* Rows: how keys and values are laid out in LMDB, and their checksums.
+/* The layout of keys and values in LMDB, and row checksums.
  *
- * One named database per kind of data (never one per map). A row key is a fixed head and the user's
- * key: plainly up to VXC_ROW_KEY_PLAIN_MAX bytes, beyond that the first 440 bytes and 128 bits of
- * the SHA-256 of the whole; then the full key also stands in the value and is compared. Keys sort
- * by memcmp in both layers, without custom comparators, so that mdb_dump and mdb_load of Debian
+ * Each kind of data (not each map) has one named database. A row key is a fixed prefix followed by
+ * the user's key. A user key longer than VXC_ROW_KEY_PLAIN_MAX is replaced by its first 440 bytes
+ * and 128 bits of its SHA-256; the full key is then stored in the value and compared. Keys sort by
+ * memcmp in memory and in LMDB, without custom comparators, so that stock mdb_dump and mdb_load
  * work.
  *
- * Every value begins with the row checksum (XXH3-64 of database, row key and the rest of the
- * value), put and checked by storage/; what follows is the business of src/fsm
+ * Every value begins with the row checksum (XXH3-64 of the database, the row key and the rest of
+ * the value), which storage/ writes and verifies. src/fsm defines the rest, the body
  * (docs/reference/format.md, "State rows").
  */
 #ifndef VXC_STORAGE_STATE_ROW_H
@@ -19,13 +19,13 @@
 #include <stdbool.h>
 #include <string.h>
 
-/* The named databases. Order = order within a commit and in dumps, and the number that seeds the
- * checksums of their rows: a new one goes to the end. At most VXC_LMDB_DATABASES_MAX. */
+/* The named databases, in the order of commits and dumps. The position seeds the row checksums, so
+ * add new ones at the end. At most VXC_LMDB_DATABASES_MAX. */
 #define VXC_DATABASE_MAP(X)                                                                        \
     X(META, "meta")             /* applied index, term, cluster time, configuration, next ids */   \
-    X(NAMESPACES, "namespaces") /* name → namespace id */                                        \
-    X(NAMES, "names") /* (kind, namespace, name) → object id of maps, sets, multimaps */         \
-    X(MAPS, "maps")   /* object rows: header, then elements */                                     \
+    X(NAMESPACES, "namespaces") /* name -> namespace id */                                         \
+    X(NAMES, "names")           /* (kind, namespace, name) -> id of a map, set or multimap */      \
+    X(MAPS, "maps")             /* object rows: header, then elements */                           \
     X(SETS, "sets")                                                                                \
     X(MULTIMAPS, "multimaps")                                                                      \
     X(COUNTERS, "counters")                                                                        \
@@ -36,7 +36,7 @@
     X(WATCHES, "watches")                                                                          \
     X(DEADLINES, "deadlines") /* (due time, what) of TTLs and lock waits */                        \
     X(EVENTS, "events")       /* membership and registration events kept for resuming */           \
-    X(GARBAGE, "garbage")     /* local: rows of cleared generations still to be deleted */         \
+    X(GARBAGE, "garbage")     /* local: cleared generations whose rows await deletion */           \
     X(CLUSTER, "cluster")     /* members of the cluster, state syncs */
 
 enum vxc_database {
@@ -76,14 +76,14 @@ static inline void vxc_row_key_set(struct vxc_row_key *key, struct vxc_slice enc
     key->size = (uint16_t)encoded.size;
 }
 
-/* Begins a key with nothing, appends big-endian words, then at most one user key or name. */
+/* To build a key: reset it, append big-endian integers, then at most one user key or name. */
 void vxc_row_key_begin(struct vxc_row_key *key);
 void vxc_row_key_u8(struct vxc_row_key *key, uint8_t v);
 void vxc_row_key_u64(struct vxc_row_key *key, uint64_t v);
-/* Sets key->hashed when only the head and the hash of user_key fit. */
+/* Appends a user key. If that is too long, appends its prefix and hash and sets key->hashed. */
 void vxc_row_key_user(struct vxc_row_key *key, struct vxc_slice user_key);
 
-/* What every object's header row begins with, and every element row's key. */
+/* The fixed parts of row keys and values. */
 #define VXC_ROW_CHECKSUM_SIZE   8u  /* bytes before the body of every value in LMDB */
 #define VXC_ROW_OBJECT_ID_SIZE  8u  /* bytes; a header row's whole key */
 #define VXC_ROW_ELEMENT_KEY_MIN 16u /* bytes: id and generation */
@@ -93,8 +93,9 @@ void vxc_row_key_user(struct vxc_row_key *key, struct vxc_slice user_key);
 /* True for the header row of a map, set or multimap. */
 bool vxc_row_is_header(enum vxc_database db, struct vxc_slice key);
 
-/* Checksum of a row: XXH3-64 over key and body, seeded by the database. The digest slot of a header
- * (u64 at body offset 8, kept by the storage thread; src/fsm always writes zero) is left out. */
+/* Checksum of a row: XXH3-64 over key and body, seeded by the database. It excludes a header's
+ * digest slot (u64 at body offset 8), which the storage thread maintains and src/fsm writes as
+ * 0. */
 uint64_t vxc_row_checksum(enum vxc_database db, struct vxc_slice key, struct vxc_slice body);
 
 /* SHA-256 (OpenSSL); out is 32 bytes. */

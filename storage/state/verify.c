@@ -17,22 +17,22 @@
 #include "storage/state/lmdb/page_copy.h"
 #include "storage/state/store/internal.h"
 
-/* ---- in the child: the sums ---- */
+/* ---- checksums and digests ---- */
 
 /* Checks the digests of all objects at once, for rows in any order. Each generation of an object
  * has an odd pseudorandom weight. Its header adds the weighted digest and its elements subtract
- * their weighted checksums, which leaves 0. Generations that wait to be reclaimed weigh nothing. */
+ * their weighted checksums, which leaves 0. Generations that await reclamation have weight 0. */
 struct balance {
-    struct vxc_buffer garbage;               /* the sorted keys of that database */
-    uint8_t key[VXC_STORE_GARBAGE_KEY_SIZE]; /* of the last generation … */
-    uint64_t weight;                         /* … and its weight */
+    struct vxc_buffer garbage;               /* the sorted keys of VXC_DB_GARBAGE */
+    uint8_t key[VXC_STORE_GARBAGE_KEY_SIZE]; /* garbage key of the last generation seen */
+    uint64_t weight;                         /* cached weight of `key` */
     uint64_t sum;
     bool inconclusive;
 };
 
 struct tally {
     struct balance *balance; /* NULL if rows arrive in key order */
-    enum vxc_database db;    /* of the row before; VXC_DB_COUNT at the start */
+    enum vxc_database db;    /* of the previous row; VXC_DB_COUNT at the start */
     const void *db_name;     /* all rows of a database pass its name at the same address */
     /* the object being walked */
     bool object_open;
@@ -40,7 +40,7 @@ struct tally {
     uint64_t generation;
     uint64_t digest_stored;
     uint64_t digest;
-    /* of all */
+    /* totals of the whole state */
     struct vxc_store_sums sums;
     struct vxc_store_sums sums_stored;
     bool format_seen;
@@ -64,7 +64,7 @@ static int close_object(struct tally *t, struct vxc_error *err)
     return 0;
 }
 
-/* VXC_DB_COUNT for a name that is not ours. */
+/* Returns VXC_DB_COUNT for an unknown name. */
 static enum vxc_database find_database(struct vxc_slice name)
 {
     int db = 0;
@@ -172,7 +172,7 @@ static int tally_object_row(struct tally *t, struct vxc_slice key, struct vxc_sl
     } else if (t->object_open &&
                vxc_load_be64(key.data + VXC_ROW_OBJECT_ID_SIZE) == t->generation) {
         t->digest += checksum;
-    } /* else it waits to be reclaimed */
+    } /* otherwise the row awaits reclamation */
     return 0;
 }
 
@@ -307,23 +307,24 @@ int vxc_verify_for_copy(struct vxc_mapped_file file, struct vxc_pages_copy *copy
     return verify_commit(file, copy->path, &copy->meta, copy, &report, err);
 }
 
-/* ---- an open state, in steps ---- */
+/* ---- incremental verification of an open state ---- */
 
 struct vxc_verify_walk {
     struct tally tally;
     const struct vxc_store *store;
     MDB_txn *txn;
-    MDB_cursor *cursor; /* of `db`; NULL before its first row */
+    MDB_cursor *cursor; /* cursor in `db`; NULL before its first row */
     enum vxc_database db;
     struct vxc_read_ahead ahead;
     const void *leaf;
-    /* The position in the copy. A cursor reveals no branch pages, so they are spread evenly. */
-    uint64_t first_byte, end_byte; /* of `db` */
-    uint64_t first_page;           /* ahead.pages at its start */
+    /* For estimating the offset in the compact copy. A cursor reveals no branch pages, so they are
+     * assumed to be spread evenly. */
+    uint64_t first_byte, end_byte; /* extent of `db` in the copy */
+    uint64_t first_page;           /* ahead.pages at the start of `db` */
     double bytes_per_page;
 };
 
-/* LMDB copies the databases in the order of their names. VXC_DB_COUNT after the last. */
+/* Returns the next database in name order, as LMDB copies them; VXC_DB_COUNT after the last. */
 static enum vxc_database database_after(const char *name)
 {
     enum vxc_database next = VXC_DB_COUNT;
@@ -448,7 +449,7 @@ int vxc_verify_state(const char *path, struct vxc_verify_report *report, struct 
     return rv;
 }
 
-/* ---- what is there ---- */
+/* ---- presence of a state ---- */
 
 static int folder_is_empty(const char *path, bool *empty, struct vxc_error *err)
 {

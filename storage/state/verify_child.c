@@ -13,14 +13,14 @@
 
 enum { CANCEL_POLL_MS = 20 }; /* the event loop may be waiting for the caller's thread */
 
-/* It goes through a pipe between two images of the same program, so raw bytes are fine. */
+/* Sent through a pipe as raw bytes, which is safe because both ends run the same program. */
 struct verdict {
     struct vxc_verify_report report;
     struct vxc_error err;
 };
 
-/* Closes every descriptor but the standard ones, fd and out. The node's lock above all: an flock is
- * shared with a child, and would outlive a node that is killed while its state is being walked. */
+/* Closes all descriptors except stdio, `fd` and `out`. The data directory lock matters most: a
+ * child shares an flock, which would then outlive a node that is killed during verification. */
 static void close_others(int fd, int out)
 {
     const unsigned low = (unsigned)(fd < out ? fd : out);
@@ -46,7 +46,8 @@ static _Noreturn void run_child(int fd, int out, const char *path, pid_t parent)
     for (size_t i = 0; i < sizeof deadly / sizeof deadly[0]; i++) {
         (void)signal(deadly[i], SIG_DFL); /* the parent's handlers are not meant for this process */
     }
-    (void)prctl(PR_SET_PDEATHSIG, SIGKILL); /* must not outlive the node: it holds its sockets */
+    /* must not outlive the node, whose sockets it may hold */
+    (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (getppid() != parent) {
         _exit(1);
     }

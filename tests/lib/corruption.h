@@ -2,7 +2,8 @@
  *
  * assert_detects(corruption, check) runs the statement `corruption` in a child process, followed by
  * the test's own verify(), which calls the invariant function and then _exit(0). It expects a check
- * whose text contains `check` to fail, or none if that is NULL. Link with --wrap=vxc_check_failed. */
+ * whose text contains `check` to fail, or none if that is NULL. Link with --wrap=vxc_check_failed.
+ */
 #ifndef VXC_TESTS_LIB_CORRUPTION_H
 #define VXC_TESTS_LIB_CORRUPTION_H
 

@@ -1,8 +1,9 @@
 /* Snapshots between nodes.
  *
  * The transfer is simulated: a copy of the committed LMDB file arrives after a while, or does not.
- * The decisions are those of node/lifecycle/installer.h, and storage/snapshot/install.h replaces the
- * state, with a crash at any step. A repairing node counts as down until its snapshot arrives. */
+ * The decisions are those of node/lifecycle/installer.h, and storage/snapshot/install.h replaces
+ * the state, with a crash at any step. A repairing node counts as down until its snapshot arrives.
+ */
 #ifndef VXC_TESTS_SIM_IMAGES_H
 #define VXC_TESTS_SIM_IMAGES_H
 

@@ -1,10 +1,11 @@
-/* Point-in-time recovery (fsm/offline/replay.h), with copies of the nodes' states as backups and the files
- * of a running node's log. It only observes, so it does not affect a seed's trace.
+/* Point-in-time recovery (fsm/offline/replay.h), with copies of the nodes' states as backups and
+ * the files of a running node's log. It only observes, so it does not affect a seed's trace.
  *
  *   - A replay is refused if and only if the log has a gap, or the node has not applied the last
  *     entry of the backup.
  *   - It never reaches an entry that no node has applied.
- *   - Its result has the digest of the history, also if it stops within an entry and continues. */
+ *   - Its result has the digest of the history, also if it stops within an entry and continues.
+ */
 #ifndef VXC_TESTS_SIM_REPLAY_H
 #define VXC_TESTS_SIM_REPLAY_H
 

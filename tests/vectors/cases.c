@@ -11,8 +11,8 @@
 #define LIST(count, raw) {(count), S(raw)}
 #define EMPTY {0, {NULL, 0}}
 
-/* One message in a frame; the fields are designated initialisers. Request ids are the kinds, so that
- * every head differs. */
+/* One message in a frame; the fields are designated initialisers. Request ids are the kinds, so
+ * that every head differs. */
 #define FRAME(name_, flags_, KIND, member, ...)                                                    \
     {.name = name_,                                                                                \
      .flags = (flags_),                                                                            \

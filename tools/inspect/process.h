@@ -10,8 +10,8 @@ struct vxc_process_text {
 };
 
 /* Returns "shop.jar@web-1 (pid 4711)", without the unknown parts, or `fallback` if the server has
- * recorded nothing. The result borrows `text` or `fallback`. It is a client's text and still has to
- * be escaped. VXC_PROCESS_OF_FIELDS() takes the process from a decoded record. */
+ * recorded nothing. The result borrows `text` or `fallback`. It comes from a client, so the caller
+ * must escape it. VXC_PROCESS_OF_FIELDS() takes the process from a decoded record. */
 struct vxc_slice vxc_process_format(struct vxc_process process, struct vxc_slice fallback,
                                     struct vxc_process_text *text);
 

@@ -47,7 +47,7 @@ void vxc_status_poll_add_endpoints(struct vxc_status_poll *poller)
         }
         if (is_new) {
             (void)snprintf(address, sizeof address, "%.*s", (int)size, word);
-            (void)vxc_status_poll_add(poller, 0, address); /* it has capacity for every endpoint */
+            (void)vxc_status_poll_add(poller, 0, address); /* there is a row for every endpoint */
         }
     }
 }
@@ -149,7 +149,7 @@ static void fail(struct vxc_status_poll_row *row, int code, const char *text)
     }
 }
 
-/* A new client connects immediately, whereas this one would back off after each attempt. */
+/* Also replaces the client: a new one connects immediately, whereas this one would back off. */
 static void fail_connection(struct vxc_status_poll_row *row, int code, const char *text)
 {
     fail(row, code, text);
@@ -295,7 +295,8 @@ int vxc_status_poll_submit(struct vxc_status_poll *poller, struct vxc_status_pol
     struct submission *submission = malloc(sizeof *submission);
     int rv = submission == NULL ? VXC_ENOMEM : ensure_client(poller, row);
 
-    request.flags |= VXC_REQUEST_STALE; /* or a follower's client would wait for the primary */
+    /* otherwise a follower's client would wait for the primary */
+    request.flags |= VXC_REQUEST_STALE;
     request.timeout_ms = (int64_t)poller->timeout_ms;
     if (rv == VXC_OK) {
         *submission = (struct submission){poller, on_reply};

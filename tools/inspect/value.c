@@ -13,7 +13,7 @@
 #define DIGITS     "0123456789"
 #define HEX_DIGITS "0123456789abcdefABCDEF"
 #define UUID_TEXT  "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx"
-#define UUID_SIZE  16u /* bytes of its two halves, the less significant one first */
+#define UUID_SIZE  16u /* bytes: two 64-bit halves, the less significant first */
 
 /* Every serialized java.util.UUID consists of these bytes and its two halves. */
 static const char uuid_header[] = "o:\xac\xed\0\x05sr\0\x0ejava.util.UUID"
@@ -23,7 +23,7 @@ static const char uuid_header[] = "o:\xac\xed\0\x05sr\0\x0ejava.util.UUID"
 struct type {
     char tag;
     const char *name;
-    const char *problem; /* of a payload that Java rejects */
+    const char *problem; /* describes a payload that Java rejects */
     int64_t min;         /* the range, if the payload is an integer */
     int64_t max;
 };

@@ -44,7 +44,7 @@ static bool take_word(struct vxc_reader *r, const char *word)
            vxc_reader_take(r, strlen(word)) != NULL;
 }
 
-/* Skips white space and comments. An unterminated comment makes the reader bad. */
+/* Skips white space and comments. An unterminated comment sets r->bad. */
 static void skip_space(struct vxc_reader *r)
 {
     for (;;) {
@@ -97,7 +97,7 @@ static bool take_number(struct vxc_reader *r)
            whole + fraction + exponent <= NUMBER_DIGITS_MAX;
 }
 
-/* Takes a value and the space around it. */
+/* Consumes a value and the white space around it. */
 static bool take_value(struct vxc_reader *r, unsigned depth)
 {
     bool valid;
@@ -204,7 +204,7 @@ static uint32_t take_hex_unit(struct vxc_reader *r)
     return (uint32_t)strtoul(hex, NULL, 16);
 }
 
-/* Takes a character from the inside of a valid string. It may be an unpaired surrogate. */
+/* Consumes one character inside a valid string. It may be an unpaired surrogate. */
 static uint32_t take_character(struct vxc_reader *r)
 {
     uint32_t point = 0;
@@ -244,7 +244,7 @@ int vxc_value_json_unquote(struct vxc_slice string, struct vxc_buffer *out)
     return rv;
 }
 
-/* `inside` is without its quotes. */
+/* `inside` excludes the quotes. */
 static int write_string(struct vxc_slice inside, struct vxc_buffer *out)
 {
     struct vxc_reader r = vxc_reader(inside);
@@ -278,7 +278,8 @@ struct field {
     struct vxc_slice value;
 };
 
-/* Java compares UTF-16 units, so U+E000 to U+FFFF follow the characters that need a pair. */
+/* Java compares UTF-16 units, so U+E000 to U+FFFF follow the characters that need a surrogate
+ * pair. */
 static uint32_t utf16_rank(uint32_t point)
 {
     return point >= 0xe000 && point <= 0xffff ? point + 0x110000 : point;

@@ -38,7 +38,7 @@ struct header {
     int64_t timeout_ms;
     int64_t accessed_ms;
     int64_t version;
-    int64_t count; /* of values */
+    int64_t count; /* number of values */
 };
 
 /* A signed big-endian number of `size` bytes. */

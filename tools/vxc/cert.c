@@ -1,4 +1,4 @@
-/* Certificates for TLS: made and shown without a server, and refused by one. */
+/* vxc cert: creates and shows TLS certificates offline, and revokes them in a cluster. */
 #include "base/system/clock.h"
 #include "fsm/tenants/user.h"
 #include "tls/authority.h"
@@ -138,7 +138,7 @@ static int run_show(struct vxc_cli *cli)
 
 /* ---- refuse ---- */
 
-/* The certificate itself stands first in its file, before those that vouch for it. */
+/* The leaf certificate comes first in its file, before its issuers. */
 static void keep_first(void *data, const struct vxc_tls_certificate *one)
 {
     struct vxc_tls_certificate *first = data;
@@ -158,13 +158,13 @@ static bool has_name(const struct vxc_tls_certificate *one, const char *name)
     return strcasestr(all, word) != NULL;
 }
 
-/* A renewal keeps the key, so refusing the previous certificate would lock its owner out. */
+/* A renewal keeps the key, so revoking the previous certificate would lock its owner out. */
 static int confirm_refusal(struct vxc_cli *cli, const struct vxc_tls_certificate *one)
 {
     static const char risk[] =
         "this command authenticates with the same key, and would lock itself out; switch to a new "
         "key first (vxc cert issue --new-key)";
-    const char *own_dir = getenv("VERTX_CLUSTER_CLIENT_TLS"); /* --tls is put there too */
+    const char *own_dir = getenv("VERTX_CLUSTER_CLIENT_TLS"); /* --tls also sets this */
     const char *node_name = getenv("VERTX_CLUSTER_TLS_NAME");
     struct vxc_tls_certificate own = {.file = NULL};
     char question[256];
@@ -183,15 +183,15 @@ static int confirm_refusal(struct vxc_cli *cli, const struct vxc_tls_certificate
     }
     if (strcmp(own.fingerprint, one->fingerprint) == 0 && !vxc_cli_can_ask()) {
         vxc_cli_warn("this is the caller's own certificate: it needs a new key to connect again");
-        return 0; /* as released */
+        return 0; /* compatible with earlier releases */
     }
     (void)snprintf(question, sizeof question, "%s. Revoke it anyway?", risk);
     return vxc_cli_can_ask() ? vxc_cli_ask(cli, question)
                              : vxc_cli_fail(cli, VXC_EXIT_UNSAFE, "%s, or add --yes", risk);
 }
 
-/* Sets the user `name`, with the key as its certificate name. *without_key is why the certificate
- * alone was refused: VXC_ECONFLICT or the code of a cluster that cannot refuse keys; else 0. */
+/* Sets the user `name`, with the key as its certificate name. *without_key is 0, or why only the
+ * certificate was revoked: VXC_ECONFLICT, or the error of a cluster that cannot revoke keys. */
 static int send_refusal(struct vxc_cli *cli, const char *name, const char *key, int *without_key)
 {
     struct vxc_request request = vxc_request(VXC_CALL_USER_SET);
@@ -212,7 +212,7 @@ static int send_refusal(struct vxc_cli *cli, const char *name, const char *key, 
     request.name = vxc_text(name);
     request.expected = vxc_bytes(list.data, list.size);
     rv = vxc_client_call(cli->client, &request, &reply);
-    /* A primary of an earlier release answers EINVAL to a refusal with a certificate name. */
+    /* An older primary returns EINVAL for a revocation with a certificate name. */
     *without_key = rv == VXC_ECONFLICT || rv == VXC_EUNSUPPORTED || rv == VXC_EINVAL ? rv : 0;
     rv = rv == 0 || *without_key != 0 ? 0 : vxc_cli_fail_code(cli, rv, reply.message);
     vxc_reply_free(&reply);
@@ -267,7 +267,7 @@ static int run_refuse(struct vxc_cli *cli)
         vxc_cli_print_message(
             cli, "the certificate's key is already revoked by another entry in vxc user list: %s%s",
             VXC_USER_KEY, first.key);
-    } else if (without_key != 0) { /* also when quiet */
+    } else if (without_key != 0) { /* warn even with --quiet */
         vxc_cli_warn(
             "other certificates for the same key are still accepted, because revoking a key needs "
             "state format 3; run this command again when all members are upgraded");

@@ -1,3 +1,4 @@
+/* Helpers for all commands: messages, option values, the connection and input. */
 #include "base/error.h"
 #include "base/limits.h"
 #include "base/text/size.h"
@@ -402,7 +403,7 @@ int vxc_cli_confirm(struct vxc_cli *cli)
             cli, VXC_EXIT_UNSAFE,
             "this cannot be undone, and there is no terminal to confirm on; add --yes");
     }
-    rv = vxc_context_check(cli); /* nobody says yes to a cluster that is not known */
+    rv = vxc_context_check(cli); /* do not prompt about an unknown cluster */
     if (rv == 0 && cli->command->preview != NULL) {
         rv = cli->command->preview(cli);
     }
@@ -444,7 +445,7 @@ static int read_stream(struct vxc_cli *cli, FILE *file, const char *name, struct
             return vxc_cli_fail(cli, VXC_EXIT_USAGE, "%s exceeds the value size limit of %u bytes",
                                 name, VXC_VALUE_SIZE_MAX);
         }
-    } while (!feof(file) && !ferror(file)); /* a terminal would go on behind its end */
+    } while (!feof(file) && !ferror(file)); /* a terminal can be read past EOF */
     if (ferror(file)) {
         return vxc_cli_fail(cli, VXC_EXIT_USAGE, "%s: %s", name, strerror(errno));
     }
@@ -465,7 +466,7 @@ int vxc_cli_read_file(struct vxc_cli *cli, const char *path, struct vxc_bytes *b
         return vxc_cli_fail(cli, VXC_EXIT_USAGE, "%s: %s", path, strerror(errno));
     }
     rv = read_stream(cli, file, path, bytes);
-    (void)fclose(file); /* was only read */
+    (void)fclose(file); /* opened read-only */
     return rv;
 }
 

@@ -1,10 +1,8 @@
-/* One run of vxc: its options, its connection, and how it ends.
+/* One run of vxc: its options, its connection and its exit status (see src/base/exit.def).
  *
- * A command is a row of its family's table. Most of them are one request: the row says which
- * operation, which positional argument fills which field, and what of the reply is shown. The
- * others have a function of their own.
- *
- * src/base/exit.def describes the exit statuses.
+ * A command is a row in the table of its family, such as `map`. Most commands send one request: the
+ * row gives the operation, the field that each argument fills, and how to print the reply. The
+ * others have their own function.
  */
 #ifndef VXC_TOOLS_CLI_H
 #define VXC_TOOLS_CLI_H
@@ -30,13 +28,13 @@ enum vxc_exit {
     VXC_EXIT_INTEGRITY = 6,
     VXC_EXIT_UNSAFE = 7,
     VXC_EXIT_TIMEOUT = 124,
-    VXC_EXIT_CANNOT_RUN = 126, /* lock run, as in env(1) */
+    VXC_EXIT_CANNOT_RUN = 126, /* for `lock run`, as in env(1) */
     VXC_EXIT_NO_COMMAND = 127,
     VXC_EXIT_SIGNAL = 128, /* plus the signal's number */
 };
 
 /* X(ID, long name, letter or 0, argument or NULL, global, help). A command for which the help is
- * wrong or incomplete overrides it in its option_help. The global options come first. */
+ * wrong or incomplete overrides it in option_help. The global options come first. */
 #define VXC_OPTION_MAP(X)                                                                          \
     X(ENDPOINTS, "endpoints", 'e', "HOST:PORT,...", true,                                          \
       "addresses of one or more cluster members")                                                  \
@@ -151,41 +149,41 @@ enum vxc_option_id {
 struct vxc_option {
     const char *name;
     char letter;          /* 0 = none */
-    const char *argument; /* NULL = a flag */
+    const char *argument; /* NULL if it takes no value */
     bool global;
     const char *help;
 };
 
 extern const struct vxc_option vxc_options[VXC_OPTIONS_COUNT];
 
-/* Only the options that are not global have a bit in the option set of a command. */
+/* Only non-global options have a bit in a command's option set. */
 #define VXC_OPTION_FIRST_OWN VXC_OPTION_TTL
 #define VXC_OPTION_BIT(ID)   (1ull << (VXC_OPTION_##ID - VXC_OPTION_FIRST_OWN))
 
 struct vxc_cli;
 
-/* What a reply shows and how it ends. */
+/* How a reply is printed, and its exit status. */
 enum vxc_show {
-    VXC_SHOW_VALUE,   /* the value; exit 1 when there is none */
-    VXC_SHOW_OLD,     /* done; with --old the value that was there */
-    VXC_SHOW_REMOVED, /* exit 1 when there was nothing; with --old the value that was there */
-    VXC_SHOW_TRUTH,   /* "true"; exit 1 when not */
-    VXC_SHOW_DONE,    /* nothing; exit 1 when it changed nothing */
-    VXC_SHOW_HELD,    /* nothing; exit 4 when the comparison did not hold */
-    VXC_SHOW_ABSENT,  /* nothing; exit 4 when something stood there */
-    VXC_SHOW_NUMBER,  /* the number */
+    VXC_SHOW_VALUE,   /* the value; exit 1 if absent */
+    VXC_SHOW_OLD,     /* with --old, the previous value */
+    VXC_SHOW_REMOVED, /* like VXC_SHOW_OLD, but exit 1 if absent */
+    VXC_SHOW_TRUTH,   /* "true", or exit 1 */
+    VXC_SHOW_DONE,    /* nothing; exit 1 if nothing changed */
+    VXC_SHOW_HELD,    /* nothing; exit 4 if the comparison failed */
+    VXC_SHOW_ABSENT,  /* nothing; exit 4 if the key existed */
+    VXC_SHOW_NUMBER,
     VXC_SHOW_COUNTER, /* name and number */
-    VXC_SHOW_NOTHING, /* done */
-    VXC_SHOW_KEYS,    /* pages of rows … */
+    VXC_SHOW_NOTHING,
+    VXC_SHOW_KEYS, /* this and all below are paged listings */
     VXC_SHOW_VALUES,
     VXC_SHOW_ENTRIES,
-    VXC_SHOW_MEMBERS,  /* … of (value) in the first place */
-    VXC_SHOW_OBJECTS,  /* … of (name, count and bytes) */
-    VXC_SHOW_COUNTERS, /* … of (name, value) */
+    VXC_SHOW_MEMBERS,  /* members of a set */
+    VXC_SHOW_OBJECTS,  /* name, entry count and bytes */
+    VXC_SHOW_COUNTERS, /* name and value */
 };
 
-/* Describes an option as one command uses it, in place of the shared text. A global option that is
- * listed here is shown among the command's own. */
+/* A command's own description of an option, replacing the shared text. A global option listed here
+ * is shown among the command's options. */
 struct vxc_option_help {
     enum vxc_option_id id;
     const char *text; /* NULL ends the list */
@@ -204,31 +202,31 @@ struct vxc_cli_command {
     const char *exit_statuses; /* only if the common statuses do not apply: "0 ok, 1 warning" */
     int args_min;
     int args_max;     /* -1 = any number */
-    uint64_t options; /* of its own, VXC_OPTION_BIT each */
+    uint64_t options; /* non-global options, as VXC_OPTION_BIT()s */
     int operation;    /* enum vxc_operation */
     /* per argument: n name, k key, v value, x expected, d number, D expected number, i id */
     const char *fields;
     enum vxc_show show;
     bool destructive;
-    bool only_reads;     /* with `run`: it accepts --max-staleness */
-    bool uses_namespace; /* although its family has VXC_SCOPE_CLUSTER */
-    int stop_after;      /* after so many arguments all words are arguments; 0 = never */
-    int (*run)(struct vxc_cli *cli); /* instead of operation, fields, show */
+    bool only_reads;     /* for a `run` command that only reads; allows --max-staleness */
+    bool uses_namespace; /* honors --namespace despite VXC_SCOPE_CLUSTER */
+    int stop_after;      /* option parsing stops after this many arguments; 0 = never */
+    int (*run)(struct vxc_cli *cli); /* replaces operation, fields and show */
     /* Prints what a destructive command affects, before the prompt. Returns 0 or an exit status. */
     int (*preview)(struct vxc_cli *cli);
 };
 
 /* What --namespace means to the commands of a family. */
 enum vxc_scope {
-    VXC_SCOPE_CLUSTER, /* nothing: they concern the whole cluster, or need none */
-    VXC_SCOPE_DATA,    /* they work in it, and a write creates it */
-    VXC_SCOPE_FILTER,  /* they are limited to it and never create it; without it, or "*": all */
-    VXC_SCOPE_FORWARD, /* they interpret it themselves, or pass it on */
+    VXC_SCOPE_CLUSTER, /* ignored: they concern the whole cluster, or no cluster */
+    VXC_SCOPE_DATA,    /* they work in the namespace; a write creates it */
+    VXC_SCOPE_FILTER,  /* filters the results, never creates it; absent or "*" = all */
+    VXC_SCOPE_FORWARD, /* they interpret or forward the option themselves */
 };
 
 /* Where an option was given. */
 enum vxc_origin {
-    VXC_ORIGIN_SHELL, /* to the `vxc shell` that runs the command */
+    VXC_ORIGIN_SHELL, /* inherited from `vxc shell` */
     VXC_ORIGIN_BEFORE_COMMAND,
     VXC_ORIGIN_AFTER_COMMAND,
 };
@@ -246,7 +244,7 @@ enum vxc_group {
 struct vxc_family {
     const char *name;
     const char *help;
-    const struct vxc_cli_command *commands; /* a single one with name "" is the family itself */
+    const struct vxc_cli_command *commands; /* a single command named "" means no subcommands */
     enum vxc_scope scope;
     enum vxc_group group; /* the families of a group are adjacent in vxc_families */
 };
@@ -257,32 +255,31 @@ struct vxc_cli {
     int argc; /* arguments of the command */
     char **argv;
     bool given[VXC_OPTIONS_COUNT];
-    const char *value[VXC_OPTIONS_COUNT]; /* the last one */
+    const char *value[VXC_OPTIONS_COUNT]; /* the last value given */
     struct vxc_given {
         enum vxc_option_id id;
         const char *value;
         enum vxc_origin origin;
-    } * all; /* options with values, in their order: some may be given several times */
+    } * all; /* options with values, in order, including repetitions */
     int all_count;
 
     uint64_t timeout_ms;
     uint32_t max_staleness_ms; /* 0 = reads are linearizable */
     bool quiet;
     bool verbose;
-    bool spans_namespaces; /* the command has listed all of them (view/view.h) */
+    bool spans_namespaces; /* the command listed all namespaces (view/view.h) */
     struct vxc_out out;
-    struct vxc_client *client; /* made on demand */
-    struct vxc_keep *keep;     /* NULL = the process runs only this command */
-    struct vxc_client_cache_slot
-        *place;                /* where the client comes from; NULL = it is this command's own */
-    struct vxc_chosen *chosen; /* the context (context/context.h); NULL = none */
-    struct vxc_reply kept;     /* of the last call; freed at the end */
+    struct vxc_client *client;           /* created on demand */
+    struct vxc_keep *keep;               /* NULL if the process runs only this command */
+    struct vxc_client_cache_slot *place; /* the client's cache slot; NULL if this command owns it */
+    struct vxc_chosen *chosen;           /* NULL if no context is selected */
+    struct vxc_reply kept;               /* freed by the next call or on exit */
     char endpoints[1024];
-    bool precedes_embedded; /* they are those of a local node that was found first (local.h) */
+    bool precedes_embedded; /* the endpoints are from ./vxc-data or the installed node (local.h) */
     char doing[256];        /* "map put greetings", for messages */
-    void *data;             /* of on_notice */
+    void *data;             /* passed to on_notice */
     void (*on_notice)(void *data,
-                      const struct vxc_notice *notice); /* set before the client is made */
+                      const struct vxc_notice *notice); /* set before the client is created */
     struct vxc_buffer inputs[4]; /* values read from files, decoded keys; freed at the end */
     size_t inputs_count;
 };
@@ -299,25 +296,25 @@ static inline bool vxc_command_accepts(const struct vxc_cli_command *command, si
            (command != NULL && (command->options >> (id - VXC_OPTION_FIRST_OWN) & 1) != 0);
 }
 
-/* The value that this command line itself gives an option; NULL = none, or an inherited one. */
+/* The option's value on this command line; NULL if absent or inherited. */
 const char *vxc_cli_explicit(const struct vxc_cli *cli, enum vxc_option_id id);
 
 /* ---- messages; all go to stderr and begin with "vxc: " ---- */
 
 void vxc_cli_print_message(const struct vxc_cli *cli, const char *format, ...)
-    __attribute__((format(printf, 2, 3))); /* not when quiet */
+    __attribute__((format(printf, 2, 3))); /* suppressed by --quiet */
 void vxc_cli_detail(const struct vxc_cli *cli, const char *format, ...)
-    __attribute__((format(printf, 2, 3))); /* only when verbose */
+    __attribute__((format(printf, 2, 3))); /* only with --verbose */
 void vxc_cli_warn(const char *format, ...)
-    __attribute__((format(printf, 1, 2))); /* also when quiet */
-/* "vxc: <what we did>: <why it failed>"; returns status. */
+    __attribute__((format(printf, 1, 2))); /* even with --quiet */
+/* Prints "vxc: <command>: <cause>" and returns `status`. */
 int vxc_cli_fail(const struct vxc_cli *cli, int status, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
-/* The same for a VXC_E… code, with what to do about it; returns the status it maps to. */
+/* Prints a VXC_E* error and its remedy. Returns the matching exit status. */
 int vxc_cli_fail_code(const struct vxc_cli *cli, int code, const char *text);
 int vxc_cli_exit_of(const struct vxc_cli *cli, int code);
 
-/* ---- options of commands: 0 or VXC_EXIT_USAGE with a message ---- */
+/* ---- option values: return 0, or VXC_EXIT_USAGE after a message ---- */
 
 int vxc_cli_count(const struct vxc_cli *cli, enum vxc_option_id id, uint64_t min, uint64_t max,
                   uint64_t otherwise, uint64_t *count);
@@ -329,48 +326,47 @@ int vxc_cli_lease(const struct vxc_cli *cli, uint32_t *lease_ms);
 
 /* Creates the client, without a connection yet. Returns 0, or an exit status after a message. */
 int vxc_cli_client(struct vxc_cli *cli);
-/* What every client of a command is to be made with. */
+/* The notice callback for every client of a command. */
 void vxc_cli_on_notice(void *cli, const struct vxc_notice *notice);
-/* Sends a request and waits for the reply. Returns 0, or an exit status after a message. What the
- * reply points to lives until the next call. */
+/* Sends a request and waits for the reply, which stays valid until the next call. Returns 0, or an
+ * exit status after a message. */
 int vxc_cli_call(struct vxc_cli *cli, const struct vxc_request *request, struct vxc_reply *reply);
 /* The request flags of a read that honors --max-staleness. vxc_cli_call() adds them. */
 unsigned vxc_cli_read_flags(const struct vxc_cli *cli);
-/* A number in the node's status; 0 if it does not report it. Returns like vxc_cli_call(). */
+/* Reads a number from the node's status; 0 if absent. Returns like vxc_cli_call(). */
 int vxc_cli_status_number(struct vxc_cli *cli, const char *name, uint64_t *number);
-/* Opens the session of this run. */
+/* Opens the command's session. */
 int vxc_cli_session(struct vxc_cli *cli, uint32_t timeout_ms);
-/* Asks for confirmation on a terminal, and demands --yes elsewhere. Returns 0 or VXC_EXIT_UNSAFE.
- */
+/* Prompts for confirmation on a terminal, else requires --yes. Returns 0 or an exit status. */
 int vxc_cli_confirm(struct vxc_cli *cli);
-/* Is there a person at the terminal? */
+/* Whether stdin and stderr are terminals. */
 bool vxc_cli_can_ask(void);
 /* Asks the question on the terminal. Returns 0 for yes, else VXC_EXIT_UNSAFE after a message. */
 int vxc_cli_ask(const struct vxc_cli *cli, const char *question);
 
-/* Waits until the descriptor (-1 = none) is readable, something came from the server, or the time
- * is over (-1 = never). Handles what came from the server. True: the descriptor is readable. */
+/* Waits for `fd` (-1 = none), server input or the timeout (-1 = none), and dispatches the server
+ * input. Returns true if `fd` is readable. */
 bool vxc_cli_poll(struct vxc_cli *cli, int fd, int64_t timeout_ms);
-/* Makes SIGINT, SIGTERM, SIGHUP (not under nohup) and `more` (0 = none) arrive at this descriptor
- * only. */
+/* Redirects SIGINT, SIGTERM, SIGHUP (unless ignored) and `extra_signal` (0 = none) to a
+ * signalfd. */
 int vxc_cli_signals(struct vxc_cli *cli, int more, int *fd);
-/* Was this signal ignored when the process was started, as nohup does? */
+/* Whether the signal is ignored, as SIGHUP is under nohup. */
 bool vxc_cli_ignores(int number);
 
 /* ---- input ---- */
 
-/* The positional argument as bytes: as it stands, decoded (base64), or, for "-", read from stdin.
- * Lives as long as the run. */
+/* Converts an argument to bytes: literally, from base64, or from stdin for "-". The bytes stay
+ * valid until the command finishes. */
 int vxc_cli_bytes(struct vxc_cli *cli, const char *argument, bool base64, bool stdin_too,
                   struct vxc_bytes *bytes);
 int vxc_cli_read_file(struct vxc_cli *cli, const char *path, struct vxc_bytes *bytes);
 
-/* ---- the commands of one request (simple.c) ---- */
+/* ---- single-request commands (simple.c) ---- */
 
 int vxc_cli_run_simple(struct vxc_cli *cli);
-/* Prints the rows of a listing (listing.c), or none without a request if `nowhere` is set. */
+/* Prints a listing (listing.c). With `namespace_missing`, prints no rows and sends no request. */
 int vxc_cli_list(struct vxc_cli *cli, const struct vxc_request *request, bool nowhere);
-/* Prints the result of a write: nothing, or as JSON the index at which it took effect. */
+/* Prints the log index of a write, in JSON output only. */
 void vxc_cli_show_done(struct vxc_cli *cli, const struct vxc_reply *reply);
 /* Prints one number, which JSON output calls `name`. */
 void vxc_cli_show_number(struct vxc_cli *cli, const char *name, int64_t number);
@@ -380,24 +376,25 @@ typedef bool (*vxc_cli_select_cb)(struct vxc_cli *cli, void *data, struct vxc_by
                                   struct vxc_bytes second);
 /* Reads pages of rows and calls on_row for each, until --limit is reached. */
 int vxc_cli_pages(struct vxc_cli *cli, struct vxc_request *request, vxc_cli_row_cb on_row);
-/* The same, but only rows for which `select` returns true count towards --limit. */
+/* Like vxc_cli_pages(), but only rows that `select` accepts count toward --limit. */
 int vxc_cli_select_rows(struct vxc_cli *cli, struct vxc_request *request, void *data,
                         vxc_cli_select_cb select);
 
 /* ---- running and help (main.c, help.c) ---- */
 
-extern const struct vxc_family vxc_families[]; /* ends with name NULL */
+extern const struct vxc_family vxc_families[]; /* terminated by a NULL name */
 const struct vxc_family *vxc_family_find(const char *name);
 const struct vxc_cli_command *vxc_command_find(const struct vxc_family *family, const char *name);
 void vxc_help_program(FILE *file);
 void vxc_help_family(FILE *file, const struct vxc_family *family);
 void vxc_help_command(FILE *file, const struct vxc_family *family,
                       const struct vxc_cli_command *command);
-/* Fills in the command, options and arguments; cli->argv and cli->all must hold argc elements.
- * Returns 0, or VXC_EXIT_USAGE after a message. cli->command is NULL if the line names none. */
+/* Fills in the command, options and arguments; cli->argv and cli->given_options must hold argc
+ * elements. Returns 0, or VXC_EXIT_USAGE after a message. cli->command is NULL if the line names
+ * none. */
 int vxc_cli_parse(struct vxc_cli *cli, int argc, char **argv);
 int vxc_cli_main(int argc, char **argv);
-/* One command of several that the process runs; keep NULL = the only one. */
+/* Runs one command. `cache` is NULL unless the process runs several. */
 int vxc_cli_run(struct vxc_keep *keep, int argc, char **argv);
 
 /* ---- the families ---- */
@@ -435,7 +432,7 @@ extern const struct vxc_cli_command vxc_ping_commands[];
 extern const struct vxc_cli_command vxc_version_commands[];
 extern const struct vxc_cli_command vxc_help_commands[];
 
-/* Commands with files of their own. */
+/* Commands implemented in separate files. */
 int vxc_run_map_import(struct vxc_cli *cli);
 int vxc_run_map_export(struct vxc_cli *cli);
 int vxc_run_lock_run(struct vxc_cli *cli);
@@ -444,7 +441,7 @@ int vxc_run_dump_offline(struct vxc_cli *cli, struct vxc_dump_filter *filter);
 /* Prints a row unless the filter excludes it; a vxc_cli_select_cb. */
 bool vxc_dump_select(struct vxc_cli *cli, void *filter, struct vxc_bytes database,
                      struct vxc_bytes line);
-/* One row of a dump: the name of its database, and the row as JSON. */
+/* Prints one row of a dump: its database name and its JSON. */
 void vxc_cli_dump_row(struct vxc_cli *cli, struct vxc_bytes database, struct vxc_bytes line);
 
 #endif

@@ -1,7 +1,8 @@
-/* explain: what an error, an event of the log or an exit status means, and what to do.
+/* vxc explain: describes an error, a log event or an exit status, and its remedy.
  *
- * It takes what people have before their eyes: VXC_EBUSY, EBUSY, "busy", -5, conn_cut, "peer
- * refused", or a whole line of the log, as text or JSON. */
+ * It accepts VXC_EBUSY, EBUSY, "busy", -5, conn_cut, "peer refused", or a whole log line as text or
+ * JSON.
+ */
 #include "base/catalogue.h"
 #include "tools/vxc/cli.h"
 #include "tools/vxc/text/text.h"
@@ -11,10 +12,11 @@
 #include <string.h>
 
 enum {
-    FOUND_MAX = 16, /* a number is an error and a status of two programs; a line has few codes */
+    /* a number matches at most an error and two exit statuses; a line has few codes */
+    FOUND_MAX = 16,
     NAME_SIZE = 64,
     WORDS_MAX = 256,
-    COLUMNS = 80 /* of prose */
+    COLUMNS = 80 /* width of wrapped text */
 };
 
 struct found {
@@ -36,7 +38,7 @@ static void add(struct found *found, const struct vxc_explanation *row)
 
 /* ---- names ---- */
 
-/* Small letters, and "_" between words, however the name is written. */
+/* Converts a name to lowercase words joined by "_", without "vxc_". */
 static void simplify(const char *text, size_t size, char name[NAME_SIZE])
 {
     size_t used = 0;
@@ -68,7 +70,7 @@ static void simple_name_of(const struct vxc_explanation *row, char name[NAME_SIZ
     simplify(text, strlen(text), name);
 }
 
-/* "ebusy", "busy", and the text of the code, such as "no_space". */
+/* Matches "ebusy", "busy", or the error's text, such as "no_space". */
 static bool is_called(const struct vxc_explanation *row, const char *name)
 {
     char own[NAME_SIZE];
@@ -99,7 +101,7 @@ static void find_name(const char *text, size_t size, struct found *found)
     }
 }
 
-/* Errors are shown with and without their sign. */
+/* An error matches with or without its sign. */
 static void find_number(int64_t number, struct found *found)
 {
     for (size_t i = 0; i < vxc_catalogue_count; i++) {
@@ -112,7 +114,7 @@ static void find_number(int64_t number, struct found *found)
     }
 }
 
-/* ---- lines of the log ---- */
+/* ---- log lines ---- */
 
 struct word {
     const char *text;
@@ -149,7 +151,7 @@ static bool is_level(const struct word *word)
            is_word(word, "debug");
 }
 
-/* The event stands behind the level, and has up to three words. */
+/* The event name follows the log level and has up to three words. */
 static void find_event(const struct word *words, size_t count, struct found *found)
 {
     size_t at = 0;
@@ -157,7 +159,8 @@ static void find_event(const struct word *words, size_t count, struct found *fou
     while (at < count && !is_level(&words[at])) {
         at++;
     }
-    at += at + 1 < count && is_word(&words[at + 1], "event") ? 2 : 1; /* JSON */
+    /* skip the JSON key "event" */
+    at += at + 1 < count && is_word(&words[at + 1], "event") ? 2 : 1;
     for (size_t more = 3; more > 0 && found->count == 0; more--) {
         if (at + more <= count) {
             const struct word *last = &words[at + more - 1];
@@ -196,7 +199,7 @@ static void find(const char *text, struct found *found)
     }
 }
 
-/* ---- nothing of that name ---- */
+/* ---- no match ---- */
 
 static int fail(const struct vxc_cli *cli, const char *text)
 {
@@ -232,7 +235,7 @@ static int fail(const struct vxc_cli *cli, const char *text)
     return VXC_EXIT_FALSE;
 }
 
-/* ---- what is shown ---- */
+/* ---- output ---- */
 
 static const char *topic_of(const struct vxc_explanation *row)
 {
@@ -259,7 +262,7 @@ static void put_if(struct vxc_out *out, bool is_there, const char *text)
     }
 }
 
-/* Programs get all of it. */
+/* Prints all fields, for programs. */
 static void put_rows(struct vxc_out *out, const struct vxc_explanation *const *rows, size_t count)
 {
     static const char *const columns[] = {"topic", "name",  "number", "text", "level",
@@ -282,7 +285,7 @@ static void put_rows(struct vxc_out *out, const struct vxc_explanation *const *r
     vxc_out_end(out);
 }
 
-/* People get one line of each. */
+/* Prints a one-line summary per row. */
 static void put_list(struct vxc_out *out, const struct vxc_explanation *const *rows, size_t count)
 {
     static const char *const columns[] = {"topic", "name", "number", "means", NULL};
@@ -299,7 +302,7 @@ static void put_list(struct vxc_out *out, const struct vxc_explanation *const *r
     vxc_out_end(out);
 }
 
-/* Breaks lines between words; `first` stands before the first of them. */
+/* Word-wraps `text`, prefixed with `label`. */
 static void put_prose(struct vxc_out *out, const char *first, const char *text)
 {
     size_t column = 0;
@@ -373,7 +376,7 @@ static int run(struct vxc_cli *cli)
     if (cli->argc == 0) {
         return list_all(cli);
     }
-    for (int i = 0; rv == VXC_OK && i < cli->argc; i++) { /* a name of two words, or a line */
+    for (int i = 0; rv == VXC_OK && i < cli->argc; i++) { /* join a two-word name or a log line */
         rv = i == 0 ? VXC_OK : vxc_buffer_put_u8(&text, ' ');
         rv = rv != VXC_OK ? rv : vxc_buffer_append(&text, cli->argv[i], strlen(cli->argv[i]));
     }

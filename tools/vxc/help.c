@@ -8,7 +8,7 @@
 #include <ctype.h>
 
 enum {
-    WIDTH = 80, /* of wrapped text */
+    WIDTH = 80, /* line width for wrapping */
     TEXT_MAX = 256,
     /* The columns at which descriptions begin. */
     STATUS_COLUMN = 7,
@@ -80,7 +80,7 @@ void vxc_help_sentence(char *text, size_t size, const struct vxc_cli_command *co
  * text begins a new paragraph. */
 static void print_wrapped(FILE *file, size_t column, size_t indent, const char *text)
 {
-    size_t gap = 0; /* before the next word */
+    size_t gap = 0; /* spaces before the next word */
 
     while (*text != '\0') {
         const size_t size = strcspn(text, " \n");

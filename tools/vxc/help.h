@@ -1,4 +1,4 @@
-/* What the help and the manual pages have in common. */
+/* Texts and helpers shared by `vxc help` and the manual pages. */
 #ifndef VXC_TOOLS_HELP_H
 #define VXC_TOOLS_HELP_H
 
@@ -14,7 +14,7 @@
     "server of your Vert.x applications. One member is enough, because it redirects vxc to the "   \
     "primary."
 
-extern const char *const vxc_group_titles[]; /* by enum vxc_group */
+extern const char *const vxc_group_titles[]; /* indexed by enum vxc_group */
 
 /* Whether the help of a command lists an option: its own, and the global ones that it describes.
  * With a NULL command, whether the option is global. */

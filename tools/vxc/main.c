@@ -1,3 +1,4 @@
+/* The entry point of vxc. */
 #include "tools/vxc/cli.h"
 
 int main(int argc, char **argv)

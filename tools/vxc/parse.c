@@ -1,4 +1,4 @@
-/* The command line: words into a command, its options and its arguments. */
+/* Parses the command line and runs the command. */
 #include "tools/vxc/cli.h"
 #include "tools/vxc/connection/credentials.h"
 #include "tools/vxc/context/context.h"
@@ -96,7 +96,7 @@ const struct vxc_family vxc_families[] = {
 
 #define WORDS_MAX 64u
 
-/* ---- finding ---- */
+/* ---- command lookup and suggestions ---- */
 
 const struct vxc_family *vxc_family_find(const char *name)
 {
@@ -118,7 +118,7 @@ const struct vxc_cli_command *vxc_command_find(const struct vxc_family *family, 
     return NULL;
 }
 
-/* A family that is a command itself: status, watch, … */
+/* Whether the family has no subcommands, like `status`. */
 static bool is_single(const struct vxc_family *family)
 {
     return family->commands[0].name[0] == '\0';
@@ -133,7 +133,7 @@ static void say_suggestion(const char *word, const char *const *words, size_t co
     }
 }
 
-/* Commands of Redis, etcdctl and the shell, and the commands that do the same in some family. */
+/* Verbs from Redis, etcdctl and the shell, with their vxc equivalents. */
 static const struct {
     const char *words, *commands; /* each name is enclosed in spaces */
 } synonyms[] = {
@@ -144,7 +144,7 @@ static const struct {
     {" show ttl ", " get info "},
 };
 
-/* What a user may ask about, and the command that answers. */
+/* Topics that users may type, and the command to suggest. */
 static const struct {
     const char *words, *command;
 } topics[] = {
@@ -165,7 +165,8 @@ static bool lists_name(const char *names, const char *name)
            strstr(names, enclosed) != NULL;
 }
 
-/* Suggests the commands of the first row that matches the word and the family. False = none. */
+/* Suggests the commands of the first row that matches the word and the family. Returns false if
+ * none does. */
 static bool suggest_synonyms(const struct vxc_family *family, const char *word)
 {
     size_t count = 0;
@@ -204,7 +205,8 @@ static int unknown_family(const char *word)
         words[count++] = f->name;
     }
     (void)fprintf(stderr, "vxc: unknown command \"%s\"\n", word);
-    if (vxc_command_find(vxc_family_find("map"), word) != NULL) { /* as in etcdctl get */
+    if (vxc_command_find(vxc_family_find("map"), word) != NULL) {
+        /* a map command without "map", as in `etcdctl get` */
         (void)fprintf(stderr, "  did you mean \"vxc map %s\"?\n", word);
     } else if (!suggest_topic(word) && !suggest_synonyms(vxc_family_find("map"), word)) {
         say_suggestion(word, words, count, "vxc ");
@@ -344,7 +346,7 @@ static bool is_option(const char *word)
 
 /* ---- words ---- */
 
-/* The family, then the command, then arguments. */
+/* Positional words are the family, then the command, then its arguments. */
 static int take_word(struct vxc_cli *cli, char *word)
 {
     if (cli->family == NULL) {
@@ -431,7 +433,7 @@ static int check_globals(struct vxc_cli *cli)
     return 0;
 }
 
-/* Help that was asked for is data; a command that is not whole is a mistake. */
+/* Requested help goes to stdout; an incomplete command is a usage error. */
 static int show_help(const struct vxc_cli *cli)
 {
     const bool asked = vxc_cli_has(cli, VXC_OPTION_HELP);
@@ -468,7 +470,7 @@ static int finish_output(struct vxc_cli *cli, int status)
     const int failed = vxc_out_finish(&cli->out);
 
     if (failed == EPIPE) {
-        return VXC_EXIT_SIGNAL + 13; /* who reads has enough: as SIGPIPE would have ended us */
+        return VXC_EXIT_SIGNAL + 13; /* the reader closed the pipe: exit as if by SIGPIPE */
     }
     if (failed != 0) {
         return vxc_cli_fail(cli, VXC_EXIT_REFUSED, "standard output: %s", strerror(failed));
@@ -476,7 +478,7 @@ static int finish_output(struct vxc_cli *cli, int status)
     return status;
 }
 
-/* These leave it to the commands that they run or complete, or are about contexts themselves. */
+/* These families forward their options to other commands, or manage the contexts themselves. */
 static bool passes_options_on(const struct vxc_cli *cli)
 {
     static const char *const names[] = {"shell", "completion", "context", NULL};
@@ -497,7 +499,7 @@ static bool reads_cluster(const struct vxc_cli *cli)
            !vxc_cli_has(cli, VXC_OPTION_SNAPSHOT) && !vxc_cli_has(cli, VXC_OPTION_DATA);
 }
 
-/* Given to `vxc shell`, the option applies to those of its commands that only read. */
+/* When given to `vxc shell`, --max-staleness applies only to its read commands. */
 static int take_staleness(struct vxc_cli *cli)
 {
     uint64_t ms;
@@ -521,7 +523,8 @@ static int take_staleness(struct vxc_cli *cli)
     return 0;
 }
 
-/* Applications use the variable. vxc must not, because existing scripts run where it is set. */
+/* Applications honor VERTX_CLUSTER_NAMESPACE. vxc must not, because existing scripts run where it
+ * is set. */
 static void warn_of_namespace_variable(const struct vxc_cli *cli)
 {
     const char *name = getenv("VERTX_CLUSTER_NAMESPACE");
@@ -637,8 +640,8 @@ static void on_file_size_limit(int number)
     (void)number;
 }
 
-/* A write beyond `ulimit -f` then fails with EFBIG and is cleaned up like any other error. Unlike
- * SIG_IGN, a handler is not inherited by the commands that vxc runs. */
+/* Makes a write beyond `ulimit -f` fail with EFBIG, so that normal cleanup runs. Unlike SIG_IGN, a
+ * handler is not inherited by the commands that vxc runs. */
 static void survive_file_size_limit(void)
 {
     if (!vxc_cli_ignores(SIGXFSZ)) {
@@ -648,7 +651,7 @@ static void survive_file_size_limit(void)
 
 int vxc_cli_main(int argc, char **argv)
 {
-    (void)setlocale(LC_CTYPE, "C.UTF-8"); /* for the width of what tables show */
+    (void)setlocale(LC_CTYPE, "C.UTF-8"); /* for character widths in tables */
     vxc_terminal_begin();
     survive_file_size_limit();
     return vxc_cli_run(NULL, argc, argv);

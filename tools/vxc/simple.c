@@ -1,4 +1,4 @@
-/* Commands that are one request: arguments into fields, the reply onto stdout. */
+/* Runs single-request commands: builds the request from the arguments and prints the reply. */
 #include "base/check.h"
 #include "base/error.h"
 #include "client/payload/payload.h"
@@ -14,7 +14,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
-/* ---- arguments into fields ---- */
+/* ---- building the request ---- */
 
 static int fill_number(struct vxc_cli *cli, const char *argument, int64_t *number)
 {
@@ -83,7 +83,7 @@ static int fill_request(struct vxc_cli *cli, struct vxc_request *request)
     return rv;
 }
 
-/* ---- replies onto stdout ---- */
+/* ---- printing the reply ---- */
 
 static int write_file(struct vxc_cli *cli, const char *path, struct vxc_bytes bytes)
 {
@@ -93,7 +93,7 @@ static int write_file(struct vxc_cli *cli, const char *path, struct vxc_bytes by
         return vxc_cli_fail(cli, VXC_EXIT_REFUSED, "%s: %s", path, strerror(errno));
     }
     struct vxc_buffer shown = {0};
-    if (vxc_terminal_is(file)) { /* /dev/tty, /dev/stdout */
+    if (vxc_terminal_is(file)) { /* such as /dev/tty or /dev/stdout */
         if (vxc_text_visible(&shown, vxc_slice_of(bytes), VXC_TEXT_ESCAPES_SOME) != VXC_OK) {
             vxc_fatal("out of memory while formatting the output");
         }
@@ -107,8 +107,8 @@ static int write_file(struct vxc_cli *cli, const char *path, struct vxc_bytes by
     return 0;
 }
 
-/* A text stands as it is, line by line. One that holds anything else is escaped, and its
- * backslashes too, so that the bytes can be told. */
+/* Prints plain text unchanged. Any other value is escaped, including its backslashes, so that the
+ * output is unambiguous. */
 static void show_text(struct vxc_cli *cli, struct vxc_slice value)
 {
     struct vxc_buffer text = {0};
@@ -145,7 +145,7 @@ static int show_value(struct vxc_cli *cli, const struct vxc_reply *reply)
     if (!reply->found) {
         return VXC_EXIT_FALSE;
     }
-    if (to_file) { /* with --type, the payload, which a write with --type accepts */
+    if (to_file) { /* with --type, omit the tag, so that a write with --type accepts the file */
         rv = write_file(cli, cli->value[VXC_OPTION_FILE],
                         vxc_bytes_of(decodes ? vxc_value_parse(stored).payload : stored));
     } else if (cli->out.mode == VXC_OUT_TABLE) { /* one value needs no heading */
@@ -193,7 +193,6 @@ static void show_truth(struct vxc_cli *cli, const char *name)
     vxc_out_end(&cli->out);
 }
 
-/* A write says nothing on a pipe; in JSON it says at which index it took effect. */
 void vxc_cli_show_done(struct vxc_cli *cli, const struct vxc_reply *reply)
 {
     static const char *const columns[] = {"index", NULL};
@@ -228,7 +227,7 @@ static void show_counter(struct vxc_cli *cli, const struct vxc_reply *reply)
 static int show_old(struct vxc_cli *cli, const struct vxc_reply *reply)
 {
     if (vxc_cli_has(cli, VXC_OPTION_OLD)) {
-        return reply->found ? show_value(cli, reply) : VXC_EXIT_DONE; /* done, nothing was there */
+        return reply->found ? show_value(cli, reply) : VXC_EXIT_DONE; /* absence is not a failure */
     }
     vxc_cli_show_done(cli, reply);
     return VXC_EXIT_DONE;
@@ -294,7 +293,8 @@ int vxc_cli_select_rows(struct vxc_cli *cli, struct vxc_request *request, void *
     while (rv == 0 && left > 0) {
         struct vxc_reply reply;
         struct vxc_bytes first, second;
-        /* After a page with skipped rows, small pages would cost a round trip for every few. */
+        /* Once rows are filtered out, request full pages: small ones would cost too many round
+         * trips. */
         request->limit_rows = left < 10000 && !skips ? (uint32_t)left : page_rows;
         rv = vxc_cli_call(cli, request, &reply);
         if (rv != 0) {
@@ -337,7 +337,7 @@ int vxc_cli_pages(struct vxc_cli *cli, struct vxc_request *request, vxc_cli_row_
 
 /* ---- the command ---- */
 
-/* On a terminal, a read of a key that is absent continues with the tagged key that exists. */
+/* On a terminal, redirects a read of an absent key to an existing tagged key. */
 static bool retarget(struct vxc_typed *typed, struct vxc_request *request)
 {
     struct vxc_request tagged = *request;
@@ -352,7 +352,7 @@ static bool retarget(struct vxc_typed *typed, struct vxc_request *request)
     return true;
 }
 
-/* States what a table does not show: the key if it was looked up, the type and the TTL. */
+/* Reports what a table omits: the resolved key, the type and the TTL. */
 static void describe_entry(struct vxc_typed *typed, const struct vxc_request *request,
                            bool names_key, struct vxc_bytes value)
 {
@@ -461,7 +461,7 @@ static int run_request(struct vxc_typed *typed, struct vxc_request *request)
     rv = rv != 0 ? rv : typed->status;
     if (vxc_cli_has(cli, VXC_OPTION_OLD) || cli->command->show == VXC_SHOW_REMOVED ||
         cli->command->show == VXC_SHOW_ABSENT) {
-        request->flags |= VXC_REQUEST_WANT_OLD; /* its presence is the answer */
+        request->flags |= VXC_REQUEST_WANT_OLD; /* the result depends on the old value's presence */
     }
     rv = rv != 0 ? rv : vxc_cli_call(cli, request, &reply);
     if (rv != 0) {

@@ -1,4 +1,4 @@
-/* Waiting: for the server, for signals, for input, whichever comes first. */
+/* Waits for the server, signals or input, whichever comes first. */
 #include "tools/vxc/cli.h"
 
 #include <errno.h>
@@ -11,8 +11,8 @@ bool vxc_cli_poll(struct vxc_cli *cli, int fd, int64_t timeout_ms)
     struct pollfd pollers[2];
     int64_t own;
 
-    if (vxc_client_dispatch(cli->client) > 0) { /* also sends what was submitted */
-        timeout_ms = 0; /* something happened: look at the descriptor, but do not wait */
+    if (vxc_client_dispatch(cli->client) > 0) { /* also sends queued requests */
+        timeout_ms = 0;                         /* callbacks ran: poll without blocking */
     }
     own = vxc_client_timeout_ms(cli->client);
     if (own >= 0 && (timeout_ms < 0 || own < timeout_ms)) {

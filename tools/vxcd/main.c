@@ -1,4 +1,4 @@
-/* vxcd: one durable node in the foreground. */
+/* vxcd: runs one durable node in the foreground. */
 #include "admin/admin.h"
 #include "admin/listen.h"
 #include "notify.h"
@@ -26,7 +26,7 @@
 #include <sys/prctl.h>
 #include <unistd.h>
 
-/* The statuses that operators and scripts go by (docs/reference/events.md). */
+/* Exit statuses that operators and scripts rely on (docs/reference/events.md). */
 enum { EXIT_CONFIGURATION = 2, EXIT_REFUSED = 5, EXIT_DAMAGE = 6 };
 
 static int exit_status(int code)
@@ -50,7 +50,7 @@ static int exit_status(int code)
     }
 }
 
-/* One line, for which nobody waits. */
+/* Prints one line without blocking. */
 static void say(int stream, const char *format, ...) __attribute__((format(printf, 2, 3)));
 static void say(int stream, const char *format, ...)
 {
@@ -91,14 +91,14 @@ static const char *const beginnings[] = {
     [VXC_NODE_RECOVERED] = "recovered after an unclean stop",
 };
 
-/* The same as describe(), for who collects objects. */
+/* The startup banner as one event, for JSON logs. */
 static void log_ready(struct vxc_node *node, const struct vxc_config *config)
 {
     const char *host = config->host;
     struct vxc_node_stats stats;
     struct vxc_logger logger;
 
-    (void)vxc_node_stats(node, &stats, sizeof stats); /* fails only before a start */
+    (void)vxc_node_stats(node, &stats, sizeof stats); /* fails only before the node starts */
     vxc_logger_init(&logger, VXC_LOG_INFO);
     logger.node_id = stats.node_id;
     vxc_logger_event(&logger, VXC_LOGGED_READY,
@@ -111,7 +111,7 @@ static void log_ready(struct vxc_node *node, const struct vxc_config *config)
                      vxc_config_is_plaintext(config) ? host : "-", stats.ready_ms);
 }
 
-/* A name that is misspelt in the environment is no error: it may be somebody else's. */
+/* An unknown environment variable is only a warning: it may belong to another program. */
 static void on_stray(void *data, const char *text)
 {
     vxc_logger_event(data, VXC_LOGGED_VARIABLE_UNKNOWN, "why=\"%s\"", text);
@@ -125,19 +125,17 @@ static void tell_strays(const struct vxc_config *config)
     vxc_config_stray_variables(&logger, on_stray);
 }
 
-/* At most eight lines, the last of which says that it is ready. */
+/* Prints the startup banner, whose last line reports readiness. */
 static void describe(struct vxc_node *node, const struct vxc_config *config)
 {
-    enum {
-        ORDER_MS = 100
-    }; /* lines of both streams come in their order, unless nobody reads them */
+    enum { ORDER_MS = 100 }; /* how long to wait for a flush, to keep stdout and stderr in order */
     struct vxc_node_stats stats;
 
     if (vxc_logger_is_json()) {
         log_ready(node, config);
         return;
     }
-    (void)vxc_node_stats(node, &stats, sizeof stats); /* fails only before a start */
+    (void)vxc_node_stats(node, &stats, sizeof stats); /* fails only before the node starts */
     (void)vxc_async_output_rest(STDERR_FILENO, ORDER_MS);
     say(STDOUT_FILENO, "vxcd %s  node %" PRIu64 "  data %s (%s)", vxc_version(), stats.node_id,
         config->data, beginnings[stats.beginning]);
@@ -170,7 +168,7 @@ static void describe(struct vxc_node *node, const struct vxc_config *config)
     (void)vxc_async_output_rest(STDOUT_FILENO, ORDER_MS);
 }
 
-/* If the holder of the admin port also has the data directory, that is the better explanation. */
+/* If the process on the admin port also locks the data directory, reports that error instead. */
 static int explain_port_in_use(const struct vxc_config *config, struct vxc_error *err)
 {
     struct vxc_identity identity;
@@ -186,8 +184,8 @@ static int explain_port_in_use(const struct vxc_config *config, struct vxc_error
     return err->code;
 }
 
-/* The admin port opens first, so that probes are answered during the start. A kernel that cannot
- * bind an unassigned address opens it afterwards. */
+/* The admin port opens first, so that probes are answered during the start. If its address cannot
+ * be bound yet, it opens afterwards. */
 static int start(struct vxc_node *node, const struct vxc_config *config, struct admin **admin,
                  struct vxc_error *err)
 {
@@ -218,7 +216,7 @@ static int run(const struct vxc_config *config, struct vxc_error *err)
         signals_stop(node);
         describe(node, config);
         notify_started(notify);
-        (void)vxc_node_run(node); /* started, and by nobody else */
+        (void)vxc_node_run(node); /* cannot fail: started, and not run elsewhere */
         rv = vxc_node_ended(node, err);
     }
     signals_stop(NULL);
@@ -229,7 +227,7 @@ static int run(const struct vxc_config *config, struct vxc_error *err)
     return rv;
 }
 
-/* What has to be so before anything else happens. */
+/* Process setup that must precede everything else. */
 static int settle(char **argv)
 {
     const bool again = was_started_again();
@@ -239,7 +237,7 @@ static int settle(char **argv)
     if (!again) {
         have_huge_pages(argv);
     }
-    (void)prctl(PR_SET_NAME, "vxcd"); /* a second start takes the name from its path */
+    (void)prctl(PR_SET_NAME, "vxcd"); /* a re-exec takes the name from its path */
     return signals_wait();
 }
 
@@ -249,13 +247,13 @@ int main(int argc, char **argv)
     struct vxc_error err = {0};
     int rv = settle(argv);
 
-    vxc_logger_form(VXC_LOG_FORM_TEXT); /* until the options say more */
+    vxc_logger_form(VXC_LOG_FORM_TEXT); /* until the options are loaded */
     if (rv != 0) {
         return fail(rv, "cannot start the signal handling thread");
     }
     rv = load_options(argc, argv, &config, &err);
     if (rv != 0) {
-        tell_strays(&config); /* what is missing may stand there */
+        tell_strays(&config); /* a misspelled variable may explain the error */
         return fail(rv, err.text);
     }
     if (config.help) {

@@ -24,18 +24,18 @@
 #include <unistd.h>
 
 enum {
-    START_POLL_MS = 50,  /* delay of READY=1 after a wait has begun */
-    LOOK_MS = 1000,      /* maximum age of the line of `systemctl status` */
-    PATIENCE_S = 5,      /* for a manager that does not read; it has to hear READY=1 */
-    LOG_FLUSH_MS = 1000, /* for a reader of stderr that is blocked */
+    START_POLL_MS = 50,  /* maximum delay of READY=1 once a starting node waits */
+    LOOK_MS = 1000,      /* maximum age of the line in `systemctl status` */
+    PATIENCE_S = 5,      /* for a slow service manager, which must receive READY=1 */
+    LOG_FLUSH_MS = 1000, /* timeout if stderr's reader is blocked */
     STATUS_MAX = VXC_ERROR_TEXT_MAX + 256, /* bytes: a reason, the role and the address */
-    MESSAGE_MAX = STATUS_MAX + 64,         /* with the other assignments */
-    WATCHDOG_MS_MIN = 2,                   /* half of it is a time, too */
+    MESSAGE_MAX = STATUS_MAX + 64,         /* bytes: the status and the other assignments */
+    WATCHDOG_MS_MIN = 2,                   /* so that half of it is nonzero */
 };
 
 struct notify {
     struct vxc_node *node; /* borrowed */
-    uint64_t pause_ms;     /* between two looks */
+    uint64_t pause_ms;     /* between polls */
     bool is_watched;
     pthread_t thread;
     pthread_mutex_t lock; /* guards the fields below, and orders the messages */
@@ -46,12 +46,12 @@ struct notify {
 };
 
 static atomic_bool is_ready; /* READY=1 was sent */
-static atomic_bool is_quiet; /* failures to send are no longer logged */
+static atomic_bool is_quiet; /* send failures are no longer logged */
 
 /* ---- the socket ---- */
 
-/* "/run/systemd/notify", or "@name" for one that is in no folder. Returns the address's size, 0 =
- * it is neither. */
+/* Parses "/run/systemd/notify", or "@name" for an abstract socket. Returns the address size, or 0
+ * if invalid. */
 static socklen_t read_address(const char *name, struct sockaddr_un *to)
 {
     const size_t size = strlen(name);
@@ -82,13 +82,13 @@ static int send_to(const char *name, const char *message)
     if (fd < 0) {
         return errno;
     }
-    (void)setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience); /* of its type */
+    (void)setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience); /* cannot fail */
     do {
         rv = sendto(fd, message, strlen(message), MSG_NOSIGNAL, (struct sockaddr *)&to, size) < 0
                  ? errno
                  : 0;
     } while (rv == EINTR);
-    (void)close(fd); /* all is sent, or nothing */
+    (void)close(fd); /* a datagram is sent whole or not at all */
     return rv;
 }
 
@@ -101,7 +101,7 @@ static void log_failure(const char *socket, const char *why)
                      why);
 }
 
-/* False: nobody listens, or could be reached. */
+/* Returns false if there is no service manager or the send failed. */
 static bool tell(const char *message)
 {
     const char *name = getenv("NOTIFY_SOCKET");
@@ -117,7 +117,7 @@ static bool tell(const char *message)
     return rv == 0;
 }
 
-/* ---- what is told ---- */
+/* ---- status messages ---- */
 
 static bool has_cluster_conflict(struct vxc_node *node)
 {
@@ -131,14 +131,14 @@ static bool has_cluster_conflict(struct vxc_node *node)
     return has_conflict;
 }
 
-/* Asks the loop, and waits until it answers. */
+/* Blocks until the event loop responds. */
 static void describe(const struct notify *n, char line[STATUS_MAX])
 {
     struct vxc_node_stats stats = {.role = ""};
     struct vxc_error why = {0};
     const bool is_unready = vxc_node_ready(n->node, &why) == VXC_EBUSY;
 
-    (void)vxc_node_stats(n->node, &stats, sizeof stats); /* fails only before a start */
+    (void)vxc_node_stats(n->node, &stats, sizeof stats); /* fails only before the node starts */
     if (is_unready && stats.members == 0) {
         (void)vxc_error_set(&why, VXC_EBUSY,
                             "waiting to be added to its cluster (see vxc member add)");
@@ -154,14 +154,14 @@ static void describe(const struct notify *n, char line[STATUS_MAX])
                    stats.members, vxc_node_address(n->node));
 }
 
-/* With the lock. What could not be sent is sent by the next call. */
+/* Sends the status if it changed; the next call retries a failure. Requires the lock. */
 static void report(struct notify *n, char line[STATUS_MAX], bool completes_start)
 {
     const bool sends_ready = completes_start && !is_ready;
     char message[MESSAGE_MAX];
 
     vxc_async_output_tame(
-        line); /* it may quote a peer, and a newline would begin another assignment */
+        line); /* the line may quote a peer, and a newline would start another assignment */
     if (strcmp(line, n->line) != 0 || sends_ready) {
         (void)snprintf(message, sizeof message, "%sSTATUS=%s\n", sends_ready ? "READY=1\n" : "",
                        line);
@@ -175,7 +175,7 @@ static void report(struct notify *n, char line[STATUS_MAX], bool completes_start
     }
 }
 
-/* With the lock, which it releases while it waits for the event loop. */
+/* Requires the lock, and releases it while waiting for the event loop. */
 static void look(struct notify *n)
 {
     char line[STATUS_MAX];
@@ -201,7 +201,7 @@ void notify_started(struct notify *n)
     char line[STATUS_MAX];
 
     if (n == NULL) {
-        is_ready = tell("READY=1\n"); /* without the thread; a watchdog will notice */
+        is_ready = tell("READY=1\n"); /* no thread; an enabled watchdog will time out */
         return;
     }
     describe(n, line);
@@ -220,10 +220,11 @@ void notify_failure(int errnum, const char *text)
         return;
     }
     (void)vxc_async_output_rest(STDERR_FILENO,
-                                LOG_FLUSH_MS); /* the init script prints the server log next */
+                                /* flush first: the init script prints the server log next */
+                                LOG_FLUSH_MS);
     (void)snprintf(message, sizeof message, "ERRNO=%d\nSTATUS=%s", errnum, text);
     vxc_async_output_tame(strchr(message, '\n') + 1);
-    is_quiet = true; /* the error stays the last line */
+    is_quiet = true; /* the error must remain the last log line */
     (void)tell(message);
 }
 
@@ -232,7 +233,7 @@ void notify_reload(void)
     char message[MESSAGE_MAX];
     struct timespec now = {0};
 
-    (void)clock_gettime(CLOCK_MONOTONIC, &now); /* every kernel has it */
+    (void)clock_gettime(CLOCK_MONOTONIC, &now); /* cannot fail */
     (void)snprintf(message, sizeof message, "RELOADING=1\nMONOTONIC_USEC=%" PRIu64 "\n",
                    (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000);
     if (is_ready && tell(message)) {
@@ -246,7 +247,7 @@ static void *run(void *data)
 {
     struct notify *n = data;
 
-    (void)pthread_setname_np(pthread_self(), "vxcd-notify"); /* for people who look at threads */
+    (void)pthread_setname_np(pthread_self(), "vxcd-notify"); /* only for diagnostics */
     (void)pthread_mutex_lock(&n->lock);
     while (!n->stopping) {
         const uint64_t pause_ms = is_ready || n->is_started ? n->pause_ms : START_POLL_MS;
@@ -259,9 +260,9 @@ static void *run(void *data)
     return NULL;
 }
 
-/* ---- birth and death ---- */
+/* ---- start and stop ---- */
 
-/* 0 = the manager expects no sign of life, or means another process. */
+/* Returns the watchdog timeout, or 0 if it is disabled or meant for another process. */
 static uint64_t watchdog_ms(void)
 {
     const char *time = getenv("WATCHDOG_USEC");
@@ -311,7 +312,7 @@ void notify_stop(struct notify *n)
     n->stopping = true;
     (void)pthread_cond_signal(&n->changed);
     (void)pthread_mutex_unlock(&n->lock);
-    (void)pthread_join(n->thread, NULL); /* fails for no thread of ours */
+    (void)pthread_join(n->thread, NULL); /* cannot fail */
     (void)pthread_cond_destroy(&n->changed);
     (void)pthread_mutex_destroy(&n->lock);
     vxc_free(n);

@@ -13,16 +13,16 @@
 
 struct notify;
 
-/* Before the node starts. May return NULL, which the other functions accept. */
+/* Call before the node starts. May return NULL, which the other functions accept. */
 struct notify *notify_start(struct vxc_node *node);
-/* After the node has started, and before it runs. */
+/* Call after the node has started, and before it runs. */
 void notify_started(struct notify *notify);
-/* Before the node is freed. */
+/* Call before the node is freed. */
 void notify_stop(struct notify *notify);
 
-/* The configuration was reloaded (SIGHUP). Any thread. */
+/* Reports a configuration reload (SIGHUP). Thread-safe. */
 void notify_reload(void);
-/* The process exits because of this error. */
+/* Reports the error that makes the process exit. */
 void notify_failure(int errnum, const char *text);
 
 #endif

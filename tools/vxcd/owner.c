@@ -29,7 +29,7 @@ static void *await_last_owner(void *data)
         (void)poll(NULL, 0, RETRY_MS);
     }
     vxc_logger_event(&watch->logger, VXC_LOGGED_OWNERS_GONE, "action=stop");
-    (void)kill(getpid(), SIGTERM); /* cannot fail for the own process */
+    (void)kill(getpid(), SIGTERM); /* cannot fail */
     return NULL;
 }
 
@@ -57,6 +57,6 @@ int owner_watch(const struct vxc_config *config, struct vxc_error *err)
         return vxc_error_set(err, vxc_error_from_errno(rc),
                              "--owner-lock: cannot start a thread: %s", strerror(rc));
     }
-    (void)pthread_detach(thread); /* it is joinable */
+    (void)pthread_detach(thread); /* cannot fail */
     return 0;
 }

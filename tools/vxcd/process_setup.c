@@ -13,9 +13,9 @@
 
 enum { MARKS = 6 };
 
-/* A program that starts itself has to know that it has done so. Its environment may be taken away,
- * by the loader for one. The signals that it blocks stay, and nobody else blocks every other one of
- * the last real-time signals. */
+/* The loader may strip the environment, but the signal mask survives an exec. So the marker of a
+ * re-exec is a pattern that no other program uses: alternate signals among the last real-time ones
+ * are blocked. */
 bool was_started_again(void)
 {
     sigset_t blocked;
@@ -38,8 +38,8 @@ static void mark_start(void)
     (void)pthread_sigmask(SIG_SETMASK, &blocked, NULL);
 }
 
-/* Was the program started as "ld.so vxcd"? Then it asks for a loader, but the kernel mapped none.
- * A static program does not ask for one. */
+/* Whether the program was started as "ld.so vxcd": it requests a loader, but the kernel mapped
+ * none. A static program requests none. */
 static bool was_started_by_loader(void)
 {
     const ElfW(Phdr) *headers = (const ElfW(Phdr) *)getauxval(AT_PHDR);
@@ -53,22 +53,21 @@ static bool was_started_by_loader(void)
     return false;
 }
 
-/* The loader takes tunables away from a program that has more rights than its user (setcap). One
- * that was started by naming the loader finds that, and not itself, in /proc/self/exe. */
+/* The loader strips tunables from a privileged program (setcap). If the loader was run explicitly,
+ * /proc/self/exe is the loader instead of vxcd. */
 static bool can_start_again(void)
 {
     bool can = getauxval(AT_SECURE) == 0 && !was_started_by_loader();
 
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
-    can = false; /* they have heaps of their own */
+    can = false; /* sanitizers have their own heaps */
 #endif
     return can;
 }
 
-/* glibc backs its heap with huge pages only when its tunables say so before main(). A large table,
- * whose rows are looked at in no order, is then read in two thirds of the time, for most of it goes
- * into finding pages. What the operator has set stands; where it cannot be done nothing is lost but
- * speed. */
+/* glibc backs its heap with huge pages only if a tunable is set before main(). Random reads of a
+ * large table, which are dominated by TLB misses, then take two thirds of the time. An operator's
+ * GLIBC_TUNABLES is respected. Failure costs only speed. */
 void have_huge_pages(char **argv)
 {
     if (getenv("GLIBC_TUNABLES") == NULL && can_start_again() &&
@@ -78,25 +77,25 @@ void have_huge_pages(char **argv)
     }
 }
 
-/* ---- bounds ---- */
+/* ---- limits ---- */
 
-/* Large buffers go back to the system when they are freed. Without a fixed threshold glibc raises
- * it to what was freed last, keeps them in its heap, and the heap in pieces. */
+/* Makes glibc return large freed buffers to the system. By default it raises the threshold to the
+ * size last freed, so they stay in the heap and fragment it. */
 static void bound_the_heap(void)
 {
     enum { OWN_MAPPING_BYTES = 1024 * 1024 };
 
-    (void)mallopt(M_MMAP_THRESHOLD, OWN_MAPPING_BYTES); /* otherwise it only takes more memory */
+    (void)mallopt(M_MMAP_THRESHOLD, OWN_MAPPING_BYTES); /* failure only costs memory */
 }
 
-/* Room for VXC_CONNECTIONS_MAX descriptors where the system allows it. */
+/* Allows VXC_CONNECTIONS_MAX descriptors, if the hard limit permits. */
 static void raise_descriptor_limit(void)
 {
     struct rlimit limit;
 
     if (getrlimit(RLIMIT_NOFILE, &limit) == 0 && limit.rlim_cur < limit.rlim_max) {
         limit.rlim_cur = limit.rlim_max;
-        (void)setrlimit(RLIMIT_NOFILE, &limit); /* fewer connections then, and accept says so */
+        (void)setrlimit(RLIMIT_NOFILE, &limit); /* on failure, accept() reports the lower limit */
     }
 }
 

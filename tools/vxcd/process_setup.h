@@ -1,5 +1,6 @@
-/* What vxcd makes of the surroundings it is started in. Each of these does what can be done, and is
- * content with less. The portable node has its own implementation in src/portable. */
+/* Best-effort tuning of vxcd's process: huge pages, the heap and resource limits. The portable node
+ * has its own implementation in src/portable.
+ */
 #ifndef VXC_TOOLS_VXCD_PROCESS_SETUP_H
 #define VXC_TOOLS_VXCD_PROCESS_SETUP_H
 
@@ -7,10 +8,9 @@
 
 #include <stdbool.h>
 
-/* Is this the second start of the process, by have_huge_pages()? To be asked before any signal is
- * blocked. */
+/* Whether enable_huge_pages() has re-executed this process. Call before blocking any signal. */
 bool was_started_again(void);
-/* May start the program anew, with the same process id. */
+/* May re-execute the program, with the same process id. */
 void have_huge_pages(char **argv);
 /* vxc_config_load(), limited to what this platform supports. */
 int load_options(int argc, char **argv, struct vxc_config *config, struct vxc_error *err);

@@ -8,7 +8,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-/* Of the process. After reload_begin() only the thread that waits for signals has them. */
+/* Process-wide state. After reload_init(), only the signal thread uses it. */
 static int count;
 static char **words;
 static const struct vxc_config *started_with;

@@ -1,21 +1,20 @@
-/* What of the options changes while the node runs: how much is logged, and how.
- *
- * SIGHUP reads them again, SIGUSR1 switches the level to debug and back. */
+/* Changes the logging options of a running node. SIGHUP reloads them; SIGUSR1 toggles the debug
+ * level.
+ */
 #ifndef VXC_VXCD_RELOAD_H
 #define VXC_VXCD_RELOAD_H
 
 #include "base/log/logger.h"
 #include "node/config/config.h"
 
-/* Puts in use what the options say of the log. The arguments and *config live as long as the
- * process. */
+/* Applies the logging options. `argv` and *config must live as long as the process. */
 void reload_begin(int argc, char **argv, const struct vxc_config *config);
 
-/* Reads the options again, and tells what is in use now and what needs a restart. One that is wrong
- * leaves all as it is. */
+/* Reloads the options, and logs changes and which of them need a restart. If one is invalid,
+ * nothing changes. */
 void reload_options(const struct vxc_logger *logger);
 
-/* True: it is debug now; false: what the options say. */
+/* Toggles debug logging. Returns true if it is now on. */
 bool reload_switch_debug(void);
 
 #endif

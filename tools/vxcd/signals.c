@@ -17,18 +17,18 @@
 #include <string.h>
 #include <unistd.h>
 
-/* `timeout`, and whoever else signals the process and then its group, means it once. */
+/* Stop signals within this time count as one: `timeout` signals both the process and its group. */
 enum { AGAIN_MS = 300 };
 
 static const int awaited[] = {SIGTERM, SIGINT, SIGPWR, SIGHUP, SIGUSR1, SIGUSR2};
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-/* under the lock: */
+/* guarded by `lock`: */
 static struct vxc_logger logger;
-static struct vxc_node *created; /* starting or running */
+static struct vxc_node *created; /* the node, starting or running */
 static struct vxc_node *running;
-static bool started;        /* there was one */
-static uint64_t stopped_ms; /* when it was last asked to stop; 0 = never */
+static bool started;        /* startup is over */
+static uint64_t stopped_ms; /* time of the last stop request; 0 = never */
 
 static void fill(sigset_t *set)
 {
@@ -45,13 +45,12 @@ void signals_hold(void)
     fill(&set);
     (void)pthread_sigmask(SIG_SETMASK, &set, NULL);
     for (size_t i = 0; i < sizeof awaited / sizeof awaited[0]; i++) {
-        (void)signal(awaited[i], SIG_DFL); /* one that is ignored might never come */
+        (void)signal(awaited[i], SIG_DFL); /* an ignored signal might never be delivered */
     }
-    (void)alarm(0);                 /* it outlives the program that has set it */
-    (void)signal(SIGPIPE, SIG_IGN); /* writing says it too */
+    (void)alarm(0);                 /* an alarm survives exec */
+    (void)signal(SIGPIPE, SIG_IGN); /* write() reports the error instead */
     (void)signal(SIGXFSZ, SIG_IGN);
-    /* It has no children of its own. Process 1 gets those whose parents have ended, and who are not
-     * waited for remain. */
+    /* vxcd has no children, but as PID 1 it inherits orphans, which would remain as zombies. */
     (void)signal(SIGCHLD, getpid() == 1 ? SIG_IGN : SIG_DFL);
 }
 
@@ -60,7 +59,7 @@ static void end_start(int number)
     vxc_logger_event(&logger, VXC_LOGGED_STOPPED, "signal=SIG%s during=start",
                      sigabbrev_np(number));
     (void)vxc_async_output_rest(STDERR_FILENO, 1000);
-    _exit(0); /* as after a power cut: nothing was promised to anybody yet */
+    _exit(0); /* as safe as a power failure: nothing was acknowledged yet */
 }
 
 static void on_signal(int number)
@@ -94,7 +93,7 @@ static void *wait_for_signals(void *data)
 {
     sigset_t set;
 
-    (void)pthread_setname_np(pthread_self(), "vxcd-signals"); /* for people who look at threads */
+    (void)pthread_setname_np(pthread_self(), "vxcd-signals"); /* only for diagnostics */
     fill(&set);
     for (;;) {
         const int number = sigwaitinfo(&set, NULL);
@@ -118,7 +117,7 @@ int signals_wait(void)
     if (rv != 0) {
         return vxc_error_from_errno(rv);
     }
-    (void)pthread_detach(thread); /* it is one that can be */
+    (void)pthread_detach(thread); /* cannot fail */
     return 0;
 }
 
@@ -142,7 +141,7 @@ void signals_stop(struct vxc_node *node)
     const bool has_id = node != NULL && vxc_node_stats(node, &stats, sizeof stats) == 0;
 
     (void)pthread_mutex_lock(&lock);
-    if (has_id) { /* with --discover it was not known before the start */
+    if (has_id) { /* with --discover, the id is unknown before the start */
         logger.node_id = stats.node_id;
     }
     created = running = node;

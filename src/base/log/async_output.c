@@ -13,8 +13,8 @@
 #include <unistd.h>
 
 enum {
-    LINGER_MS = 200,       /* the thread waits so long for more before it ends */
-    END_PATIENCE_MS = 1000 /* at the end of the process, for a reader who takes nothing */
+    LINGER_MS = 200,       /* idle time before the thread exits */
+    END_PATIENCE_MS = 1000 /* wait at exit for a stalled reader */
 };
 
 /* Bytes of the ring up to which each kind of line may fill it. */
@@ -26,33 +26,33 @@ enum fill {
     RING_SIZE = FILL_LAST_WORDS
 };
 
-/* In the ring an audit line ends with this in place of its newline. No line contains it. */
+/* Replaces the newline of an audit line in the ring. No line contains this byte. */
 enum { AUDIT_END = '\0' };
 
 struct count {
     uint64_t lines;
-    uint64_t audit_lines; /* among them */
+    uint64_t audit_lines; /* included in `lines` */
 };
 
 struct stream {
     const int descriptor;
     pthread_mutex_t lock;
-    pthread_cond_t more; /* something to write, or it is to end */
-    pthread_cond_t less; /* something was written, or the thread has ended */
-    /* under the lock: */
-    char *const ring; /* RING_SIZE */
+    pthread_cond_t more; /* signaled on new output or a stop request */
+    pthread_cond_t less; /* signaled after a write and when the thread exits */
+    /* protected by the lock: */
+    char *const ring; /* RING_SIZE bytes */
     size_t head, used;
-    uint64_t taken;        /* bytes that were written or given up, since the start */
-    struct count left_out; /* lines that nobody has been told of */
+    uint64_t taken;        /* total bytes written or discarded */
+    struct count left_out; /* dropped lines not yet reported */
     vxc_async_output_left_out_cb tell;
-    /* lines are left out until all that is queued is written, so that they are one gap */
+    /* ordinary lines are dropped until the queue is empty, so that they form one gap */
     bool full;
-    bool failed;   /* by the last write */
-    bool writing;  /* something that is not in the ring any more */
-    bool running;  /* there is a thread … */
-    bool joinable; /* … or one that has ended, or does so at once */
+    bool failed;  /* the last write failed */
+    bool writing; /* a batch taken from the ring is being written */
+    bool running;
+    bool joinable; /* a thread is running or has yet to be joined */
     pthread_t thread;
-    bool ending; /* the thread is not to linger */
+    bool ending; /* the thread must exit without lingering */
 };
 
 static char rings[2][RING_SIZE]; /* separate, so that they take no space in the executable */
@@ -64,7 +64,7 @@ static char rings[2][RING_SIZE]; /* separate, so that they take no space in the 
         .less = PTHREAD_COND_INITIALIZER                                                           \
     }
 
-/* Of the process, as the descriptors are. */
+/* Global, like the descriptors. */
 static struct stream streams[] = {STREAM(STDOUT_FILENO), STREAM(STDERR_FILENO)};
 
 static struct stream *stream_of(int descriptor)
@@ -84,7 +84,8 @@ static void push(struct stream *s, const char *bytes, size_t size)
     s->used += size;
 }
 
-/* As many whole lines as one write can carry, so that no other program's words come in between. */
+/* Takes as many whole lines as one atomic write can carry, so that other programs' output cannot
+ * interleave. */
 static size_t pop(struct stream *s, char batch[VXC_ASYNC_OUTPUT_SIZE_MAX])
 {
     size_t size = s->used < VXC_ASYNC_OUTPUT_SIZE_MAX ? s->used : VXC_ASYNC_OUTPUT_SIZE_MAX;
@@ -96,7 +97,8 @@ static size_t pop(struct stream *s, char batch[VXC_ASYNC_OUTPUT_SIZE_MAX])
         size--;
     }
     s->used -= size;
-    s->head = s->used == 0 ? 0 : (s->head + size) % RING_SIZE; /* the rest stays untouched */
+    /* restarting at 0 leaves the other pages untouched */
+    s->head = s->used == 0 ? 0 : (s->head + size) % RING_SIZE;
     return size;
 }
 
@@ -117,7 +119,7 @@ static struct count end_lines(char *bytes, size_t size)
 
 /* ---- the thread ---- */
 
-/* Waits for the reader. False: it cannot be written. */
+/* Blocks on a slow reader. Returns false on a write error. */
 static bool write_all(int descriptor, const char *bytes, size_t size)
 {
     while (size > 0) {
@@ -126,7 +128,7 @@ static bool write_all(int descriptor, const char *bytes, size_t size)
         if (written > 0) {
             bytes += written;
             size -= (size_t)written;
-        } else if (written < 0 && errno == EAGAIN) { /* somebody else has made it so */
+        } else if (written < 0 && errno == EAGAIN) { /* another process set O_NONBLOCK */
             struct pollfd room = {.fd = descriptor, .events = POLLOUT};
             (void)poll(&room, 1, -1);
         } else if (written == 0 || errno != EINTR) {
@@ -136,13 +138,13 @@ static bool write_all(int descriptor, const char *bytes, size_t size)
     return true;
 }
 
-/* False after `wait_ms`. */
+/* Returns false on timeout. */
 static bool await(pthread_cond_t *condition, pthread_mutex_t *lock, unsigned wait_ms)
 {
     return vxc_thread_wait(condition, lock, vxc_clock_now_ms() + wait_ms);
 }
 
-/* With the lock, which is given up meanwhile. */
+/* Called with the lock, which is released during the write. */
 static void write_batch(struct stream *s, const char *batch, size_t size, struct count count)
 {
     bool written;
@@ -161,8 +163,8 @@ static void write_batch(struct stream *s, const char *batch, size_t size, struct
     (void)pthread_cond_broadcast(&s->less);
 }
 
-/* Where lines are missing, their number stands: behind what was queued before them, or, when they
- * could not be written, before what can be. */
+/* Reports dropped lines at the gap: after the lines queued before them or, after a write error,
+ * before the next line. */
 static void tell_left_out(struct stream *s, char batch[VXC_ASYNC_OUTPUT_SIZE_MAX])
 {
     const struct count count = s->left_out;
@@ -181,7 +183,7 @@ static void *run(void *data)
     struct stream *s = data;
     char batch[VXC_ASYNC_OUTPUT_SIZE_MAX];
 
-    (void)pthread_setname_np(pthread_self(), "vxc-say"); /* for people who look at threads */
+    (void)pthread_setname_np(pthread_self(), "vxc-say");
     (void)pthread_mutex_lock(&s->lock);
     for (;;) {
         if (s->left_out.lines > 0 && (s->failed ? s->used > 0 : s->used == 0)) {
@@ -203,19 +205,19 @@ static void *run(void *data)
     return NULL;
 }
 
-/* With the lock. Without a thread the next line tries again. */
+/* Called with the lock. If no thread can start, the next line retries. */
 static void wake(struct stream *s)
 {
     if (!s->running) {
         if (s->joinable) {
-            (void)pthread_join(s->thread, NULL); /* it needs nothing more */
+            (void)pthread_join(s->thread, NULL); /* already exiting */
         }
         s->joinable = s->running = vxc_thread_create(&s->thread, run, s) == 0;
     }
     (void)pthread_cond_signal(&s->more);
 }
 
-/* ---- a child of this process has the words of its parent, but not the thread ---- */
+/* ---- fork: the child inherits the queue, but not the thread ---- */
 
 static void before_fork(void)
 {
@@ -234,10 +236,10 @@ static void begin_child(void)
     for (size_t i = 0; i < sizeof streams / sizeof streams[0]; i++) {
         struct stream *s = &streams[i];
 
-        s->head = s->used = 0; /* the parent says it */
+        s->head = s->used = 0; /* the parent writes the queued lines */
         s->left_out = (struct count){0};
         s->full = s->failed = s->writing = s->running = s->joinable = false;
-        (void)pthread_cond_init(&s->more, NULL); /* nobody waits in this process */
+        (void)pthread_cond_init(&s->more, NULL); /* the child has no waiters */
         (void)pthread_cond_init(&s->less, NULL);
     }
     after_fork();
@@ -245,10 +247,11 @@ static void begin_child(void)
 
 static void begin(void)
 {
-    (void)pthread_atfork(before_fork, after_fork, begin_child); /* else children say nothing */
+    /* on failure, children print nothing */
+    (void)pthread_atfork(before_fork, after_fork, begin_child);
 }
 
-/* ---- for others ---- */
+/* ---- interface ---- */
 
 static void put(struct stream *s, const char *lines, size_t size, enum fill fill,
                 vxc_async_output_left_out_cb left_out)
@@ -297,7 +300,7 @@ bool vxc_async_output_rest(int stream, unsigned patience_ms)
 
     (void)pthread_mutex_lock(&s->lock);
     if (s->used > 0) {
-        wake(s); /* if there was no memory for a thread before */
+        wake(s); /* an earlier thread creation may have failed */
     }
     while (patient && s->running &&
            (s->used > 0 || s->writing || (s->left_out.lines > 0 && !s->failed))) {
@@ -310,7 +313,7 @@ bool vxc_async_output_rest(int stream, unsigned patience_ms)
     return done;
 }
 
-/* Writes what is left and ends the thread, unless that stands still with its reader. */
+/* Flushes the queue and stops the thread, unless it is blocked on a stalled reader. */
 static void end_stream(struct stream *s)
 {
     (void)vxc_async_output_rest(s->descriptor, END_PATIENCE_MS);
@@ -318,10 +321,10 @@ static void end_stream(struct stream *s)
     s->ending = true;
     (void)pthread_cond_signal(&s->more);
     while (s->running && !s->writing && await(&s->less, &s->lock, END_PATIENCE_MS)) {
-        /* it ends at once */
+        /* the thread exits promptly */
     }
     if (s->joinable && !s->running) {
-        (void)pthread_join(s->thread, NULL); /* it needs nothing more */
+        (void)pthread_join(s->thread, NULL); /* already exiting */
         s->joinable = false;
     }
     s->ending = false;
@@ -362,10 +365,10 @@ void vxc_async_output_last(const char *lines, size_t size)
     (void)pthread_mutex_lock(&s->lock);
     running = s->running;
     (void)pthread_mutex_unlock(&s->lock);
-    if (!running) { /* there is no memory for a thread: as much as can be said without waiting */
+    if (!running) { /* no thread could start: write only if that does not block */
         struct pollfd room = {.fd = STDERR_FILENO, .events = POLLOUT};
         if (poll(&room, 1, 0) == 1 && (room.revents & POLLOUT) != 0) {
-            (void)!write(STDERR_FILENO, lines, size); /* or nobody reads it */
+            (void)!write(STDERR_FILENO, lines, size); /* best effort */
         }
         return;
     }
@@ -380,8 +383,8 @@ __attribute__((destructor)) static void finish(void)
     }
 }
 
-/* Bytes of the control character that begins here, 0 = none: U+0000 to U+001F, U+007F to U+009F,
- * and those that end lines or turn the text round, U+2028 to U+202E and U+2066 to U+2069. */
+/* Size of the control character at `s`, or 0: U+0000 to U+001F, U+007F to U+009F, and the line
+ * separators and bidi controls U+2028 to U+202E and U+2066 to U+2069. */
 static size_t control_size(const unsigned char *s)
 {
     if (s[0] < 0x20 || s[0] == 0x7f) {

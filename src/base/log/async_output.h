@@ -1,9 +1,9 @@
-/* What the process says on its standard streams, without waiting for whoever reads them.
+/* Non-blocking output to stdout and stderr.
  *
- * A pager, a terminal after Ctrl-S or a service that collects logs may stand still for hours. So
- * lines are queued, and a thread writes them, which lives for as long as there is something to
- * write. What the queue has no room for is left out and counted; so is what cannot be written. Any
- * thread may call. */
+ * A pager, a paused terminal or a log collector may stop reading for hours, so lines are queued for
+ * a thread that runs while there is output. Lines that do not fit or cannot be written are dropped
+ * and counted. Thread-safe.
+ */
 #ifndef VXC_BASE_LOG_ASYNC_OUTPUT_H
 #define VXC_BASE_LOG_ASYNC_OUTPUT_H
 
@@ -11,37 +11,36 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Writes the line that tells how many were left out, and how many of those were audit lines, with
- * its newline; returns its bytes. */
+/* Formats the line that reports dropped lines, with its newline. Returns its size. */
 typedef size_t (*vxc_async_output_left_out_cb)(char *line, size_t size, uint64_t lines,
                                                uint64_t audit_lines);
 
-/* Queues whole lines of at most VXC_ASYNC_OUTPUT_SIZE_MAX bytes for STDOUT_FILENO or STDERR_FILENO. When
- * some have been left out, `left_out` (may be NULL) tells of it as soon as there is room again. */
+/* Queues whole lines of at most VXC_ASYNC_OUTPUT_SIZE_MAX bytes for STDOUT_FILENO or STDERR_FILENO.
+ * `on_dropped` (may be NULL) reports dropped lines once there is space again. */
 void vxc_async_output_write(int stream, const char *lines, size_t size,
                             vxc_async_output_left_out_cb left_out);
 
-/* The same for one line of the audit log, on stderr. When the queue is full, these lines have
- * another VXC_ASYNC_OUTPUT_AUDIT_SIZE bytes, and those of operators' requests VXC_ASYNC_OUTPUT_OPERATOR_SIZE more. */
+/* Queues one audit line for stderr. Audit lines may exceed a full queue by
+ * VXC_ASYNC_OUTPUT_AUDIT_SIZE bytes, and operators' ones by VXC_ASYNC_OUTPUT_OPERATOR_SIZE more. */
 void vxc_async_output_write_audit(const char *line, size_t size, bool is_of_operator,
                                   vxc_async_output_left_out_cb left_out);
 
-/* Waits until all is written, or until nothing more was taken for this time; false: something is
- * left. A normal end of the process does this by itself. */
+/* Waits until the queue is empty, or makes no progress for timeout_ms. Returns false if output
+ * remains. A normal exit does this automatically. */
 bool vxc_async_output_rest(int stream, unsigned patience_ms);
 
-/* Writes to stderr before the process ends at once: the lines are queued in any case, and waited
- * for as above. */
+/* Writes to stderr before an immediate exit. The lines use reserved queue space, and the call waits
+ * like vxc_async_output_flush(). */
 void vxc_async_output_last(const char *lines, size_t size);
 
-/* Makes of each line of last words, which comes without its end, what is written in its place, with
- * an end; returns the bytes. NULL: they are written as they are. */
+/* Reformats one line of vxc_async_output_write_fatal(). The input has no newline; the output has
+ * one. Returns its size. NULL leaves the lines unchanged. */
 typedef size_t (*vxc_async_output_shape_cb)(char *out, size_t size, const char *line,
                                             size_t line_size);
 void vxc_async_output_shape_last(vxc_async_output_shape_cb shape);
 
-/* Replaces each byte that a terminal would obey, and each line end, by "?". For names and texts of
- * others that get into messages. What is cut off inside a character stays. */
+/* Replaces the bytes of control characters and line breaks with "?", for untrusted text in
+ * messages. A truncated character is left as it is. */
 void vxc_async_output_tame(char *text);
 
 #endif

@@ -16,9 +16,9 @@ static const char END_CUT[] = ",\"cut\":true}";
 
 struct object {
     char *out;
-    size_t size; /* up to here members may go; behind it there is room for the end */
+    size_t size; /* limit for members; space for the ending follows it */
     size_t used;
-    bool cut; /* something did not fit: no member follows */
+    bool cut; /* truncated: no further member is added */
 };
 
 static bool put(struct object *o, const char *bytes, size_t size)
@@ -32,7 +32,7 @@ static bool put(struct object *o, const char *bytes, size_t size)
     return true;
 }
 
-/* The closing quote has its place behind o->size. */
+/* The closing quote is written beyond o->size. */
 static void put_string(struct object *o, const char *text, size_t size)
 {
     size_t at = 0;
@@ -58,7 +58,7 @@ static void put_member(struct object *o, const char *name, size_t name_size, con
     if (o->cut || name_size == 0) {
         return;
     }
-    o->size -= 2; /* a string that is cut off needs both of its quotes */
+    o->size -= 2; /* a truncated string still needs both quotes */
     if (!put(o, o->used == 1 ? "\"" : ",\"", o->used == 1 ? 1 : 2) || !put(o, name, name_size) ||
         !put(o, "\":", 2) || (is_number && !put(o, value, size))) {
         o->used = before.used;
@@ -92,7 +92,7 @@ static void put_head(struct object *o, const struct vxc_log_head *head)
     put_member(o, "node", 4, text, strlen(text), true);
 }
 
-/* ---- the members, as the format has them ---- */
+/* ---- parsing the format into members ---- */
 
 enum place { BETWEEN, IN_KEY, IN_WORD, IN_QUOTES, IN_MESSAGE };
 
@@ -101,10 +101,10 @@ struct members {
     enum place place;
     char key[32];
     size_t key_size;
-    char value[2048]; /* as much as a line of text may have */
+    char value[2048]; /* the size of the longest text line */
     size_t value_size;
-    unsigned pieces; /* that the value is made of … */
-    bool is_text;    /* … one of which is a text, whatever it looks like */
+    unsigned pieces; /* fragments appended to the value */
+    bool is_text;    /* a fragment was not an integer, so the value is a string */
 };
 
 static bool is_number(const struct members *m)
@@ -148,7 +148,7 @@ static void add_value(struct members *m, const char *bytes, size_t size, bool is
     m->is_text = m->is_text || is_text;
 }
 
-/* A character of the format itself. */
+/* Consumes one literal character of the format. */
 static void take_literal(struct members *m, char c)
 {
     switch (m->place) {
@@ -196,13 +196,13 @@ static void take_literal(struct members *m, char c)
 /* ---- the arguments ---- */
 
 struct conversion {
-    char spec[32]; /* with its "%", without "*" */
+    char spec[32]; /* with the "%"; each "*" is replaced by its argument */
     size_t size;
-    unsigned longs; /* how many "l"; 3 = size_t */
+    unsigned longs; /* number of "l" modifiers; 3 = size_t */
     char kind;
 };
 
-/* Reads one from behind its "%"; returns where the format goes on. */
+/* Parses the conversion after a "%". Returns the rest of the format. */
 static const char *read_conversion(const char *at, struct conversion *c, va_list *args)
 {
     *c = (struct conversion){.spec = "%", .size = 1};
@@ -213,7 +213,7 @@ static const char *read_conversion(const char *at, struct conversion *c, va_list
             c->spec[c->size++] = *at;
         }
         c->longs += *at == 'l' ? 1 : *at == 'z' ? 3 : 0;
-        vxc_check(c->size < sizeof c->spec - 13); /* the formats are ours */
+        vxc_check(c->size < sizeof c->spec - 13); /* formats are never user input */
         at++;
     }
     c->kind = *at;
@@ -222,9 +222,10 @@ static const char *read_conversion(const char *at, struct conversion *c, va_list
 }
 
 #pragma GCC diagnostic push
-#pragma GCC diagnostic ignored "-Wformat-nonliteral" /* a part of a format that was checked */
+/* part of a format that the compiler has checked */
+#pragma GCC diagnostic ignored "-Wformat-nonliteral"
 
-/* Returns the bytes, which may be more than there is room for. */
+/* Like snprintf(), returns the untruncated size. */
 static int print(char *out, size_t size, const struct conversion *c, va_list *args)
 {
     switch (c->kind) {
@@ -240,7 +241,7 @@ static int print(char *out, size_t size, const struct conversion *c, va_list *ar
     default:
         break;
     }
-    switch (c->longs) { /* signed or not: the same bits are taken */
+    switch (c->longs) { /* signedness does not affect how va_arg reads */
     case 0:
         return snprintf(out, size, c->spec, va_arg(*args, int));
     case 1:
@@ -260,7 +261,7 @@ static void take_argument(struct members *m, const struct conversion *c, va_list
     const int size = print(text, sizeof text, c, args);
     const size_t used = size < 0 ? 0 : (size_t)size < sizeof text ? (size_t)size : sizeof text - 1;
 
-    if (m->place == BETWEEN || m->place == IN_KEY) { /* members that somebody else has formatted */
+    if (m->place == BETWEEN || m->place == IN_KEY) { /* the argument holds preformatted members */
         for (size_t i = 0; i < used; i++) {
             take_literal(m, text[i]);
         }
@@ -274,7 +275,7 @@ size_t vxc_log_json(char *out, size_t size, const struct vxc_log_head *head, con
 {
     struct object object = {.out = out, .size = size - sizeof END_CUT};
     struct members members = {.object = &object};
-    va_list args; /* an array or not: only a copy has an address of one type everywhere */
+    va_list args; /* va_list may be an array; only a copy has a portable address type */
 
     vxc_check(size >= VXC_LOG_JSON_SIZE_MIN);
     va_copy(args, list);

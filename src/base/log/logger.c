@@ -32,7 +32,7 @@ static void write_time(char text[VXC_LOG_TIME_SIZE])
     struct timespec now;
     struct tm utc;
 
-    (void)clock_gettime(CLOCK_REALTIME, &now); /* shown to people only */
+    (void)clock_gettime(CLOCK_REALTIME, &now); /* for display only */
     (void)gmtime_r(&now.tv_sec, &utc);
     (void)snprintf(text, VXC_LOG_TIME_SIZE, "%04u-%02u-%02uT%02u:%02u:%02u.%03uZ",
                    (unsigned)(utc.tm_year + 1900) % 10000, (unsigned)(utc.tm_mon + 1) % 100,
@@ -58,7 +58,7 @@ void vxc_log_text(char line[VXC_LOG_LINE_SIZE], char time[VXC_LOG_TIME_SIZE],
 
 /* ---- loggers ---- */
 
-/* Stands for stderr, which also gets JSON, and priorities. */
+/* Placeholder: its address selects the stderr path, which adds JSON and journal priorities. */
 static void to_stderr(void *data, enum vxc_log_level level, const char *line)
 {
     (void)data;
@@ -138,7 +138,7 @@ void vxc_logger_audit(const struct vxc_logger *logger, bool is_of_operator, cons
     va_end(args);
 }
 
-/* ---- pace ---- */
+/* ---- rate limit ---- */
 
 bool vxc_logger_rate_limit_take(struct vxc_logger_rate_limit *pace, uint64_t now_ms,
                                 uint64_t *left_out)

@@ -11,7 +11,7 @@ static struct {
     enum vxc_log_level level;
     char line[LINE_SIZE];
 } events[VXC_RECENT_EVENTS_MAX];
-static size_t total; /* since the start */
+static size_t total; /* lines ever added */
 
 void vxc_recent_add(enum vxc_log_level level, const char *line)
 {

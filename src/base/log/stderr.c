@@ -15,18 +15,18 @@
 
 enum { LINE_SIZE = VXC_ASYNC_OUTPUT_SIZE_MAX, AS_MADE = -1 };
 
-/* Of the process, for stderr is. */
+/* Global, like stderr. */
 static atomic_int form = VXC_LOG_FORM_TEXT;
 static atomic_bool to_journal;
 static atomic_int chosen_level = AS_MADE;
 
-/* Who has last said something on stderr: the line that tells of lines left out is that node's. */
+/* The node that logged last. Reports of dropped lines and fatal errors carry its id. */
 static atomic_uint_fast64_t speaker;
 
 /* ---- the journal ---- */
 
-/* Device and inode of the stream that systemd has connected with the journal. A child whose stderr
- * leads elsewhere has the variable, too, so both are compared. */
+/* JOURNAL_STREAM holds the device and inode of the journal's stream. A child with a redirected
+ * stderr inherits the variable, so its presence is not enough. */
 static bool is_journal(int descriptor)
 {
     const char *stream = getenv("JOURNAL_STREAM");
@@ -41,10 +41,10 @@ static bool is_journal(int descriptor)
     return strcmp(stream, expected) == 0;
 }
 
-/* "<4>": the journal takes it off, and keeps it as the priority of the line. */
+/* The journal strips this prefix and stores it as the line's priority. */
 const char *vxc_logger_priority(enum vxc_log_level level)
 {
-    static const char *const priorities[] = {"<3>", "<4>", "<6>", "<7>"}; /* those of syslog(3) */
+    static const char *const priorities[] = {"<3>", "<4>", "<6>", "<7>"}; /* as in syslog(3) */
 
     return atomic_load(&to_journal) ? priorities[level] : "";
 }
@@ -58,9 +58,9 @@ static size_t put_priority(char *line, enum vxc_log_level level)
     return size;
 }
 
-/* ---- what is chosen ---- */
+/* ---- settings ---- */
 
-/* What the process says before it ends at once, line by line. */
+/* Formats one line of a fatal message. */
 static size_t shape_last(char *out, size_t size, const char *line, size_t line_size);
 
 void vxc_logger_form(enum vxc_log_form chosen)
@@ -90,7 +90,7 @@ enum vxc_log_level vxc_log_stderr_level(enum vxc_log_level made_with)
 
 /* ---- lines ---- */
 
-/* One line with its end; returns its bytes. */
+/* Formats one line, with its newline. Returns its size. */
 static size_t shape(char *out, size_t size, enum vxc_log_level level, bool json,
                     const struct vxc_log_head *head, const char *line, const char *format,
                     va_list args) __attribute__((format(printf, 7, 0)));
@@ -104,7 +104,8 @@ static size_t shape(char *out, size_t size, enum vxc_log_level level, bool json,
     if (json || vxc_logger_is_json()) {
         used += vxc_log_json(out + used, size - used - 1, head, format, args);
     } else {
-        const char *text = used > 0 ? line + strlen(head->time) + 1 : line; /* it knows the time */
+        /* the journal adds the time */
+        const char *text = used > 0 ? line + strlen(head->time) + 1 : line;
         const size_t text_size = strnlen(text, size - used - 1);
 
         memcpy(out + used, text, text_size);
@@ -114,7 +115,7 @@ static size_t shape(char *out, size_t size, enum vxc_log_level level, bool json,
     return used;
 }
 
-/* An event of this file: nobody has made its text yet. */
+/* Formats an event that does not pass through a logger. */
 static size_t shape_own(char *out, size_t size, enum vxc_log_level level, enum vxc_logged event,
                         uint64_t node_id, const char *format, ...)
     __attribute__((format(printf, 6, 7)));

@@ -1,10 +1,10 @@
-/* Histogram of durations or sizes: log-linear, fixed memory, no allocation.
+/* Log-linear histogram of durations or sizes, in a fixed 32 KiB.
  *
- * A value falls into one of 64 equal parts of its power of two; values below 64 are exact. So a
- * percentile is at most 1.6 % above the recorded value that it stands for and never below it, from
- * 1 to 2^64 − 1, in 32 KiB. Recording costs a few instructions. Zero-initialised it is empty.
+ * Each power of two has 64 equal buckets, and values below 64 are exact. A percentile is thus at
+ * most 1.6% too high and never too low, for any 64-bit value. Recording costs a few instructions. A
+ * zeroed struct is empty.
  *
- * Threads: one writer. To read from elsewhere, copy it on the writer's thread.
+ * Single writer. To read it on another thread, copy it on the writer's thread.
  */
 #ifndef VXC_BASE_STATS_HISTOGRAM_H
 #define VXC_BASE_STATS_HISTOGRAM_H
@@ -23,8 +23,7 @@ struct vxc_histogram {
 /* Records the value `times` times. */
 void vxc_histogram_record_many(struct vxc_histogram *h, uint64_t value, uint64_t times);
 
-/* The value that `percent` of the recorded ones do not exceed (0 gives the least, 100 the largest,
- * exactly); 0 while empty. */
+/* Returns the given percentile, or 0 if empty. 0 and 100 yield the exact minimum and maximum. */
 uint64_t vxc_histogram_percentile(const struct vxc_histogram *h, double percent);
 
 #endif

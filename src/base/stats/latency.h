@@ -1,10 +1,10 @@
-/* How long things took, counted in steps that suit disks and networks: 100 µs to 1 s. */
+/* Latency histogram with buckets that suit disks and networks: 100 us to 1 s. */
 #ifndef VXC_BASE_STATS_LATENCY_H
 #define VXC_BASE_STATS_LATENCY_H
 
 #include <stdint.h>
 
-/* X(µs): upper ends of the steps; what took longer is counted behind the last one. */
+/* X(us): upper bounds of the buckets. One more bucket counts everything above. */
 #define VXC_LATENCY_MAP(X)                                                                         \
     X(100)                                                                                         \
     X(250) X(500) X(1000) X(2500) X(5000) X(10000) X(25000) X(50000) X(100000) X(250000) X(1000000)

@@ -1,11 +1,12 @@
-/* Time and randomness as parameters: the core asks a clock that it was given, so that the same code
- * runs under a simulated one. Monotonic time is in nanoseconds from an arbitrary start. */
+/* Injectable time and randomness, so that the same code runs in the simulator. Monotonic time is in
+ * nanoseconds from an arbitrary start.
+ */
 #ifndef VXC_BASE_SYSTEM_CLOCK_H
 #define VXC_BASE_SYSTEM_CLOCK_H
 
 #include <stdint.h>
 
-#define VXC_UTC_TEXT 32u /* bytes of a date and time as text, with the end */
+#define VXC_UTC_TEXT 32u /* bytes of a formatted UTC time, with NUL */
 
 struct vxc_clock {
     void *data;
@@ -15,10 +16,10 @@ struct vxc_clock {
     uint64_t (*boot_ns)(void *data); /* monotonic, and includes the time in suspend */
 };
 
-/* The machine's own clock and randomness. */
+/* The real clock and random source. */
 const struct vxc_clock *vxc_clock_system(void);
 
-/* As 2026-03-01T12:00:00Z; empty for a year that no calendar has. */
+/* Formats as 2026-03-01T12:00:00Z, or "" if the year is out of range. */
 void vxc_utc_text(int64_t seconds, char text[VXC_UTC_TEXT]);
 
 static inline uint64_t vxc_clock_ms(const struct vxc_clock *c)
@@ -26,13 +27,12 @@ static inline uint64_t vxc_clock_ms(const struct vxc_clock *c)
     return c->monotonic_ns(c->data) / 1000000;
 }
 
-/* By the system's clock. */
+/* Monotonic time of the real clock. */
 static inline uint64_t vxc_clock_now_ms(void)
 {
     return vxc_clock_ms(vxc_clock_system());
 }
 
-/* The same in microseconds. */
 uint64_t vxc_clock_now_us(void);
 
 #endif

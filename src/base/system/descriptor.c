@@ -13,8 +13,8 @@ static bool is_closed(int fd)
 void vxc_descriptors_fill(void)
 {
     for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++) {
-        if (is_closed(fd) && open("/dev/null", O_RDWR) < 0) { /* the lowest number that is free */
-            (void)open("/", O_PATH); /* no /dev here: what is printed fails, and harms nothing */
+        if (is_closed(fd) && open("/dev/null", O_RDWR) < 0) { /* takes the lowest free number */
+            (void)open("/", O_PATH); /* no /dev: writes to this fail harmlessly */
         }
     }
 }

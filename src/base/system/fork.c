@@ -13,7 +13,7 @@
  * library reserves it. */
 enum { MARK = 32 };
 
-enum { OPEN_TRIES_MAX = 100 }; /* ends the retries beside a host that forks in a tight loop */
+enum { OPEN_TRIES_MAX = 100 }; /* in case the host program forks in a tight loop */
 
 static pthread_once_t once = PTHREAD_ONCE_INIT;
 /* Held during a fork, and while a descriptor is created and marked. It guards all below. */

@@ -15,12 +15,12 @@ int vxc_fork_safe_socket(int family);
 int vxc_fork_safe_pipe(int ends[2]);
 /* openat() for a file that will be locked with flock(); a new file gets mode 0600. No O_EXCL. */
 int vxc_fork_safe_open(int directory, const char *path, int flags);
-/* Unlocks and closes such a file. The lock is free on return, even if a new child has not been
- * scheduled yet and still has the descriptor. */
+/* Unlocks and closes a file from vxc_fork_safe_open(). The lock is free on return, even if a new
+ * child has not been scheduled yet and still has the descriptor. */
 void vxc_fork_safe_unlock(int fd);
 
 /* Marks a descriptor that was created elsewhere. A fork between its creation and this call still
- * inherits it. Returns vxc_fork_count(), which shows whether there can have been one. */
+ * inherits it. Returns vxc_fork_count(), which shows whether such a fork was possible. */
 unsigned vxc_close_on_fork(int fd);
 /* The number of forks since the first call of any function here. */
 unsigned vxc_fork_count(void);

@@ -17,25 +17,25 @@
 
 enum slot_state {
     SLOT_FREE,
-    SLOT_RUNS, /* its thread is at work; `host` is the thread's to read */
-    SLOT_KEPT, /* an answer that nobody was there to hear */
+    SLOT_RUNS, /* its thread is running and reads `host` */
+    SLOT_KEPT, /* holds a result that had no waiter */
 };
 
-/* A name that is looked up. */
+/* One name being resolved, shared by its waiters. */
 struct slot {
     enum slot_state state;
     char host[VXC_ENDPOINT_HOST_MAX];
-    uint64_t since_ms; /* when it began; kept: when the answer came */
+    uint64_t since_ms; /* start time or, if cached, completion time */
     LIST_HEAD(, vxc_lookup) askers;
     struct vxc_addresses found;
 };
 
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* guards all below, and every asker */
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* guards the slots and their waiters */
 static struct slot slots[VXC_CLIENT_LOOKUPS_MAX];
 
 /* ---- addresses ---- */
 
-/* The addresses that getaddrinfo gave, without ports. */
+/* Copies the addresses from getaddrinfo(), without ports. */
 static void read_addresses(struct vxc_addresses *addresses, const struct addrinfo *found)
 {
     addresses->count = 0;
@@ -52,7 +52,7 @@ static void read_addresses(struct vxc_addresses *addresses, const struct addrinf
 
 socklen_t vxc_address_complete(union vxc_address *address, const char *port)
 {
-    const in_port_t number = htons((in_port_t)strtoul(port, NULL, 10)); /* it was parsed before */
+    const in_port_t number = htons((in_port_t)strtoul(port, NULL, 10)); /* already validated */
 
     if (address->any.sa_family == AF_INET6) {
         address->six.sin6_port = number;
@@ -78,7 +78,7 @@ static int look_up(const char *host, int flags, struct vxc_addresses *addresses,
     return addresses->count == 0 ? EAI_NONAME : 0;
 }
 
-/* ---- with the lock ---- */
+/* ---- called with the lock ---- */
 
 static void tell(struct vxc_lookup *asker, int code, int reason, const struct vxc_addresses *found)
 {
@@ -89,7 +89,7 @@ static void tell(struct vxc_lookup *asker, int code, int reason, const struct vx
     asker->code = code;
     asker->reason = reason;
     asker->found = *found;
-    (void)!write(asker->fd, &one, sizeof one); /* the only one: there is room */
+    (void)!write(asker->fd, &one, sizeof one); /* a single eventfd write cannot block */
 }
 
 static void tell_all(struct slot *slot, int code, int reason, const struct vxc_addresses *found)
@@ -101,7 +101,7 @@ static void tell_all(struct slot *slot, int code, int reason, const struct vxc_a
     }
 }
 
-/* The slot of this name in that state, the newest of them; NULL when there is none. */
+/* Returns the newest slot with this name and state, or NULL. */
 static struct slot *find(const char *host, enum slot_state state)
 {
     struct slot *newest = NULL;
@@ -116,7 +116,7 @@ static struct slot *find(const char *host, enum slot_state state)
     return newest;
 }
 
-/* Room for one more; counts those that run. An answer that was kept is given up for it. */
+/* Returns a free slot, else a cached one, else NULL. Also counts the running ones. */
 static struct slot *find_room(size_t *running)
 {
     struct slot *room = NULL;
@@ -140,7 +140,7 @@ static void *run(void *data)
     int reason;
     int code;
 
-    (void)pthread_setname_np(pthread_self(), "vxc-lookup"); /* for people who look */
+    (void)pthread_setname_np(pthread_self(), "vxc-lookup");
     code = look_up(slot->host, 0, &found, &reason);
     (void)pthread_mutex_lock(&lock);
     if (LIST_EMPTY(&slot->askers) && code == 0) {
@@ -160,7 +160,7 @@ static int start(struct slot *slot, const char *host, uint64_t now_ms, struct vx
     pthread_t thread;
     int rv;
 
-    memcpy(slot->host, host, strlen(host) + 1); /* its size was looked at */
+    memcpy(slot->host, host, strlen(host) + 1); /* the caller has checked the length */
     slot->since_ms = now_ms;
     LIST_INIT(&slot->askers);
     rv = vxc_thread_create(&thread, run, slot);
@@ -170,7 +170,7 @@ static int start(struct slot *slot, const char *host, uint64_t now_ms, struct vx
                              host, strerror(rv));
     }
     slot->state = SLOT_RUNS;
-    (void)pthread_detach(thread); /* it is joinable, and nobody joins it */
+    (void)pthread_detach(thread); /* cannot fail */
     return 0;
 }
 
@@ -193,7 +193,7 @@ static void after_fork_in_child(void)
     for (size_t i = 0; i < VXC_CLIENT_LOOKUPS_MAX; i++) {
         if (slots[i].state == SLOT_RUNS) {
             struct vxc_lookup *asker;
-            /* Their descriptors are the parent's too: nothing is written to them. */
+            /* The parent shares these descriptors, so do not write to them. */
             while ((asker = LIST_FIRST(&slots[i].askers)) != NULL) {
                 LIST_REMOVE(asker, link);
                 asker->waits = false;
@@ -208,13 +208,13 @@ static void after_fork_in_child(void)
 
 static void watch_forks(void)
 {
-    /* Fails without memory: then a child that looks names up may wait in vain. */
+    /* Fails only without memory; a child's lookups may then hang. */
     (void)pthread_atfork(before_fork, after_fork_in_parent, after_fork_in_child);
 }
 
-/* ---- asking ---- */
+/* ---- starting and ending lookups ---- */
 
-/* With the lock. */
+/* Called with the lock. */
 static int ask(struct vxc_lookup *lookup, const char *host, struct vxc_error *err)
 {
     const uint64_t now_ms = vxc_clock_ms(vxc_clock_system());
@@ -224,7 +224,7 @@ static int ask(struct vxc_lookup *lookup, const char *host, struct vxc_error *er
     int rv;
 
     if (slot != NULL) {
-        slot->state = SLOT_FREE; /* it serves once: the next answer is a new one */
+        slot->state = SLOT_FREE; /* a cached result is used only once */
         if (now_ms - slot->since_ms < VXC_CLIENT_LOOKUP_KEPT_MS) {
             lookup->found = slot->found;
             return 0;
@@ -236,8 +236,8 @@ static int ask(struct vxc_lookup *lookup, const char *host, struct vxc_error *er
     }
     slot = find(host, SLOT_RUNS);
     room = find_room(&running);
-    /* One that takes long may have asked a name server that is gone, or before the network was
-     * there: another one may do better, as long as there is plenty of room. */
+    /* A slow lookup may be stuck on a dead name server, or predate the network. Start another if
+     * enough slots are free. */
     if (slot == NULL || (now_ms - slot->since_ms >= VXC_CLIENT_LOOKUP_SHARED_MS &&
                          running < VXC_CLIENT_LOOKUPS_MAX / 2)) {
         rv = room == NULL
@@ -245,7 +245,7 @@ static int ask(struct vxc_lookup *lookup, const char *host, struct vxc_error *er
                                  VXC_CLIENT_LOOKUPS_MAX)
                  : start(room, host, now_ms, err);
         if (rv != 0) {
-            (void)close(lookup->fd); /* nothing was written to it */
+            (void)close(lookup->fd); /* never used */
             lookup->fd = -1;
             return rv;
         }
@@ -296,7 +296,7 @@ int vxc_lookup_end(struct vxc_lookup *lookup, struct vxc_addresses *found, struc
             lookup->code = EAI_AGAIN;
         }
         (void)pthread_mutex_unlock(&lock);
-        (void)close(lookup->fd); /* nobody writes to it any more */
+        (void)close(lookup->fd); /* no writer is left */
         lookup->fd = -1;
     }
     if (lookup->code != 0) {

@@ -1,19 +1,16 @@
-/* Looks up where hosts are, without keeping anybody waiting: a name server may take longer to
- * answer, or to give up, than any deadline.
+/* Non-blocking DNS lookups. A name server may take longer than any deadline to respond or fail.
  *
  *     struct vxc_lookup lookup;
  *     rv = vxc_lookup_begin(&lookup, "node-a", &err);
- *     … until vxc_lookup_is_over(&lookup), of which lookup.fd tells whoever polls it …
+ *     … poll lookup.fd until vxc_lookup_is_done(&lookup) …
  *     rv = vxc_lookup_end(&lookup, &addresses, &err);
  *
- * Numbers are read at once. For a name a thread is started, which ends with its answer. All who ask
- * for the same name share it, and there are at most VXC_CLIENT_LOOKUPS_MAX of them in a process,
- * however many clients it has. Whoever asked may go away at any time. What he is not there to hear
- * is kept for a while, for the next one who asks: a name server that is slower than a client's
- * patience is of use all the same.
+ * Numeric addresses are parsed immediately. A name gets a thread, shared by all callers for that
+ * name, with at most VXC_CLIENT_LOOKUPS_MAX per process. A caller may abandon its lookup at any
+ * time. The result is then cached briefly for the next caller, so a name server that is slower than
+ * the client's timeout still works.
  *
- * The threads touch nothing but memory that is there as long as the process. In the child of a fork
- * there are none of them: what was asked for has failed there, and can be asked for again.
+ * The threads own only static memory. In a forked child, pending lookups fail and can be repeated.
  */
 #ifndef VXC_BASE_SYSTEM_LOOKUP_H
 #define VXC_BASE_SYSTEM_LOOKUP_H
@@ -27,7 +24,7 @@
 #include <sys/queue.h>
 #include <sys/socket.h>
 
-#define VXC_ADDRESSES_MAX 16u /* of one name: as many as a cluster has members */
+#define VXC_ADDRESSES_MAX 16u /* per name: the largest cluster */
 
 union vxc_address {
     struct sockaddr any;
@@ -37,29 +34,29 @@ union vxc_address {
 
 struct vxc_addresses {
     size_t count;
-    union vxc_address list[VXC_ADDRESSES_MAX]; /* in the order in which they are to be tried */
+    union vxc_address list[VXC_ADDRESSES_MAX]; /* in the order to try */
 };
 
-/* A question. Lives with whoever asks, and stays where it is until it is ended. */
+/* One caller's lookup. The caller owns it and must not move it before vxc_lookup_end(). */
 struct vxc_lookup {
-    int fd; /* readable when it is over; -1 = it was over at once */
+    int fd; /* readable when done; -1 = completed immediately */
     /* private: */
     LIST_ENTRY(vxc_lookup) link;
-    bool waits; /* stands in the list of a look-up that runs */
-    int code;   /* getaddrinfo's, … */
-    int reason; /* … and errno, where that says why */
+    bool waits; /* linked to a running slot */
+    int code;   /* result of getaddrinfo() */
+    int reason; /* for EAI_SYSTEM */
     struct vxc_addresses found;
 };
 
-/* Begins a look-up. VXC_EBUSY: too many names are being looked up; VXC_ENOMEM, VXC_EIO: there is no
- * thread or no descriptor. Only after 0 it has to be ended. */
+/* Starts a lookup; call vxc_lookup_end() only after success. Errors: VXC_EBUSY (too many lookups),
+ * VXC_ENOMEM (no thread), VXC_EIO (no descriptor). */
 int vxc_lookup_begin(struct vxc_lookup *lookup, const char *host, struct vxc_error *err);
 bool vxc_lookup_is_over(const struct vxc_lookup *lookup);
-/* Ends the look-up, also before it is over, and gives what was found: 0 with at least one
- * address, or VXC_EADDRESS. `found` may be NULL. */
+/* Finishes or cancels the lookup. Returns 0 with at least one address, or VXC_EADDRESS. `found` may
+ * be NULL. */
 int vxc_lookup_end(struct vxc_lookup *lookup, struct vxc_addresses *found, struct vxc_error *err);
 
-/* Puts the port into the address, and returns its length. */
+/* Sets the port and returns the size of the address. */
 socklen_t vxc_address_complete(union vxc_address *address, const char *port);
 
 #endif

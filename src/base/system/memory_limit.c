@@ -9,7 +9,7 @@
 
 #define NONE UINT64_MAX
 
-/* The names that one kind of source uses in its file of statistics. */
+/* The file and keys under which a source reports its memory usage. */
 struct statistics {
     const char *file;
     const char *anonymous, *shared, *mapped;
@@ -53,7 +53,7 @@ static uint64_t parse_bytes(const char *line, const char *key)
     return end == text ? NONE : strncmp(end, " kB", 3) == 0 ? number * 1024 : number;
 }
 
-/* Makes the value of `key` in a file the limit if it is lower. False if the file does not exist. */
+/* Lowers the limit to the value of `key` in a file. Returns false if the file does not exist. */
 static bool consider(struct search *s, const char *directory, const char *name, const char *key,
                      const struct statistics *statistics)
 {
@@ -88,7 +88,7 @@ static bool ascend(char *directory, size_t size_min)
     return slash != NULL;
 }
 
-/* Returns the length of the mount point, which begins `directory`. */
+/* Writes the cgroup's path to `directory`. Returns the length of its mount point prefix. */
 static size_t find_group(const struct search *s, const char *hierarchy, const char *group,
                          char directory[PATH_MAX])
 {

@@ -21,7 +21,7 @@ struct vxc_memory_limit {
 /* For the calling process. */
 struct vxc_memory_limit vxc_memory_limit_get(void);
 
-/* For the process `pid`, or 0 for the caller. Tests put `root` before every path. */
+/* For the process `pid`, or 0 for the caller. `root` prefixes every path, for tests. */
 struct vxc_memory_limit vxc_memory_limit_read(const char *root, int pid);
 
 /* From now on, vxc_memory_limit_get() returns at most `bytes` while a limit may be hidden. Like the

@@ -22,7 +22,7 @@ static void read_text(const char *path, char *text, size_t size)
     text[length < 0 ? 0 : length] = '\0';
 }
 
-/* The number after so many spaces; 0 if there is none, or if the text is NULL. */
+/* Parses the space-separated field at `index`; 0 if it is missing or the text is NULL. */
 static uint64_t field(const char *text, unsigned index)
 {
     for (; text != NULL && index > 0; index--) {
@@ -32,7 +32,7 @@ static uint64_t field(const char *text, unsigned index)
     return text == NULL ? 0 : strtoull(text, NULL, 10);
 }
 
-/* statm counts pages: all, resident, and those of the resident ones that belong to files. */
+/* The fields of statm, in pages: total, resident, and file-backed resident. */
 enum { STATM_RESIDENT = 1, STATM_FILES };
 
 uint64_t vxc_machine_memory_used(void)

@@ -8,10 +8,10 @@
 /* Bytes of anonymous memory that this process has resident; 0 = unknown. */
 uint64_t vxc_machine_memory_used(void);
 
-/* Bytes of mapped files that it has resident; 0 = unknown. */
+/* Resident bytes of this process's mapped files; 0 = unknown. */
 uint64_t vxc_machine_memory_mapped(void);
 
-/* Page faults of one of its threads that have read the disk; 0 = none, or unknown. */
+/* Major page faults of a thread of this process; 0 = none or unknown. */
 uint64_t vxc_machine_major_faults(int thread_id);
 
 /* Sets whether this process may get new transparent huge pages; it keeps those that it has. Returns

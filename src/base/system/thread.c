@@ -8,7 +8,7 @@
 
 enum {
     NICENESS = 10,
-    /* linux/ioprio.h, which older systems do not install: */
+    /* From linux/ioprio.h, which older systems lack: */
     IO_CLASS_BEST_EFFORT = 2,
     IO_LEVEL_LOWEST = 7,
     IO_CLASS_SHIFT = 13,
@@ -44,7 +44,7 @@ void vxc_thread_lower_priority(void)
     /* A sanitizer multiplies the thread's work. At low priority on a busy test machine, a snapshot
      * would take minutes and look like a hang. */
 #if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)
-    (void)setpriority(PRIO_PROCESS, (id_t)gettid(), NICENESS); /* of this thread only, on Linux */
+    (void)setpriority(PRIO_PROCESS, (id_t)gettid(), NICENESS); /* per thread on Linux */
 #endif
     vxc_thread_lower_io_priority();
 }

@@ -1,14 +1,14 @@
-/* Durations as people write them: "500ms", "1.5s", "30min", "1h30m", "1d", "2w". Pure. */
+/* Parses and formats durations: "500ms", "1.5s", "30min", "1h30m", "1d", "2w". */
 #ifndef VXC_BASE_TEXT_DURATION_H
 #define VXC_BASE_TEXT_DURATION_H
 
 #include <stdint.h>
 
-/* A longer one counts as this: a hundred years. As nanoseconds it still fits 63 bits. */
+/* 100 years, which fits 63 bits in nanoseconds. Longer durations are clamped. */
 #define VXC_DURATION_MS_MAX 3153600000000ull
 
-/* Numbers with their units, the longest unit first, each at most once; at least 1 ms together. 0 or
- * VXC_EINVAL. */
+/* Parses numbers with units in descending order, each unit at most once. The total must be at least
+ * 1 ms. Errors: VXC_EINVAL. */
 int vxc_duration_read(const char *text, uint64_t *ms);
 
 enum { VXC_DURATION_TEXT_SIZE = 32 }; /* bytes with NUL; fits any duration */

@@ -28,7 +28,6 @@ static int parse_port(const char *text, size_t size, struct vxc_endpoint *endpoi
     return 0;
 }
 
-/* Space, tab, the ends of lines: what people leave around a comma, and what no host has in it. */
 static bool is_blank(char c)
 {
     return c == ' ' || (c >= '\t' && c <= '\r');
@@ -58,7 +57,7 @@ int vxc_endpoint_parse(const char *text, size_t size, struct vxc_endpoint *endpo
         host++;
         host_size -= 2;
     } else if (memchr(host, ':', host_size) != NULL) {
-        return VXC_EADDRESS; /* version 6 without brackets: where would the port begin? */
+        return VXC_EADDRESS; /* IPv6 without brackets: the port is ambiguous */
     }
     if (host_size == 0 || host_size >= sizeof endpoint->host || has_blank(host, host_size)) {
         return VXC_EADDRESS;
@@ -116,7 +115,7 @@ bool vxc_host_is_wildcard(const char *host)
 
 bool vxc_host_is_numeric(const char *host)
 {
-    struct in6_addr any; /* room for either */
+    struct in6_addr any; /* large enough for either family */
 
     return inet_pton(AF_INET, host, &any) == 1 || inet_pton(AF_INET6, host, &any) == 1;
 }

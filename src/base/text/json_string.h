@@ -1,5 +1,7 @@
-/* JSON strings. Quotes, backslashes and control characters (base/text/unicode.h) are escaped, and a byte
- * that is not UTF-8 becomes U+FFFD, so the output is valid JSON and safe to print on a terminal. */
+/* JSON strings. Quotes, backslashes and control characters (base/text/unicode.h) are escaped, and a
+ * byte that is not UTF-8 becomes U+FFFD, so the output is valid JSON and safe to print on a
+ * terminal.
+ */
 #ifndef VXC_BASE_TEXT_JSON_STRING_H
 #define VXC_BASE_TEXT_JSON_STRING_H
 

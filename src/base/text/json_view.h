@@ -15,10 +15,10 @@
  * afterwards. *name is without quotes, and empty in an array. False at the end. */
 bool vxc_json_next(struct vxc_slice *rest, struct vxc_slice *name, struct vxc_slice *value);
 
-/* The member `name` of an object. The functions below convert it. */
+/* Returns the member `name` of an object. */
 struct vxc_slice vxc_json_member(struct vxc_slice object, const char *name);
 
-/* 0 unless it is an integer; true is 1. Saturates at the limits of the type. */
+/* Returns an integer value, saturated to 64 bits; 1 for true; otherwise 0. */
 int64_t vxc_json_integer(struct vxc_slice value);
 int64_t vxc_json_get_integer(struct vxc_slice object, const char *name);
 

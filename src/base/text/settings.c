@@ -20,7 +20,7 @@ static int read_all(int fd, const char *path, struct vxc_buffer *out, struct vxc
     for (;;) {
         ssize_t got;
 
-        if (vxc_buffer_reserve(out, STEP + 1) != 0) { /* and room for the end of the text */
+        if (vxc_buffer_reserve(out, STEP + 1) != 0) { /* one more byte for the NUL */
             return vxc_error_set(err, VXC_ENOMEM, "out of memory");
         }
         do {
@@ -44,7 +44,7 @@ static int read_all(int fd, const char *path, struct vxc_buffer *out, struct vxc
 
 /* ---- UTF-16, as Notepad and PowerShell write it ---- */
 
-/* Halves of a pair that stand alone become U+FFFD: in a comment nobody minds. */
+/* Unpaired surrogates become U+FFFD, which is harmless in a comment. */
 static int from_utf16(struct vxc_buffer *text, bool big)
 {
     struct vxc_buffer out = {0};
@@ -68,7 +68,7 @@ static int from_utf16(struct vxc_buffer *text, bool big)
     return 0;
 }
 
-/* Plain text that ends with a zero. */
+/* Converts the file's bytes to a NUL-terminated UTF-8 string. */
 static int make_text(struct vxc_buffer *text, const char *path, struct vxc_error *err)
 {
     int rv = 0;
@@ -88,7 +88,8 @@ static int make_text(struct vxc_buffer *text, const char *path, struct vxc_error
 
 /* ---- lines ---- */
 
-/* Bytes of the blank that begins here, 0 = none. Text from web pages has no-break spaces. */
+/* Size of the whitespace character at `s`, or 0. Includes the no-break space of text pasted from
+ * web pages. */
 static size_t blank_size(const char *s)
 {
     if (*s == ' ' || *s == '\t' || *s == '\v' || *s == '\f') {
@@ -105,7 +106,6 @@ static char *skip_blanks(char *s)
     return s;
 }
 
-/* Ends the text behind its last character that is no blank. */
 static void trim_end(char *s)
 {
     char *end = s;
@@ -124,7 +124,7 @@ static bool begins_comment(const char *s)
     return *s == '#' || *s == ';';
 }
 
-/* Takes the value out of its quotes, or cuts off what follows it. NULL, or what is wrong. */
+/* Unquotes the value or strips its trailing comment, in place. Returns NULL or an error message. */
 static const char *take_value(char **value)
 {
     char *s = skip_blanks(*value);
@@ -152,7 +152,7 @@ static const char *take_value(char **value)
     return NULL;
 }
 
-/* A file of variables may be one that shells read too: export NAME=value. */
+/* Accepts "export NAME=value", so that shells can read the same file. */
 static char *skip_export(char *s)
 {
     static const char word[] = "export";
@@ -200,7 +200,7 @@ static int read_settings(const char *path, struct vxc_buffer *text, bool all, vx
                              strerror(errno));
     }
     rv = read_all(fd, path, text, err);
-    (void)close(fd); /* it was only read */
+    (void)close(fd); /* opened for reading */
     rv = rv != 0 ? rv : make_text(text, path, err);
     if (rv != 0) {
         return rv;

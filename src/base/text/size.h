@@ -1,4 +1,4 @@
-/* Sizes as people write them: "512M", "4Gi", "1.5GB", "64KiB". Pure. */
+/* Parses and formats sizes: "512M", "4Gi", "1.5GB", "64KiB". */
 #ifndef VXC_BASE_TEXT_SIZE_H
 #define VXC_BASE_TEXT_SIZE_H
 

@@ -1,18 +1,18 @@
-/* A client whose authentication has failed, or whose token file is unusable.
+/* Backoff for a client whose authentication has failed, or whose token file is unusable.
  *
- * It holds no connection and backs off. Meanwhile calls fail at once with the reason. It tries
- * again when the delay is over, or as soon as a credential file changes; calls wait for that
- * attempt.
+ * The client has no connection, and calls fail immediately with the reason. It retries when the
+ * delay is over, or as soon as a credential file changes; calls wait for that attempt.
  *
  * Servers of earlier releases keep such a connection open and answer each request with EDENIED, as
  * they do for a missing permission. So EDENIED replaces the connection only if the files have
- * changed. */
+ * changed.
+ */
 #include "client/client_internal.h"
 
 #include "base/minmax.h"
 #include "base/timing/backoff.h"
 
-#define CHECK_MS 250u /* between checks of the files while nobody calls */
+#define CHECK_MS 250u /* between checks of the credential files while idle */
 
 static uint64_t backoff_ms(const struct vxc_client *client)
 {
@@ -88,7 +88,7 @@ uint64_t vxc_denial_due_ms(const struct vxc_client *client)
 void vxc_denial_on_input(struct vxc_client *client)
 {
     client->denial.count = 0;
-    /* A connection that may still serve other calls is not given up for a half-written file. */
+    /* Do not drop a connection that may still serve other calls because of a half-written file. */
     if (vxc_core_take_denied(client->core) && vxc_identity_has_changed(client) &&
         (client->token_path == NULL || vxc_token_file_check(client->token_path, NULL) == 0)) {
         if (!vxc_core_is_authenticated(client->core)) {

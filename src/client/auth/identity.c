@@ -1,5 +1,6 @@
-/* The token of a client: a file that says who it is, read anew for each connection, so that a new
- * one counts without a restart. It leaves over TLS, or to this machine, and never else. */
+/* A client's credentials. The token file is reread for each connection, so a new token needs no
+ * restart. The token is sent only over TLS or to a loopback address.
+ */
 #include "client/client_internal.h"
 
 #include "base/memory.h"
@@ -54,9 +55,9 @@ int vxc_identity_check_transport(struct vxc_client *client)
     return 0;
 }
 
-/* ---- changes ---- */
+/* ---- change detection ---- */
 
-/* Mixes the identity, size and times of a regular file into the stamp, by the prime of FNV-1a. */
+/* Mixes the inode, size and change time of a regular file into the hash, with the FNV-1a prime. */
 static uint64_t stamp_file(uint64_t stamp, const char *path)
 {
     struct stat s;
@@ -73,7 +74,7 @@ static uint64_t stamp_file(uint64_t stamp, const char *path)
     return stamp;
 }
 
-/* It differs once per change, also for files that cannot be used. */
+/* The result changes whenever a credential file does, even an unusable one. */
 static uint64_t stamp_credentials(const struct vxc_client *client)
 {
     static const char *const names[] = {"tls.crt", "tls.key"};

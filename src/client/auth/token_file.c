@@ -17,7 +17,7 @@
 #define REMEDY       "an operator can issue a token with vxc user set NAME --token-out FILE"
 
 struct contents {
-    char text[VXC_TOKEN_FILE_SIZE_MAX + 2]; /* one byte too many, and a NUL */
+    char text[VXC_TOKEN_FILE_SIZE_MAX + 2]; /* one extra byte to detect excess, and a NUL */
     size_t size;
     bool from_pipe;
 };
@@ -80,7 +80,7 @@ static int read_file(const char *path, struct contents *contents, struct vxc_err
     }
     contents->from_pipe = fstat(fd, &status) == 0 && is_pipe(&status);
     rv = read_contents(fd, contents, err);
-    (void)close(fd); /* it was only read */
+    (void)close(fd);
     return rv;
 }
 

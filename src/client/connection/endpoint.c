@@ -55,13 +55,13 @@ int vxc_address_connect(const union vxc_address *address, const char *port)
     if (fd < 0) {
         return -1;
     }
-    /* Small requests must not wait for each other; without it all still works. */
+    /* Avoids delaying small requests. A failure only costs latency. */
     (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof one);
     if (connect(fd, &to.any, size) == 0 || errno == EINPROGRESS) {
         return fd;
     }
     const int saved = errno;
-    (void)close(fd); /* nothing was sent through it */
+    (void)close(fd);
     errno = saved;
     return -1;
 }
@@ -94,7 +94,8 @@ int vxc_connect_result(int fd, int timeout_ms)
     return getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &size) != 0 ? errno : error;
 }
 
-/* The first address that accepts; with a single one nobody waits for that. */
+/* Connects to the first address that accepts. With a single address, it does not wait for the
+ * result. */
 static int connect_to_any(const struct vxc_addresses *addresses, const char *port)
 {
     int reason = 0;
@@ -108,21 +109,21 @@ static int connect_to_any(const struct vxc_addresses *addresses, const char *por
             return fd;
         }
         if (fd >= 0) {
-            (void)close(fd); /* nothing was sent through it */
+            (void)close(fd);
         }
     }
     errno = reason == EINPROGRESS ? ETIMEDOUT : reason;
     return -1;
 }
 
-/* With the look-up under way or over. */
+/* Waits for a started lookup, and releases it. */
 static int wait_for_name(struct vxc_lookup *lookup, struct vxc_addresses *addresses,
                          struct vxc_error *err)
 {
     struct pollfd poller = {.fd = lookup->fd, .events = POLLIN};
 
     if (!vxc_lookup_is_over(lookup) && poll(&poller, 1, VXC_LOOKUP_WAIT_MS) == 0) {
-        (void)vxc_lookup_end(lookup, NULL, NULL); /* whatever it would have found */
+        (void)vxc_lookup_end(lookup, NULL, NULL); /* discards the result */
         return vxc_error_set(err, VXC_EADDRESS, "host name lookup timed out");
     }
     return vxc_lookup_end(lookup, addresses, err);

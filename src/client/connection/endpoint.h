@@ -1,4 +1,4 @@
-/* Endpoints (base/text/endpoint.h), several with commas between, and how to get there. */
+/* Parses lists of endpoints (base/text/endpoint.h) and opens TCP connections to them. */
 #ifndef VXC_CLIENT_CONNECTION_ENDPOINT_H
 #define VXC_CLIENT_CONNECTION_ENDPOINT_H
 
@@ -9,23 +9,22 @@
 #include <stddef.h>
 #include <sys/socket.h>
 
-#define VXC_ENDPOINTS_MAX 16u /* of one client */
+#define VXC_ENDPOINTS_MAX 16u /* per client */
 
-/* Reads a list of endpoints. Blanks around its parts mean nothing. VXC_EADDRESS says which part is
- * wrong. */
+/* Parses a comma-separated list, ignoring blanks around items. VXC_EADDRESS names the invalid
+ * item. */
 int vxc_endpoints_parse(const char *text, struct vxc_endpoint *endpoints, size_t *count,
                         struct vxc_error *err);
 
-/* Begins a non-blocking connection; poll it for POLLOUT. -1: errno says why not. */
+/* Starts a non-blocking connect. Returns the socket, to poll for POLLOUT, or -1 with errno set. */
 int vxc_address_connect(const union vxc_address *address, const char *port);
-/* Waits so many ms for the connection. Returns 0, an errno, or EINPROGRESS when it is still under
- * way. */
+/* Waits up to timeout_ms for the connect. Returns 0, an errno, or EINPROGRESS if it is
+ * unfinished. */
 int vxc_connect_result(int fd, int timeout_ms);
-/* True when the socket is connected to a loopback address. */
 bool vxc_socket_is_loopback(int fd);
 
-/* Connects, for programs that may wait: looks the name up and tries its addresses one after the
- * other. Gives a non-blocking connection; poll it for POLLOUT. VXC_EADDRESS, VXC_ECLOSED. */
+/* Resolves the name and tries its addresses in order; may block. *fd is non-blocking; poll it for
+ * POLLOUT. VXC_EADDRESS, VXC_ECLOSED. */
 int vxc_endpoint_connect(const struct vxc_endpoint *endpoint, int *fd, struct vxc_error *err);
 
 #define VXC_ENDPOINT_TEXT_SIZE (VXC_ENDPOINT_HOST_MAX + 10) /* brackets, colon, port and NUL */

@@ -10,7 +10,7 @@
 
 #define VXC_EPOCHS_ID_SIZE 16u /* bytes of a cluster id */
 
-/* All zeros: nothing has been seen. */
+/* All zeros is the empty table. */
 struct vxc_epochs {
     struct vxc_cluster_epoch {
         uint8_t cluster_id[VXC_EPOCHS_ID_SIZE];

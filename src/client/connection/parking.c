@@ -1,8 +1,9 @@
 /* Parking: a client keeps a connection that it has abandoned open until its session is resumed.
  *
  * The server cannot distinguish a client that closes its connection from one that was killed, and
- * starts the grace period for both. A parked connection is only checked for its end, by a timer,
- * because an application's event loop polls one descriptor. */
+ * starts the grace period for both. A timer checks whether parked connections were closed, because
+ * an application's event loop polls one descriptor.
+ */
 #define _GNU_SOURCE /* POLLRDHUP */
 #include "client/client_internal.h"
 
@@ -19,7 +20,7 @@ static void reset_on_close(int fd)
 {
     const struct linger immediately = {.l_onoff = 1, .l_linger = 0};
 
-    (void)setsockopt(fd, SOL_SOCKET, SO_LINGER, &immediately, sizeof immediately); /* optional */
+    (void)setsockopt(fd, SOL_SOCKET, SO_LINGER, &immediately, sizeof immediately); /* best effort */
 }
 
 static bool has_ended(int fd)
@@ -39,8 +40,8 @@ static void discard_input(int fd)
     }
 }
 
-/* The earliest time at which the other side closed it. That may have happened long ago if this
- * process was paused, but neither before it was last seen open nor before its last packet. */
+/* The earliest time at which the server can have closed the connection: not before it was last seen
+ * open, nor before its last packet. That may be long ago if this process was paused. */
 static uint64_t end_ms(struct vxc_client *client, int fd, uint64_t seen_open_ms)
 {
     const uint64_t now_ms = vxc_client_now_ms(client);
@@ -56,7 +57,7 @@ static uint64_t end_ms(struct vxc_client *client, int fd, uint64_t seen_open_ms)
 
 static void close_at(struct vxc_parking *parking, size_t index)
 {
-    (void)close(parking->fds[index]); /* its output is not needed */
+    (void)close(parking->fds[index]);
     parking->count--;
     memmove(&parking->fds[index], &parking->fds[index + 1],
             (parking->count - index) * sizeof parking->fds[0]);

@@ -18,7 +18,7 @@ enum { LOOKUP_POLL_MS = 20 };
 static void close_socket(int fd)
 {
     if (fd >= 0) {
-        (void)close(fd); /* it has carried nothing */
+        (void)close(fd);
     }
 }
 
@@ -32,7 +32,7 @@ void vxc_path_check_stop(struct vxc_client *client)
     struct vxc_path_check *check = &client->path_check;
 
     if (check->state == VXC_PATH_RESOLVING) {
-        (void)vxc_lookup_end(&check->lookup, NULL, NULL); /* the result is not needed */
+        (void)vxc_lookup_end(&check->lookup, NULL, NULL); /* discards the result */
     } else if (check->state == VXC_PATH_CONNECTING) {
         close_socket(check->primary_fd);
         close_socket(check->witness_fd);

@@ -1,5 +1,6 @@
-/* For tools that open a client of their own to each address in a member list. Such an address was
- * learned, although that client gets it as an endpoint, so it must lead to the same cluster. */
+/* Pins a client to one cluster, for tools that open a client to each address in a member list. Such
+ * an address is passed as an endpoint but was learned, so it must lead to the same cluster.
+ */
 #ifndef VXC_CLIENT_CONNECTION_PIN_H
 #define VXC_CLIENT_CONNECTION_PIN_H
 
@@ -10,7 +11,7 @@ struct vxc_cluster_pin {
     uint8_t id[VXC_ROUTER_CLUSTER_ID_SIZE]; /* zeros: not known */
 };
 
-/* The cluster that the client's endpoints led to last. */
+/* Gets the cluster id that the client's endpoints reported last. */
 void vxc_client_cluster_id(struct vxc_client *client, struct vxc_cluster_pin *pin);
 /* Makes the client reject nodes of other clusters. Call it before the first request. */
 void vxc_client_pin(struct vxc_client *client, const struct vxc_cluster_pin *pin);

@@ -1,19 +1,20 @@
-/* Scouts: parallel connections that find the primary while a site is silent.
+/* Probes: parallel connections that find the primary while a site is silent.
  *
  * A client tries one address at a time, and each silent address costs a timeout. A lost site has
- * several, and the client must keep retrying them, because it cannot tell a lost site from a
- * partition. So it also opens a scout to every other address. A scout is an internal client that
+ * several, and the client must keep retrying them, because it cannot distinguish a lost site from a
+ * partition. So it also opens a probe to every other address. A probe is an internal client that
  * only repeats its hello.
  *
- * Scouts have two effects. A higher epoch is recorded, which ends a connection in a lower one. A
+ * Probes have two effects. A higher epoch is recorded, which closes a connection in a lower one. A
  * usable node replaces the current connection attempt. The client then connects and verifies that
  * node as usual.
  *
  * They are driven by a timer, because an application's event loop polls only one descriptor.
  *
- * An overloaded cluster causes timeouts too, and the scouts' TLS handshakes would add to its load.
+ * An overloaded cluster causes timeouts too, and the probes' TLS handshakes would add to its load.
  * So they start only if the cluster is known to use sites, and not because of a node that accepts a
- * connection but is slow to complete the handshake. */
+ * connection but is slow to complete the handshake.
+ */
 #include "client/client_internal.h"
 
 #include <stdatomic.h>
@@ -52,7 +53,7 @@ void vxc_probes_on_disconnect(struct vxc_client *client, int why)
     }
 }
 
-/* When the silence of an established connection starts the scouts. */
+/* When to start the probes if the established connection stays silent. */
 static uint64_t start_ms(const struct vxc_client *client)
 {
     const uint64_t silent_ms = vxc_core_silent_since_ms(client->core);
@@ -78,7 +79,7 @@ static bool has_scout(const struct vxc_probes *scouts, const struct vxc_endpoint
     return false;
 }
 
-/* Without a scout, the client still tries that address itself. */
+/* On failure, the client still tries that address itself. */
 static void add_scout(struct vxc_client *client, const struct vxc_endpoint *endpoint)
 {
     struct vxc_probes *scouts = &client->scouts;
@@ -110,7 +111,7 @@ static void add_scouts(struct vxc_client *client)
 
 /* ---- reports ---- */
 
-/* Takes the scout's new hello reply. Returns true if the client can use that node. */
+/* Processes the probe's new hello reply. Returns true if the client can use that node. */
 static bool take_report(struct vxc_client *client, const struct vxc_client *scout)
 {
     const struct vxc_server *server = vxc_core_server(scout->core);
@@ -128,7 +129,7 @@ static bool take_report(struct vxc_client *client, const struct vxc_client *scou
            !(vxc_core_needs_primary(client->core) || vxc_core_is_searching(client->core));
 }
 
-/* Returns true if the scout has found a node that the client can use. */
+/* Returns true if the probe has found a usable node. */
 static bool drive_scout(struct vxc_client *client, size_t index, uint64_t now_ms)
 {
     struct vxc_client *scout = client->scouts.list[index];
@@ -136,10 +137,10 @@ static bool drive_scout(struct vxc_client *client, size_t index, uint64_t now_ms
 
     if (vxc_router_is_slowed(&client->router, now_ms) &&
         now_ms < *reported_ms + 2 * VXC_CLIENT_PROBE_HELLO_MS) {
-        return false; /* its next hello waits too */
+        return false; /* also delays the probe's next hello */
     }
     scout->router.attempt_ms_max = vxc_router_probe_attempt_ms(&client->router, &scout->router);
-    (void)vxc_client_dispatch(scout); /* it has no callbacks to count */
+    (void)vxc_client_dispatch(scout); /* a probe has no callbacks */
     if (!vxc_core_take_report(scout->core)) {
         return false;
     }

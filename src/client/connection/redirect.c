@@ -33,7 +33,7 @@ void vxc_redirect_failed(struct vxc_redirect *redirect, const struct vxc_endpoin
                          const char *reason)
 {
     if (vxc_endpoints_equal(at, &redirect->follower)) {
-        vxc_redirect_clear(redirect); /* its information is out of date */
+        vxc_redirect_clear(redirect); /* the follower's redirect may be outdated */
     } else if (vxc_endpoints_equal(at, &redirect->primary)) {
         (void)snprintf(redirect->failure, sizeof redirect->failure, "%s", reason);
     }

@@ -5,7 +5,7 @@
 
 #include "client/connection/endpoint.h"
 
-#define VXC_REDIRECT_FAILURE_SIZE 160u /* bytes with NUL; leaves room for the remedy in an error */
+#define VXC_REDIRECT_FAILURE_SIZE 160u /* bytes with NUL; leaves space for the remedy in an error */
 
 /* All zeros: no node currently names a primary. */
 struct vxc_redirect {
@@ -13,10 +13,11 @@ struct vxc_redirect {
     char failure[VXC_REDIRECT_FAILURE_SIZE]; /* "": not known to be unreachable */
 };
 
-/* The node at `from` is not the primary. `named` is NULL if it knows of none. */
+/* Records that the node at `from` is not the primary. `named` is the primary that it knows, or
+ * NULL. */
 void vxc_redirect_refused(struct vxc_redirect *redirect, const struct vxc_endpoint *from,
                           const struct vxc_endpoint *named);
-/* No usable connection could be made to this endpoint. */
+/* Records that no usable connection could be made to this endpoint. */
 void vxc_redirect_failed(struct vxc_redirect *redirect, const struct vxc_endpoint *at,
                          const char *reason);
 void vxc_redirect_clear(struct vxc_redirect *redirect);

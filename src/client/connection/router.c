@@ -26,9 +26,9 @@ int vxc_router_init(struct vxc_router *router, const char *endpoints, bool fixed
     return 0;
 }
 
-/* ---- the list ---- */
+/* ---- the endpoint list ---- */
 
-/* Its index, or `count`. */
+/* Returns the index, or router->count if not found. */
 static size_t find(const struct vxc_router *router, const struct vxc_endpoint *endpoint)
 {
     size_t i = 0;
@@ -39,7 +39,7 @@ static size_t find(const struct vxc_router *router, const struct vxc_endpoint *e
     return i;
 }
 
-/* Its index, found or added; `count` when there is no room for it. */
+/* Returns the index, or router->count if the endpoint cannot be added. */
 static size_t find_or_add(struct vxc_router *router, const struct vxc_endpoint *endpoint)
 {
     const size_t i = find(router, endpoint);
@@ -53,7 +53,7 @@ static size_t find_or_add(struct vxc_router *router, const struct vxc_endpoint *
     return i;
 }
 
-/* An address that a server sent. */
+/* Parses an address that a server sent. */
 static bool read_address(struct vxc_slice address, struct vxc_endpoint *endpoint)
 {
     struct vxc_endpoint list[VXC_ENDPOINTS_MAX];
@@ -86,7 +86,7 @@ static bool is_among(const struct vxc_endpoint *endpoint, const struct vxc_slice
     return false;
 }
 
-/* Is this the address of a configured endpoint other than the current one? */
+/* Whether this is the address of a configured endpoint other than the current one. */
 static bool names_other_endpoint(const struct vxc_router *router, const char *address)
 {
     struct vxc_endpoint named;
@@ -105,7 +105,7 @@ void vxc_router_learn(struct vxc_router *router, const struct vxc_slice *address
     if (router->fixed) {
         return;
     }
-    /* Where we are is kept in any case: there is a connection to it. */
+    /* Always keep the current endpoint, because it has a connection. */
     for (size_t i = router->given_count; i < router->count; i++) {
         if (i != router->at && !is_among(&router->places[i].endpoint, addresses, count)) {
             continue;
@@ -117,7 +117,7 @@ void vxc_router_learn(struct vxc_router *router, const struct vxc_slice *address
     router->at = at;
     for (size_t i = 0; i < count; i++) {
         if (read_address(addresses[i], &endpoint)) {
-            (void)find_or_add(router, &endpoint); /* without room it is passed over */
+            (void)find_or_add(router, &endpoint); /* skipped if the list is full */
         }
     }
 }
@@ -175,11 +175,11 @@ void vxc_router_add(struct vxc_router *router, const char *address)
     struct vxc_endpoint endpoint;
 
     if (read_address(vxc_slice_of_string(address), &endpoint)) {
-        (void)find_or_add(router, &endpoint); /* a full list stays as it is */
+        (void)find_or_add(router, &endpoint); /* skipped if the list is full */
     }
 }
 
-/* ---- where and when ---- */
+/* ---- next endpoint and timeouts ---- */
 
 const struct vxc_endpoint *vxc_router_place(const struct vxc_router *router)
 {
@@ -203,7 +203,7 @@ static uint64_t grown_timeout_ms(const struct vxc_router *router, uint64_t first
                              router->places[router->at].failures);
 }
 
-/* The limit, doubled by each failure of the place, if there is something else to be tried. */
+/* Doubles limit_ms for each failure of the endpoint. Without an alternative, uses the maximum. */
 static uint64_t patience_ms(const struct vxc_router *router, uint64_t limit_ms, bool has_others)
 {
     limit_ms = grown_timeout_ms(router, limit_ms);
@@ -259,7 +259,7 @@ static uint32_t next_random(struct vxc_router *router)
     return router->random >> 8;
 }
 
-/* From min to max. Spreads the clients of a node that has ended, guards nothing. */
+/* A number from min to max, for jitter. Not cryptographically secure. */
 static uint64_t chance(struct vxc_router *router, uint64_t min, uint64_t max)
 {
     return min + next_random(router) % (max - min + 1);
@@ -283,7 +283,7 @@ static bool is_preferred(const struct vxc_router *router, size_t at, size_t best
                                     : router->places[at].due_ms < router->places[best].due_ms;
 }
 
-/* The place whose time comes first, beginning behind the present one. */
+/* Selects the endpoint that is due first, scanning from the one after the current. */
 static void choose(struct vxc_router *router, uint64_t now_ms)
 {
     uint64_t best_ms = UINT64_MAX;
@@ -338,7 +338,7 @@ void vxc_router_note_reachable(struct vxc_router *router, bool is_reachable)
     }
 }
 
-/* Later places are preferred, because a configured one may be another name of the primary. */
+/* Later endpoints are preferred, because a configured one may be another name of the primary. */
 const struct vxc_endpoint *vxc_router_witness(const struct vxc_router *router)
 {
     const struct vxc_router_place *best = NULL;
@@ -382,7 +382,7 @@ int vxc_router_verify(struct vxc_router *router, const uint8_t *cluster_id, stru
         return 0;
     }
     if (!is_set && router->at < router->given_count) {
-        return 0; /* it says nothing about the cluster */
+        return 0; /* the node has no cluster id yet */
     }
     if (vxc_router_is_learned(router)) {
         return vxc_error_set(err, VXC_EFOREIGN, "this address was learned from the cluster, but %s",
@@ -469,7 +469,7 @@ void vxc_router_pin(struct vxc_router *router, const uint8_t *cluster_id)
     }
 }
 
-/* ---- what became of it ---- */
+/* ---- outcome of an attempt ---- */
 
 void vxc_router_begin(struct vxc_router *router)
 {
@@ -512,7 +512,7 @@ void vxc_router_failed(struct vxc_router *router, uint64_t now_ms, bool silent)
         router->is_scout ? VXC_CLIENT_PROBE_HELLO_MS : VXC_CLIENT_RECONNECT_MS_MIN;
     uint64_t delay_ms = vxc_backoff_delay(first_ms, VXC_CLIENT_RECONNECT_MS_MAX, place->failures);
 
-    /* Where nobody answers, the next attempt costs time again: the others come first. */
+    /* A silent endpoint is likely to cost another timeout, so try the others first. */
     if (silent && vxc_router_has_others(router)) {
         delay_ms = VXC_CLIENT_RECONNECT_MS_MAX;
     }
@@ -540,11 +540,11 @@ void vxc_router_postponed(struct vxc_router *router, uint64_t now_ms)
     struct vxc_router_place *place = &router->places[router->at];
 
     place->failures = 0;
-    place->turn++; /* behind its name there may be another node */
+    place->turn++; /* its name may also resolve to another node */
     place->due_ms = now_ms + search_delay_ms(router, now_ms);
 }
 
-/* The primary answered, but cannot serve yet. */
+/* Whether the error means that the primary responded but cannot serve yet. */
 static bool is_temporary(int why)
 {
     return why == VXC_EBUSY || why == VXC_ENOQUORUM || why == VXC_EUNKNOWN || why == VXC_ENOSPC ||
@@ -601,7 +601,7 @@ void vxc_router_refused(struct vxc_router *router, uint64_t now_ms, const char *
     choose(router, now_ms);
 }
 
-/* ---- shortcuts ---- */
+/* ---- explicit selection ---- */
 
 void vxc_router_go(struct vxc_router *router, const struct vxc_endpoint *endpoint)
 {

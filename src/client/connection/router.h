@@ -1,23 +1,21 @@
-/* Where to connect, and when: the endpoints that were given, the members that were learned, and
- * what became of each attempt. No I/O, no clock.
+/* Chooses which endpoint a client connects to, and when, from the configured endpoints, the learned
+ * member addresses and the outcome of each attempt. No I/O, no clock.
  *
- *     at a place ── failed ──→ the next place; this one again after a growing, jittered delay
- *         │
- *         ├── refused, names another ──→ that one at once, unless it failed or refused a moment ago
- *         ├── refused ──→ the next place; this one again in 10 to 100 ms, for an election
- *         └── found ──→ all is forgotten
+ *     failed       next endpoint; retry this one after a growing, jittered delay
+ *     redirected   the named endpoint immediately, unless it has just failed or refused
+ *     refused      next endpoint; retry this one in 10 to 100 ms, as an election may be running
+ *     found        reset the backoff
  *
- * Each place has a time before which it is not tried. The next place is the one whose time comes
- * first; of equal ones, the one that follows in the list. So everything that can be tried now is
- * tried now, and nothing is tried without a pause. Two nodes that name each other lead nobody in a
- * circle, because a node that has just refused is not believed to be the primary.
+ * Each endpoint has a time before which it is not tried. The router picks the earliest, and breaks
+ * ties in list order. Two nodes that name each other cause no busy loop, because a redirect to a
+ * node that has just refused is not followed immediately.
  *
- * The given endpoints define which cluster the client belongs to. A learned address is used only if
- * the node there has the cluster id that a given endpoint reported last. When that id changes, all
- * learned addresses are forgotten. Within a cluster, a node in a lower epoch than the highest one
- * seen counts as failed.
+ * The configured endpoints define which cluster the client belongs to. A learned address is used
+ * only if its node has the cluster id that a configured endpoint reported last. When that id
+ * changes, all learned addresses are forgotten. Within a cluster, a node in a lower epoch than the
+ * highest one seen counts as failed.
  *
- * Trying a place again needs no new connection if the driver has kept the last one (search_pool.c).
+ * A retry reuses the previous connection if the driver has pooled it (search_pool.c).
  */
 #ifndef VXC_CLIENT_CONNECTION_ROUTER_H
 #define VXC_CLIENT_CONNECTION_ROUTER_H
@@ -37,97 +35,95 @@
 
 struct vxc_router_place {
     struct vxc_endpoint endpoint;
-    unsigned failures; /* in a row */
-    unsigned turn; /* which of its addresses comes first: another one after each that did not do */
-    uint64_t due_ms; /* not to be tried before */
-    bool bars;       /* it did not take this client at the last attempt */
-    bool is_queued;  /* the TLS handshake of the last attempt still waits there */
-    bool remote;     /* in another site than the node that sent the member list */
+    unsigned failures; /* consecutive */
+    unsigned turn;     /* selects the resolved address to try first; advances on failure */
+    uint64_t due_ms;   /* earliest time of the next attempt */
+    bool bars;         /* the last attempt was rejected for the client's configuration */
+    bool is_queued;    /* the last attempt's TLS handshake is still queued at the node */
+    bool remote;       /* in another site than the node that sent the member list */
 };
 
 enum vxc_layout { VXC_LAYOUT_UNKNOWN, VXC_LAYOUT_ONE_SITE, VXC_LAYOUT_SITES };
 
 struct vxc_router {
-    struct vxc_router_place places[VXC_ROUTER_PLACES_MAX]; /* given ones first, then learned ones */
+    struct vxc_router_place places[VXC_ROUTER_PLACES_MAX]; /* configured, then learned */
     size_t given_count;
     size_t count;
-    size_t at;                /* the place of the connection, or of the next one */
-    bool fixed;               /* only those that were given; may be set at any time */
-    bool is_scout;            /* of a scout (probe.c), which has only one place */
-    uint64_t search_began_ms; /* 0: a primary was found last */
-    uint64_t attempt_ms_max;  /* limits each timeout below; may be set at any time; 0 = none */
+    size_t at;                /* index of the endpoint in use, or to try next */
+    bool fixed;               /* use only configured endpoints; may be set at any time */
+    bool is_scout;            /* belongs to a probe (probe.c), and has one endpoint */
+    uint64_t search_began_ms; /* 0 = not searching for a primary */
+    uint64_t attempt_ms_max;  /* caps each timeout; may be set at any time; 0 = none */
     uint32_t random;
     uint8_t cluster_id[VXC_ROUTER_CLUSTER_ID_SIZE]; /* zeros: not known yet */
-    bool pinned; /* the given endpoints were learned by another client, and cannot change the id */
+    bool pinned; /* another client learned the configured endpoints, so they cannot change the id */
     struct vxc_redirect redirect;
     bool is_direct; /* members are reached at their own addresses, not only through a proxy */
     struct {
         struct vxc_endpoint endpoint;
         uint64_t term;
         bool is_unreachable; /* the last attempt in this term got no connection */
-    } primary;               /* as the last hello reply that knew one has named it */
+    } primary;               /* from the last hello reply that named a primary */
 
     struct vxc_epochs epochs;
-    struct vxc_endpoint outdated; /* the last node that responded was here, … */
-    uint64_t outdated_epoch;      /* … in this lower epoch; 0: it was usable */
+    struct vxc_endpoint outdated; /* the last node that responded, if its epoch is outdated */
+    uint64_t outdated_epoch;      /* that node's epoch; 0 = it was usable */
     bool has_members;             /* a member list of this cluster has arrived */
     enum vxc_layout layout;       /* from the last member list, or guessed from a hello reply */
-    bool has_nearby;              /* the site of the node that sent it has other members */
-    bool was_found;               /* the current place has served */
-    uint64_t nearby_until_ms;     /* remote places wait until then, unless they are named */
-    bool returning;               /* the next place is the first one */
+    bool has_nearby;              /* the member list's sender has other members in its site */
+    bool was_found;               /* the current endpoint has served the client */
+    uint64_t nearby_until_ms;     /* until then, other sites are tried only after a redirect */
+    bool returning;               /* the next attempt goes to the first endpoint */
 };
 
-/* Reads the endpoints. fixed: nothing is learned, and a named place is followed only if it was
- * given. VXC_EADDRESS. */
+/* Parses the endpoints. With `fixed`, no addresses are learned, and redirects are followed only to
+ * configured endpoints. VXC_EADDRESS. */
 int vxc_router_init(struct vxc_router *router, const char *endpoints, bool fixed,
                     uint32_t random_seed, struct vxc_error *err);
 
-/* ---- where and when ---- */
+/* ---- next endpoint and timeouts ---- */
 
 const struct vxc_endpoint *vxc_router_place(const struct vxc_router *router);
-uint64_t vxc_router_due_ms(const struct vxc_router *router); /* connect there then */
-/* How long to wait for that connection; less if this is not the last address of the place. */
+uint64_t vxc_router_due_ms(const struct vxc_router *router); /* earliest time to connect */
+/* The connect timeout. It is shorter if other addresses or endpoints remain. */
 uint64_t vxc_router_connect_ms(const struct vxc_router *router, bool is_last);
-/* How long to wait for its name, and for the answer to the hello. is_silent: the last look-up had
- * no answer. */
+/* The timeouts for the DNS lookup and for the hello reply. */
 uint64_t vxc_router_lookup_ms(const struct vxc_router *router, bool is_silent);
 uint64_t vxc_router_hello_ms(const struct vxc_router *router, bool is_last);
-/* The attempt_ms_max for the router of a scout. The client's own limit applies too. */
+/* The attempt_ms_max for the router of a probe. The client's own limit applies too. */
 uint64_t vxc_router_probe_attempt_ms(const struct vxc_router *router,
                                      const struct vxc_router *scout);
-/* Which address of the place to try first, of so many. */
+/* The index of the resolved address to try first. */
 size_t vxc_router_turn(const struct vxc_router *router, size_t addresses);
 /* Whether the search has taken so long that the nodes are polled less often. */
 bool vxc_router_is_slowed(const struct vxc_router *router, uint64_t now_ms);
-/* Is there another place to go to? */
 bool vxc_router_has_others(const struct vxc_router *router);
 
-/* May a connection to the current place be kept for the next attempt? `primary` is the address that
- * the node has named, "" if none, or NULL if its TLS handshake has timed out. */
+/* Whether the connection to the current endpoint may be pooled. `primary` is the address that the
+ * node has named, "" if none, or NULL if its TLS handshake has timed out. */
 bool vxc_router_may_keep(const struct vxc_router *router, const char *primary, uint64_t opened_ms,
                          uint64_t now_ms);
 
 /* ---- an unreachable primary ---- */
 
-/* The primary's address, which may be empty, and the term in a hello reply. */
+/* Records the primary's address, which may be empty, and the term from a hello reply. */
 void vxc_router_note_primary(struct vxc_router *router, struct vxc_slice address, uint64_t term);
-/* Whether the current place accepts connections. Call it before vxc_router_ended(). */
+/* Records whether the current endpoint accepts connections. Call it before
+ * vxc_router_on_disconnect(). */
 void vxc_router_note_reachable(struct vxc_router *router, bool is_reachable);
 /* Another member, with which to compare the path to the primary; NULL: there is none. */
 const struct vxc_endpoint *vxc_router_witness(const struct vxc_router *router);
-/* The term to report in a hello; 0: none. */
+/* The term of an unreachable primary, to report in a hello; 0 = none. */
 uint64_t vxc_router_unreachable_term(const struct vxc_router *router);
 
 /* ---- cluster identity ---- */
 
-/* Whether the address of the current place came from a server rather than from the user. */
+/* Whether the current endpoint came from a server rather than from the user. */
 bool vxc_router_is_learned(const struct vxc_router *router);
-/* Checks the cluster id in a hello reply from the current place. VXC_EFOREIGN: the node must not be
- * used. */
+/* Checks the cluster id in a hello reply. VXC_EFOREIGN: the node must not be used. */
 int vxc_router_verify(struct vxc_router *router, const uint8_t *cluster_id, struct vxc_error *err);
-/* Checks the epoch as well, and records it. VXC_ECONFLICT: the node is in a lower epoch than one
- * seen before, and must not be used. */
+/* Checks the cluster id and the epoch, and records the epoch. VXC_ECONFLICT: the node is in a lower
+ * epoch than one seen before, and must not be used. */
 int vxc_router_accept(struct vxc_router *router, const uint8_t *cluster_id, uint64_t epoch,
                       struct vxc_error *err);
 /* The highest epoch seen in the current cluster; 0: none yet. */
@@ -136,57 +132,59 @@ uint64_t vxc_router_epoch(const struct vxc_router *router);
 void vxc_router_note_epoch(struct vxc_router *router, uint64_t epoch);
 /* Sets VXC_ENOTPRIMARY and returns true if the last node that responded is in a lower epoch. */
 bool vxc_router_is_outdated(const struct vxc_router *router, struct vxc_error *err);
-/* Treats the given endpoints as learned from this cluster. An id of zeros changes nothing. */
+/* Treats the configured endpoints as learned from this cluster. An id of zeros changes nothing. */
 void vxc_router_pin(struct vxc_router *router, const uint8_t *cluster_id);
 /* A node that has no state yet reports an id of zeros. */
 bool vxc_cluster_id_is_set(const uint8_t *cluster_id);
 
-/* ---- what became of it ---- */
+/* ---- outcome of an attempt ---- */
 
-/* An attempt to connect to the place begins. */
 void vxc_router_begin(struct vxc_router *router);
-/* The node there takes no client like this one, which only its user can mend. True: nor does any
- * other place. One of the functions below is called too. */
+/* Records a rejection that only a configuration change can fix. Returns true if all endpoints have
+ * rejected the client. The disconnect must be reported too. */
 bool vxc_router_barred(struct vxc_router *router);
-/* The attempt has timed out, but its handshake is kept. If it is at the primary, the client only
- * confirms that with the node that named it, and returns. Call it before vxc_router_ended(). */
+/* Records that the attempt timed out but its TLS handshake was pooled. If that node is the primary,
+ * the client confirms the redirect and returns to it. Call it before vxc_router_on_disconnect(). */
 void vxc_router_queued(struct vxc_router *router);
-/* The node at this place is the primary and serves. */
+/* Resets the backoff, because the current node serves the client. */
 void vxc_router_found(struct vxc_router *router);
-/* The place could not be reached, the connection broke, or (silent) no answer came in time. */
+/* Backs off after a failed connect, a broken connection or a timeout. */
 void vxc_router_failed(struct vxc_router *router, uint64_t now_ms, bool silent);
-/* The node there is not the primary, and says who is: "host:port", "" = it does not know. */
+/* Moves on from a node that is not the primary. `primary` is the "host:port" that it named, or
+ * "". */
 void vxc_router_refused(struct vxc_router *router, uint64_t now_ms, const char *primary);
-/* The node there will serve soon; it is asked again. */
+/* Schedules an early retry of a node that cannot serve yet. */
 void vxc_router_postponed(struct vxc_router *router, uint64_t now_ms);
-/* Calls one of the three above, by the code with which the connection ended; `primary` as for
- * refused. */
+/* Treats the attempt as failed, refused or postponed, depending on the error code `why`. */
 void vxc_router_ended(struct vxc_router *router, uint64_t now_ms, int why, const char *primary);
-/* Records why the connection ended, for router->redirect. Call it before vxc_router_ended(). */
+/* Records the reason for a disconnect in router->redirect. Call it before
+ * vxc_router_on_disconnect(). */
 void vxc_router_note_failure(struct vxc_router *router, int why, const char *reason);
-/* Replaces the learned places by these members. Addresses that cannot be read, and those for which
- * there is no room, are left out. */
+/* Replaces the learned endpoints with these members. Skips addresses that are invalid or do not
+ * fit. */
 void vxc_router_learn(struct vxc_router *router, const struct vxc_slice *addresses, size_t count);
-/* The same for the list of a follower, which may be outdated: addresses are dropped only to make
+/* Adds the members in a follower's list, which may be outdated. Drops addresses only to make
  * space. */
 void vxc_router_learn_more(struct vxc_router *router, const struct vxc_slice *addresses,
                            size_t count);
-/* Call it after either of them. remote[i]: that member is in another site than the node that
- * sent the list. A follower's list may be outdated, so it cannot reduce the layout to one site. */
+/* Call it after learning a member list. remote[i]: that member is in another site than the list's
+ * sender. A follower's list may be outdated, so it cannot reduce the layout to one site. */
 void vxc_router_learn_sites(struct vxc_router *router, const struct vxc_slice *addresses,
                             const bool *remote, size_t count, bool from_primary);
-/* The site in a hello reply. Until a member list arrives, a named site implies several sites. */
+/* Records the site in a hello reply. Until a member list arrives, a named site implies several
+ * sites. */
 void vxc_router_note_site(struct vxc_router *router, struct vxc_slice site);
 /* Learns one more "host:port", if it is valid and fits. */
 void vxc_router_add(struct vxc_router *router, const char *address);
 
-/* ---- shortcuts ---- */
+/* ---- explicit selection ---- */
 
-/* Without a connection: makes this endpoint the next place, without delay, if it is known. */
+/* Selects this endpoint for an immediate attempt, if it is in the list. Call it while
+ * disconnected. */
 void vxc_router_go(struct vxc_router *router, const struct vxc_endpoint *endpoint);
-/* Is the current place a fallback for stale reads, which prefer the first endpoint? */
+/* Whether the current endpoint is a fallback for stale reads, which prefer the first endpoint. */
 bool vxc_router_is_fallback(const struct vxc_router *router, bool is_primary);
-/* Makes the first endpoint the next place when the current connection is left. */
+/* Selects the first endpoint for the attempt after the next disconnect. */
 void vxc_router_return(struct vxc_router *router);
 
 #endif

@@ -1,11 +1,11 @@
-/* Connections that a client keeps while it searches for the primary.
+/* A pool of idle connections that a client keeps while it searches for the primary.
  *
- * The router asks the members in turn, so a partitioned or hung one cannot hold the client. The
- * connection to each stays open in between, and a search costs one TLS handshake per member however
- * long it takes. A handshake that the node has not answered yet is kept too, with its place in the
- * node's queue.
+ * The router tries the members in rotation, so a partitioned or hung one cannot block the client.
+ * Each connection stays open in between, so a search costs one TLS handshake per member however
+ * long it takes. An unanswered handshake is pooled too, and keeps its position in the node's queue.
  *
- * A kept connection has never carried a session, so closing it starts no grace period. */
+ * A pooled connection has never carried a session, so closing it starts no grace period.
+ */
 #include "client/client_internal.h"
 
 #include "tls/stream.h"
@@ -15,7 +15,7 @@
 
 static void close_connection(const struct vxc_kept_connection *connection)
 {
-    (void)close(connection->fd); /* no request is in flight */
+    (void)close(connection->fd);
     vxc_tls_stream_free(connection->stream);
 }
 
@@ -68,7 +68,7 @@ static bool is_wanted(const struct vxc_client *client, const struct vxc_kept_con
                                                  sizeof a->six.sin6_addr.s6_addr) == 0);
 }
 
-/* Input on an idle connection is usually its end. */
+/* Input on an idle connection usually means that the server has closed it. */
 static bool is_usable(const struct vxc_client *client, const struct vxc_kept_connection *connection)
 {
     struct pollfd input = {.fd = connection->fd, .events = POLLIN};

@@ -1,4 +1,4 @@
-/* The socket of a client: where to connect and when, reading, writing. */
+/* The socket of a client: connecting, disconnecting, reading and writing. */
 #include "client/client_internal.h"
 
 #include "base/minmax.h"
@@ -12,10 +12,10 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
-#define READS_PER_TURN  16 /* then deadlines and the caller get their turn */
+#define READS_PER_TURN  16 /* keeps reads from starving timers and the caller */
 #define PARTS_PER_WRITE 16
 
-/* ---- where and when ---- */
+/* ---- disconnecting ---- */
 
 static void go_on(struct vxc_client *client)
 {
@@ -27,11 +27,11 @@ static void go_on(struct vxc_client *client)
 void vxc_socket_close(struct vxc_client *client)
 {
     if (client->fd >= 0) {
-        (void)close(client->fd); /* nothing more is expected from it */
+        (void)close(client->fd);
         client->fd = -1;
     }
     if (client->looking_up) {
-        (void)vxc_lookup_end(&client->lookup, NULL, NULL); /* whatever it would have found */
+        (void)vxc_lookup_end(&client->lookup, NULL, NULL); /* discards the result */
     }
     vxc_client_tls_close(client);
     vxc_path_check_stop(client);
@@ -64,11 +64,11 @@ static enum vxc_failure_cause disconnect_cause(const struct vxc_client *client, 
                : VXC_FAILURE_OTHER;
 }
 
-/* Drops the connection, or what was to become one; where the next one goes follows from why. The
- * reason stays in client->error. */
+/* Drops the connection or attempt, whose failure client->error describes. `why` determines the next
+ * endpoint. */
 static void disconnect(struct vxc_client *client, int why)
 {
-    struct vxc_error reason = client->error; /* callbacks may bring another one */
+    struct vxc_error reason = client->error; /* callbacks may overwrite client->error */
     const uint64_t now_ms = vxc_client_now_ms(client);
     const bool denied_by_primary =
         why == VXC_EDENIED && !client->connecting && vxc_core_server(client->core)->primary;
@@ -84,10 +84,10 @@ static void disconnect(struct vxc_client *client, int why)
     }
     vxc_socket_close(client);
     client->addresses_left = 0;
-    /* However it ended: it had said that it is not the primary. */
+    /* A node that the client was leaving counts as not the primary, whatever the error. */
     why = vxc_core_is_leaving(client->core) ? VXC_ENOTPRIMARY : why;
     if (denied_by_primary) {
-        vxc_router_found(&client->router); /* the next attempt goes there again */
+        vxc_router_found(&client->router); /* retry the same node */
     } else {
         vxc_router_note_failure(&client->router, why, without_endpoint(client, reason.text));
         vxc_router_ended(&client->router, now_ms, why, vxc_core_primary_address(client->core));
@@ -108,7 +108,7 @@ static void disconnect_unreachable(struct vxc_client *client, int why, const cha
     disconnect_because(client, why, text);
 }
 
-/* The server refuses what only the user can mend: client->error says it. */
+/* Disconnects after the configuration error in client->error, which only the user can fix. */
 static void disconnect_refused(struct vxc_client *client, int why)
 {
     const bool by_all = vxc_router_barred(&client->router);
@@ -136,9 +136,9 @@ void vxc_socket_on_members(void *data, const struct vxc_slice *addresses, size_t
     vxc_core_set_others(client->core, vxc_router_has_others(&client->router));
 }
 
-/* ---- what arrives ---- */
+/* ---- input ---- */
 
-/* Replies and events for the core; false: the connection has ended. */
+/* Passes received bytes to the core. Returns false if the connection was dropped. */
 static bool take(struct vxc_client *client, struct vxc_slice bytes)
 {
     struct vxc_error err = {0};
@@ -176,7 +176,7 @@ static bool take(struct vxc_client *client, struct vxc_slice bytes)
     return true;
 }
 
-/* The same within TLS. */
+/* Decrypts received bytes for handle_input(). */
 static bool take_sealed(struct vxc_client *client, struct vxc_slice bytes)
 {
     struct vxc_slice opened;
@@ -196,12 +196,12 @@ static bool take_sealed(struct vxc_client *client, struct vxc_slice bytes)
     return true;
 }
 
-/* ---- getting there ----
+/* ---- connecting ----
  *
- *     no connection ── it is time ──→ its name is looked up ──→ its addresses are tried, one by one
+ *     disconnected -> DNS lookup -> connect to each address -> TLS handshake -> hello
  *
- * Between two descriptors there is a turn without one: a program that waits for them in a loop of
- * its own might take the next one for the last one, for it may well have the same number.
+ * A turn without a descriptor separates two descriptors. They often have the same number, so the
+ * application's event loop could otherwise miss the change.
  */
 
 static void go_on_soon(struct vxc_client *client)
@@ -227,7 +227,7 @@ static void begin_lookup(struct vxc_client *client)
     vxc_router_begin(&client->router);
     rv = vxc_lookup_begin(&client->lookup, vxc_router_place(&client->router)->host, &client->error);
     if (rv != 0) {
-        disconnect(client, VXC_ECLOSED); /* another place may need no look-up */
+        disconnect(client, VXC_ECLOSED); /* another endpoint may need no lookup */
         return;
     }
     client->looking_up = true;
@@ -244,8 +244,7 @@ static void finish_lookup(struct vxc_client *client)
     if (!vxc_lookup_is_over(&client->lookup)) {
         if (vxc_client_now_ms(client) >= client->connect_due_ms) {
             client->names_are_silent = true;
-            /* It goes on, and its answer is there when we come back: this place costs no more
-             * time. */
+            /* The lookup continues in the background, and the next attempt can use its result. */
             disconnect_because(client, VXC_ECLOSED, "host name lookup timed out");
         }
         return;
@@ -264,8 +263,8 @@ static void finish_lookup(struct vxc_client *client)
     }
 }
 
-/* A node that has just become the primary shakes hands with all clients of the old one: whoever
- * leaves too early comes again and again. */
+/* The timeout grows, because a new primary must handshake with all clients at once, and retries add
+ * to its load. */
 static uint64_t shake_ms(const struct vxc_client *client)
 {
     return vxc_backoff_delay(VXC_TLS_PATIENCE_MS_MIN, VXC_TLS_PATIENCE_MS_MAX, client->tls.slow);
@@ -277,7 +276,7 @@ static void await_handshake(struct vxc_client *client)
     client->connect_due_ms = vxc_client_now_ms(client) + shake_ms(client);
 }
 
-/* The next address, and those behind it when it fails at once. */
+/* Connects to the next address, skipping those that fail immediately. */
 static void begin_connect(struct vxc_client *client)
 {
     const struct vxc_endpoint *place = vxc_router_place(&client->router);
@@ -313,7 +312,8 @@ static void begin_connect(struct vxc_client *client)
                              vxc_router_connect_ms(&client->router, client->addresses_left == 0);
 }
 
-/* The node has yet to finish its side of a TLS handshake. A slow one is worth a longer wait. */
+/* With TLS, the node has yet to finish its side of the handshake, so a slow handshake extends the
+ * timeout. */
 static uint64_t hello_ms(const struct vxc_client *client)
 {
     const uint64_t ms = vxc_router_hello_ms(&client->router, client->addresses.count == 1);
@@ -325,7 +325,7 @@ static uint64_t hello_ms(const struct vxc_client *client)
                                                                     VXC_TLS_PATIENCE_MS_MAX));
 }
 
-/* The core may say hello. False: there is nothing to say it with, and the connection has ended. */
+/* Lets the core send its hello. Disconnects and returns false if the token must not be sent. */
 static bool arrive(struct vxc_client *client)
 {
     const int rv = vxc_identity_check_transport(client);
@@ -364,8 +364,7 @@ static void go_on_shaking(struct vxc_client *client)
     } else {
         client->tls.shaking = false;
         if (arrive(client)) {
-            (void)take_sealed(client,
-                              rest); /* nothing, of a node of ours: it waits for the hello */
+            (void)take_sealed(client, rest); /* normally empty */
         }
     }
 }
@@ -437,7 +436,7 @@ static void get_there(struct vxc_client *client)
         begin_connect(client);
     }
     if (client->connecting) {
-        finish_connect(client); /* on this machine it takes no time */
+        finish_connect(client); /* a loopback connect completes immediately */
     }
 }
 
@@ -449,7 +448,7 @@ const char *vxc_socket_waits_for(const struct vxc_client *client)
                                  : "";
 }
 
-/* ---- bytes ---- */
+/* ---- reading and writing ---- */
 
 static void read_socket(struct vxc_client *client)
 {
@@ -477,7 +476,7 @@ static void read_socket(struct vxc_client *client)
     }
 }
 
-/* 0, VXC_EBUSY: the rest has to wait; VXC_ECLOSED with errno set. */
+/* VXC_EBUSY: the socket is full. VXC_ECLOSED: see errno. */
 static int write_socket(struct vxc_client *client)
 {
     if (client->tls.stream != NULL) {
@@ -490,7 +489,7 @@ static int write_socket(struct vxc_client *client)
         const struct msghdr message = {.msg_iov = vectors, .msg_iovlen = count};
 
         for (size_t i = 0; i < count; i++) {
-            /* sendmsg reads only, but its type does not say so */
+            /* sendmsg() only reads, but iov_base is not const */
             union {
                 const uint8_t *in;
                 void *out;
@@ -563,7 +562,7 @@ uint64_t vxc_socket_due_ms(const struct vxc_client *client)
 
 /* ---- a turn ---- */
 
-/* Goes to the node that a scout has found, unless the current one has responded. */
+/* Switches to the node that a probe has found, unless the current one has responded. */
 static void follow_scout(struct vxc_client *client, const struct vxc_endpoint *found)
 {
     if (vxc_core_state(client->core) > VXC_CORE_HELLO || vxc_core_must_park(client->core)) {

@@ -1,8 +1,6 @@
-/* TLS of a client: its folder, the handshake, and bytes on their way to and from the socket.
- *
- *     connecting ── the socket is there ──→ shaking ──→ there: the core says hello
- *
- * All of it happens under the client's lock, on the thread that reads or writes the socket. */
+/* Client TLS: the certificate directory, the handshake, and encryption of the socket's traffic. All
+ * of it runs under the client's lock, on the thread that reads or writes the socket.
+ */
 #include "client/client_internal.h"
 
 #include "base/memory.h"
@@ -17,13 +15,13 @@
 #define FOLDER_VARIABLE "VERTX_CLUSTER_CLIENT_TLS"
 #define NAME_VARIABLE   "VERTX_CLUSTER_TLS_NAME"
 
-/* What is sealed at a time: more would wait in memory, not in the socket. */
+/* Bytes encrypted at a time. More would not fit the socket and would only use memory. */
 #define SEAL_SIZE (256u * 1024u)
 #define PARTS     16u
 
-static const char as_given[] = "address"; /* the name of the certificate is that of the endpoint */
+static const char as_given[] = "address"; /* verify the certificate against the endpoint's host */
 
-/* ---- the folder ---- */
+/* ---- the TLS directory ---- */
 
 static const char *variable(const char *name)
 {
@@ -84,7 +82,7 @@ void vxc_client_tls_free(struct vxc_client *client)
     vxc_free(client->tls.read_buffer);
 }
 
-/* A new certificate counts from the next connection on; until it is valid the old one does. */
+/* Picks up changed certificate files. While they are invalid, the old ones stay in use. */
 static void look_at_files(struct vxc_client *client)
 {
     struct vxc_tls_context *context = NULL;
@@ -102,7 +100,7 @@ bool vxc_client_tls_has_output(const struct vxc_client *client)
     return client->tls.sent < client->tls.out.size;
 }
 
-/* 0, VXC_EBUSY: the rest has to wait; VXC_ECLOSED with errno set. */
+/* VXC_EBUSY: the socket is full. VXC_ECLOSED: see errno. */
 static int send_sealed(struct vxc_client *client)
 {
     while (vxc_client_tls_has_output(client)) {
@@ -179,7 +177,7 @@ int vxc_client_tls_open(struct vxc_client *client, struct vxc_slice *in, struct 
     return rv;
 }
 
-/* Seals from where the requests lie, lent values included. */
+/* Encrypts directly from the core's output, including borrowed values. */
 static int seal_some(struct vxc_client *client)
 {
     struct vxc_slice parts[PARTS];

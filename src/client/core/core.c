@@ -8,7 +8,7 @@
 
 #include <stdio.h>
 
-/* ---- birth and death ---- */
+/* ---- creation and teardown ---- */
 
 int vxc_core_create(const struct vxc_core_options *options, struct vxc_core **out)
 {
@@ -64,7 +64,7 @@ void vxc_core_free(struct vxc_core *core)
     vxc_free(core);
 }
 
-/* xorshift: spreads retries, guards nothing. */
+/* Xorshift, for retry jitter. Not cryptographically secure. */
 uint32_t vxc_core_random(struct vxc_core *core)
 {
     core->random ^= core->random << 13;
@@ -137,7 +137,7 @@ void vxc_core_move(struct vxc_core *core, struct pending *p, enum pending_state 
     }
 }
 
-/* Takes the request off the list first: its callback may submit the next one. */
+/* Unlinks the request before its callback, which may submit another one. */
 void vxc_core_finish(struct vxc_core *core, struct pending *p, const struct vxc_reply *reply)
 {
     struct vxc_reply final = *reply;
@@ -207,7 +207,7 @@ void vxc_core_note_due(struct vxc_core *core, uint64_t due_ms)
     }
 }
 
-/* Puts a request that is complete into the list. */
+/* Appends a fully initialized request to the list. */
 static void add_pending(struct vxc_core *core, struct pending *p, uint64_t now_ms)
 {
     vxc_core_note_release(core, p);
@@ -347,7 +347,7 @@ int vxc_core_close_session(struct vxc_core *core, uint64_t now_ms, uint64_t dead
     if (p == NULL) {
         return VXC_ENOMEM;
     }
-    /* Not sequenced: the record of what was answered goes with the session. */
+    /* Not sequenced, because the response cache is deleted with the session. */
     p->deadline_ms = deadline_ms;
     p->data = data;
     p->on_reply = on_reply;
@@ -408,7 +408,7 @@ void vxc_core_on_disconnected(struct vxc_core *core, const char *reason)
         return;
     }
     core->state = VXC_CORE_DOWN;
-    vxc_core_output_clear(core); /* what was lent needs no copy now */
+    vxc_core_output_clear(core); /* borrowed bytes need no copy now */
     vxc_waiters_recall(core, UINT64_MAX);
     (void)snprintf(text, sizeof text,
                    "the connection was lost before the response (%s); the outcome is unknown",
@@ -418,7 +418,7 @@ void vxc_core_on_disconnected(struct vxc_core *core, const char *reason)
         if (p->state == PENDING_WAITING) {
             continue;
         }
-        /* A frame whose last byte never left cannot have been carried out. */
+        /* A frame that was not sent completely cannot have been executed. */
         p->ever_sent = p->ever_sent || p->end_offset <= sent_end;
         if (p->read || vxc_core_is_idempotent(p) || !p->ever_sent) {
             vxc_core_move(core, p, PENDING_WAITING);
@@ -427,7 +427,7 @@ void vxc_core_on_disconnected(struct vxc_core *core, const char *reason)
         }
     }
     vxc_send_restart(core);
-    if (was_ready || !core->searching) { /* a step of the search is no news */
+    if (was_ready || !core->searching) { /* do not report each step of a search */
         vxc_core_notice(core, VXC_NOTICE_DISCONNECTED, 0, 0, reason);
     }
 }
@@ -460,7 +460,7 @@ bool vxc_core_needs_primary(const struct vxc_core *core)
     return core->session.wanted;
 }
 
-/* All but a write without sequence is asked again anyway. */
+/* Only writes outside a session cannot be retried. */
 bool vxc_core_may_leave(const struct vxc_core *core)
 {
     const struct pending *p;

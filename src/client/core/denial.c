@@ -1,5 +1,6 @@
-/* Credentials in the core: when a refusal is final, and what it does to requests and the
- * session. */
+/* Credentials in the client core: when a refusal is final, and its effect on requests and the
+ * session.
+ */
 #include "client/core/internal.h"
 
 int vxc_core_set_token(struct vxc_core *core, struct vxc_slice token)
@@ -40,7 +41,7 @@ uint16_t vxc_core_denied_kind(const struct vxc_core *core)
     return core->denied_kind;
 }
 
-/* ---- whose refusal counts ---- */
+/* ---- when a refusal is final ---- */
 
 bool vxc_core_can_appeal(const struct vxc_core *core)
 {
@@ -68,9 +69,9 @@ int vxc_core_on_refusal(struct vxc_core *core, struct vxc_slice refusal, uint64_
         (const char *)refusal.data);
 }
 
-/* ---- its effect ---- */
+/* ---- effects of a denial ---- */
 
-/* Requests that the callbacks submit are left for the next call, so this one ends. */
+/* Skips requests that the callbacks submit, so that the loop terminates. */
 static void deny_requests(struct vxc_core *core, const char *reason)
 {
     struct pending *p = TAILQ_FIRST(&core->pending);

@@ -1,16 +1,16 @@
-/* Callbacks that wait for the program's own thread: what happens while the keeper drives
- * (client/keepalive.c). */
+/* Holds callbacks while the keepalive thread (client/keepalive.c) drives, and runs them later on an
+ * application thread.
+ */
 #include "base/memory.h"
 #include "client/core/internal.h"
 
-/* What is told without a request. */
 struct held_notice {
-    struct held held; /* first */
+    struct held held; /* must be the first field */
     struct vxc_notice notice;
     uint8_t bytes[];
 };
 
-/* What a reply points to. */
+/* A deep copy of a reply. */
 struct held_reply {
     struct vxc_reply reply;
     uint8_t bytes[];
@@ -26,7 +26,8 @@ static size_t size_of(struct vxc_bytes *const *parts, size_t count, const char *
     return size;
 }
 
-/* The parts point into `bytes` afterwards. */
+/* Copies the text and the parts into `bytes`, and redirects the parts there. Returns the copied
+ * text. */
 static const char *move_into(uint8_t *bytes, struct vxc_bytes *const *parts, size_t count,
                              const char *text)
 {
@@ -42,13 +43,13 @@ static const char *move_into(uint8_t *bytes, struct vxc_bytes *const *parts, siz
         if (parts[i]->size > 0) {
             memcpy(bytes, parts[i]->data, parts[i]->size);
         }
-        parts[i]->data = bytes; /* an empty one has an address too */
+        parts[i]->data = bytes; /* an empty part stays non-NULL */
         bytes += parts[i]->size;
     }
     return text;
 }
 
-/* ---- held ---- */
+/* ---- holding ---- */
 
 bool vxc_core_hold_reply(struct vxc_core *core, struct pending *p, const struct vxc_reply *reply)
 {
@@ -80,8 +81,8 @@ static bool is_of_connection(int type)
            type == VXC_NOTICE_SESSION_DOUBTFUL;
 }
 
-/* There is no room for more. What was watched is read again instead, and of what became of the
- * connection the last counts; what ended stays. */
+/* Frees space by dropping watch events, which a resync replaces, and all but the last connection
+ * notice. Replies and other notices are kept. */
 static void shed(struct vxc_core *core)
 {
     bool last_of_connection = true;
@@ -133,7 +134,7 @@ bool vxc_core_hold_notice(struct vxc_core *core, const struct vxc_notice *notice
     return true;
 }
 
-/* ---- released ---- */
+/* ---- running ---- */
 
 void vxc_core_hold(struct vxc_core *core, bool hold)
 {

@@ -45,7 +45,7 @@ void vxc_core_send_hello(struct vxc_core *core)
     core->hello_redirected = false;
     core->state = VXC_CORE_HELLO;
     core->hello_id = vxc_core_next_id(core);
-    /* Without memory for a hello the silence ends this connection. */
+    /* Without memory for the hello, the connection times out. */
     (void)vxc_message_frame(&hello, VXC_FRAME_REQUEST, core->hello_id, &core->out);
 }
 
@@ -54,7 +54,7 @@ static struct vxc_server server_of(const struct vxc_msg_hello_reply *h)
     struct vxc_server server = {
         .node_id = h->node_id, .connection_id = h->connection_id, .primary = h->primary};
 
-    if (h->cluster_id.size == sizeof server.cluster_id) { /* a test's server has none */
+    if (h->cluster_id.size == sizeof server.cluster_id) { /* absent in some tests */
         memcpy(server.cluster_id, h->cluster_id.data, h->cluster_id.size);
     }
     (void)snprintf(server.version, sizeof server.version, "%.*s",
@@ -75,7 +75,7 @@ unsigned vxc_core_levels(const struct vxc_core *core)
     return core->levels;
 }
 
-/* Nothing that the node says is used unless this succeeds. */
+/* No information from the node is used unless these checks succeed. */
 static int accept_node(struct vxc_core *core, const struct vxc_msg_hello_reply *h,
                        struct vxc_error *err)
 {
@@ -187,7 +187,7 @@ int vxc_core_on_hello_reply(struct vxc_core *core, const struct vxc_message *m, 
     if (core->probing) {
         return on_probe_reply(core, now_ms, err);
     }
-    if (core->options.is_scout) { /* a refusal does not make the reply less informative */
+    if (core->options.is_scout) { /* a probe can use the reply even with a refusal */
         core->state = VXC_CORE_READY;
         core->has_report = true;
         return 0;

@@ -1,4 +1,4 @@
-/* What arrives: replies, events, pings. */
+/* Handles the frames that a client receives: replies, events and pongs. */
 #include "client/core/internal.h"
 
 #include "base/planted.h"
@@ -33,7 +33,7 @@ void vxc_core_note_primary(struct vxc_core *core, struct vxc_slice text)
 static struct pending *find_request(struct vxc_core *core, uint32_t request_id)
 {
     struct pending *p;
-    TAILQ_FOREACH(p, &core->pending, link) /* replies come in order: it is the first, or near it */
+    TAILQ_FOREACH(p, &core->pending, link) /* replies arrive in order, so the scan is short */
     {
         if (p->state != PENDING_WAITING && p->request_id == request_id) {
             return p;
@@ -42,7 +42,7 @@ static struct pending *find_request(struct vxc_core *core, uint32_t request_id)
     return NULL;
 }
 
-/* Refused, hence not carried out: it is asked again at the primary. */
+/* Retries a refused request, which had no effect, at the primary. */
 static void ask_elsewhere(struct vxc_core *core, struct pending *p, struct vxc_slice named,
                           uint64_t now_ms)
 {
@@ -59,8 +59,8 @@ static struct vxc_slice named_primary(const struct vxc_message *m)
                                                : m->error_reply.message;
 }
 
-/* The server lost the request out of its sight when it ceased to be the primary; whoever is it now
- * knows whether the sequence has been carried out. */
+/* Whether the server lost track of the write when it was deposed. The new primary knows whether its
+ * sequence number was applied. */
 static bool is_known_elsewhere(const struct vxc_core *core, const struct pending *p,
                                const struct vxc_reply *reply)
 {
@@ -76,8 +76,8 @@ static bool is_refused(const struct vxc_core *core, const struct pending *p, int
              p == TAILQ_FIRST(&core->pending));
 }
 
-/* A deposed primary does not answer the writes whose outcome it cannot know, but it still answers
- * the stale reads behind them. */
+/* Whether this stale read has overtaken a write. A deposed primary does not answer the writes whose
+ * outcome it cannot know, but it still answers the stale reads behind them. */
 static bool passes_write(const struct vxc_core *core, const struct pending *read)
 {
     if (!read->stale || VXC_PLANTED(stale_read_passes_write)) {
@@ -135,7 +135,7 @@ static void complete(struct vxc_core *core, struct pending *p, const struct vxc_
     vxc_core_finish(core, p, reply);
 }
 
-/* An acquire that stands in the queue: its outcome is an event. */
+/* Whether the acquire now waits in the lock's queue, so that its outcome will be an event. */
 static bool is_queued(const struct pending *p, const struct vxc_frame *frame,
                       const struct vxc_message *m)
 {
@@ -144,8 +144,8 @@ static bool is_queued(const struct pending *p, const struct vxc_frame *frame,
            (m->lock_reply.queue_position > 0 || (frame->flags & VXC_FRAME_MORE) != 0);
 }
 
-/* A reply proves that all events before it came. A write shares its index with others of the same
- * entry, whose events may be behind its reply; a read is answered between entries. */
+/* A reply proves that all earlier events have arrived. A write shares its index with the other
+ * commands of its entry, whose events may follow the reply. A read is answered between entries. */
 static void note_seen(struct core_session *s, const struct pending *p, uint64_t index)
 {
     uint64_t seen_index = p->sequence != 0 && index > 0 ? index - 1 : index;
@@ -164,11 +164,11 @@ static void on_reply(struct vxc_core *core, const struct vxc_frame *frame,
 
     if (p == NULL) {
         vxc_window_on_late_response(&core->window);
-        return; /* its caller gave up waiting */
+        return; /* the request has timed out */
     }
     vxc_payload_reply_of(m, &reply, &text);
     if (reply.code == VXC_ESEQUENCE && p->was_queued) {
-        /* The floor has passed it, and it neither waits nor holds the lock. */
+        /* The floor has passed this acquire, and it neither waits nor holds the lock. */
         reply.code = p->can_time_out ? VXC_ETIMEOUT : VXC_ECANCELED;
         reply.message = "the lock request was canceled";
     }
@@ -176,7 +176,7 @@ static void on_reply(struct vxc_core *core, const struct vxc_frame *frame,
         vxc_payload_explain_old_server(p->kind, vxc_slice(p->payload, p->payload_size), &reply);
     }
     if (reply.code == VXC_ETIMEOUT && p->kind == VXC_KIND_LOCK_ACQUIRE) {
-        /* Asked again after the wait was over: the same answer as by event. */
+        /* A retry after the wait expired gets the same result as the timeout event. */
         reply = (struct vxc_reply){.message = "timed out waiting for the lock"};
     }
     vxc_core_note_life(core, p->end_offset,
@@ -192,7 +192,8 @@ static void on_reply(struct vxc_core *core, const struct vxc_frame *frame,
             vxc_send_fail_overtaken(core, p);
         }
         note_seen(&core->session, p, reply.index);
-        core->searching = core->searching && (core->leaving || !p->stale); /* this node will do */
+        /* this node serves stale reads */
+        core->searching = core->searching && (core->leaving || !p->stale);
     }
     if (is_refused(core, p, reply.code)) {
         if (!core->send.is_stopped) { /* the first refusal has the cause */
@@ -240,14 +241,14 @@ static void on_lock_outcome(struct vxc_core *core, const struct vxc_msg_event_lo
     struct pending *p = vxc_core_find_acquire(core, e->acquire_sequence);
 
     if (p == NULL) {
-        return; /* repeated, or its caller gave up */
+        return; /* a duplicate, or the request has timed out */
     }
     switch (e->type) {
     case 40: /* granted */
         reply.found = true;
         reply.token = e->token;
         break;
-    case 41: /* the wait is over */
+    case 41: /* timed out */
         reply.message = "timed out waiting for the lock";
         break;
     default:
@@ -258,8 +259,8 @@ static void on_lock_outcome(struct vxc_core *core, const struct vxc_msg_event_lo
     complete(core, p, &reply, now_ms);
 }
 
-/* Where a watch event stands in the order in which a session is told: by index, by its place within
- * that, and by watch when it is for several. */
+/* The position of a watch event in a session's delivery order: by index, then ordinal, then
+ * watch. */
 struct event_place {
     uint64_t index, ordinal, watch;
 };
@@ -279,8 +280,8 @@ static struct event_place place_of(const struct vxc_message *m)
     }
 }
 
-/* True when a resumed session repeats what has been told already. Counting what came of an index
- * would not do: events of a watch that was removed meanwhile are not repeated. */
+/* Whether a resumed session repeats an event that was delivered already. Counting the events per
+ * index would fail, because those of a removed watch are not repeated. */
 static bool is_repeated(struct core_session *s, struct event_place place)
 {
     bool later = place.index != s->event_index       ? place.index > s->event_index
@@ -361,7 +362,7 @@ static int on_event(struct vxc_core *core, const struct vxc_message *m, uint64_t
     return 0;
 }
 
-/* ---- all of it ---- */
+/* ---- dispatch ---- */
 
 int vxc_core_take_frame(struct vxc_core *core, const struct vxc_frame *frame, uint64_t now_ms,
                         struct vxc_error *err)
@@ -406,6 +407,7 @@ int vxc_core_take_frame(struct vxc_core *core, const struct vxc_frame *frame, ui
         return 0;
     }
     on_reply(core, frame, &m, now_ms);
-    /* One refusal is enough, but what cannot be asked again gets its own answer first. */
+    /* Leave after the first refusal, but only once the writes that cannot be retried are
+     * answered. */
     return core->leaving && vxc_core_may_leave(core) ? vxc_core_not_primary(core, err) : 0;
 }

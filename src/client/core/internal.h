@@ -1,4 +1,4 @@
-/* What core.c and the core_*.c files share; nobody else includes this. */
+/* The private state and functions of the client core, shared by the files in this directory. */
 #ifndef VXC_CLIENT_CORE_INTERNAL_H
 #define VXC_CLIENT_CORE_INTERNAL_H
 
@@ -16,23 +16,23 @@
 #define ADDRESS_SIZE_MAX 300u
 #define FEATURE_MEMBERS  4u    /* in hello: send changes of the member list as events */
 #define FEATURE_PARKING  8u    /* in hello: see vxc_core_must_park() */
-#define FEATURE_PROBE    16u   /* in hello: it only checks the cluster id */
+#define FEATURE_PROBE    16u   /* in hello: this hello only checks the cluster id */
 #define FEATURE_RENEWALS 64u   /* in hello: send unrequested renewals and fragments */
 #define WAITER_BUCKETS   1024u /* 8 KiB; a chain has 128 acquires at the limit of a session */
 
 enum pending_state {
     PENDING_WAITING, /* in the send queue */
     PENDING_SENT,    /* written on this connection */
-    PENDING_QUEUED,  /* an acquire that was told `queued`; its outcome comes as an event */
+    PENDING_QUEUED,  /* an acquire in the lock's queue; its outcome arrives as an event */
 };
 
-/* A callback that is held (held.c). */
+/* A callback that is deferred until the application drives again (held.c). */
 struct held {
     TAILQ_ENTRY(held) link;
-    struct pending *request;  /* whose answer it is; NULL: a notice */
-    struct held_reply *reply; /* to it; NULL = there was no memory to keep it */
-    uint64_t token;           /* of a grant, which is delivered even then; 0 = none */
-    size_t size;              /* of a notice, with all that it points to */
+    struct pending *request;  /* the completed request; NULL for a notice */
+    struct held_reply *reply; /* a copy of its reply; NULL = out of memory */
+    uint64_t token; /* fencing token of a grant, delivered even without `reply`; 0 = none */
+    size_t size;    /* bytes of a notice, including the data that it points to */
 };
 
 TAILQ_HEAD(held_list, held);
@@ -40,52 +40,53 @@ TAILQ_HEAD(held_list, held);
 struct pending {
     TAILQ_ENTRY(pending) link;
     LIST_ENTRY(pending) of_bucket; /* valid if was_queued */
-    uint64_t order;                /* of submission */
+    uint64_t order;                /* submission order */
     uint16_t kind;
     enum pending_state state;
     bool read;
-    bool on_data;          /* of a map, set, multimap or counter, or a transaction */
-    bool any_node;         /* a backup can answer it too */
-    bool stale;            /* a read with VXC_REQUEST_STALE … */
-    bool too_stale;        /* … that a node has rejected because of the staleness limit */
-    bool ever_sent;        /* on any connection: then it may have taken effect */
-    bool internal;         /* the core's own: nobody waits for it */
+    bool on_data;          /* accesses a map, set, multimap or counter, or is a transaction */
+    bool any_node;         /* a follower can answer it too */
+    bool stale;            /* a read with VXC_REQUEST_STALE */
+    bool too_stale;        /* a node has rejected it because of the staleness limit */
+    bool ever_sent;        /* an earlier attempt may have taken effect */
+    bool internal;         /* issued by the core itself; no caller waits for it */
     bool was_queued;       /* an acquire that has been PENDING_QUEUED */
     bool can_time_out;     /* an acquire with a limited wait that has not been canceled */
-    uint8_t flags;         /* of its frame */
+    uint8_t flags;         /* frame flags */
     bool was_refused;      /* a response has put it back into the send queue */
-    uint8_t backoffs;      /* that it has started */
+    uint8_t backoffs;      /* number of backoffs that it has started */
     uint32_t request_id;   /* on this connection, while SENT or QUEUED */
     uint64_t sequence;     /* 0 = not sequenced */
-    uint64_t end_offset;   /* of its frame within all that this connection sends */
+    uint64_t end_offset;   /* stream offset of the end of its frame */
     uint64_t deadline_ms;  /* UINT64_MAX = none */
     uint32_t timeout_ms;   /* from its submission to the deadline */
-    uint64_t written_ms;   /* SENT: since when, */
-    uint64_t window_bytes; /* and the bytes in flight then, including its own */
-    size_t earlier_reads;  /* of data, that were in flight then */
-    /* Of a release or cancel: the acquire whose lock it releases; 0 = not known at submission. */
+    uint64_t written_ms;   /* when it entered PENDING_SENT */
+    uint64_t window_bytes; /* bytes in flight at written_ms, including its own */
+    size_t earlier_reads;  /* data reads in flight at written_ms */
+    /* For a release or cancel: the sequence of the acquire that it undoes; 0 = unknown at
+     * submission. */
     uint64_t released_sequence;
     void *data;
     vxc_reply_cb on_reply;
-    struct held_lock *lock; /* of an acquire; owned until it is granted */
-    struct pending *cancel; /* of an acquire, allocated in advance; owned until it is queued */
-    struct held held;       /* answered, but not told yet */
-    struct loan *loan;      /* its part of the output, until that was sent; owned by the output */
-    struct vxc_slice lent;  /* the caller's bytes, which belong into the payload … */
-    size_t lent_at;         /* … at this offset */
-    size_t payload_size;    /* without them */
+    struct held_lock *lock; /* for an acquire; owned until it is granted */
+    struct pending *cancel; /* for an acquire, preallocated; owned until it is queued */
+    struct held held;       /* used while its callback is held */
+    struct loan *loan;      /* its unsent borrowed bytes; owned by the output */
+    struct vxc_slice lent;  /* a value borrowed from the caller */
+    size_t lent_at;         /* offset in the payload at which `lent` belongs */
+    size_t payload_size;    /* excluding `lent` */
     uint8_t payload[];
 };
 
 TAILQ_HEAD(pending_list, pending);
 
-/* Is an attempt in flight, or is the outcome of an earlier one unknown? */
+/* Whether an attempt is in flight, or the outcome of an earlier one is unknown. */
 static inline bool vxc_core_may_have_executed(const struct pending *p)
 {
     return p->state != PENDING_WAITING || p->ever_sent;
 }
 
-/* Whether a second attempt of this write cannot take effect a second time. */
+/* Whether this write can be retried without taking effect twice. */
 static inline bool vxc_core_is_idempotent(const struct pending *p)
 {
     return p->sequence != 0 || p->internal || p->kind == VXC_KIND_SESSION_CLOSE;
@@ -97,18 +98,18 @@ static inline bool vxc_core_is_of_session(const struct pending *p)
     return p->sequence != 0 || p->internal;
 }
 
-/* Bytes of a caller's that stand in the output, to be sent from where they lie. */
+/* Borrowed bytes in the output, which are sent directly from the caller's memory. */
 struct loan {
     TAILQ_ENTRY(loan) link;
-    struct pending *owner; /* NULL: its request has ended, and the bytes are our copy */
-    uint64_t own_at;       /* they go before this own byte of the connection */
+    struct pending *owner; /* NULL: the request has completed, and the bytes were copied */
+    uint64_t own_at;       /* insertion offset among the connection's own bytes */
     struct vxc_slice rest; /* not sent yet */
-    uint8_t *copy;         /* owned; NULL while they are the caller's */
+    uint8_t *copy;         /* owned; NULL while the bytes are borrowed */
 };
 
 TAILQ_HEAD(loan_list, loan);
 
-/* A lock that the session holds, or that a pending acquire may bring. */
+/* A lock that the session holds, or that a pending acquire may obtain. */
 struct held_lock {
     TAILQ_ENTRY(held_lock) link;
     uint64_t sequence; /* of the acquire */
@@ -122,40 +123,42 @@ TAILQ_HEAD(held_locks, held_lock);
 
 struct core_session {
     bool wanted;    /* to be opened or resumed when connected */
-    bool lost;      /* the server does not know it any more */
-    bool closing;   /* at our own wish: its end is no loss */
-    bool doubtful;  /* told that its lease may be over */
+    bool lost;      /* the server has dropped the session */
+    bool closing;   /* the client is closing it, so no loss is reported */
+    bool doubtful;  /* VXC_NOTICE_SESSION_DOUBTFUL was raised */
     uint64_t id;    /* 0 = not open yet */
     uint64_t epoch; /* in which it was last opened or resumed; 0 = not yet */
     uint8_t secret[SECRET_SIZE_MAX];
     size_t secret_size;
     uint32_t timeout_ms;
-    bool kept;               /* goes on without us: no grace, but its whole lease */
-    bool is_attached;        /* the current connection has opened or resumed it */
-    uint64_t closed_ms;      /* when its grace period may have started; 0 = it has not */
-    uint64_t denied_ms;      /* since when authentication has failed; 0 = it has not */
-    uint32_t least_grace_ms; /* the shortest that the server may go by; 0 = its whole lease */
-    uint32_t told_grace_ms;  /* what the server was told last … */
-    uint32_t grace_id;       /* … by this request, whose answer has not come; 0 = none */
+    bool kept;          /* no grace period applies after a disconnect */
+    bool is_attached;   /* the current connection has opened or resumed it */
+    uint64_t closed_ms; /* earliest start of the grace period; 0 = not started */
+    uint64_t denied_ms; /* since when authentication has failed; 0 = it has not */
+    /* shortest grace period that the server may apply; 0 = the full lease */
+    uint32_t least_grace_ms;
+    uint32_t told_grace_ms; /* the grace period last sent to the server */
+    uint32_t grace_id;      /* id of the unanswered grace period update; 0 = none */
     uint64_t next_sequence;
     uint64_t floor; /* in the latest sequenced request */
     struct vxc_buffer name;
-    uint64_t seen_index;     /* replies prove that all events up to it came */
-    uint64_t event_index;    /* of the newest watch event, … */
-    uint64_t event_ordinal;  /* … its place within the index, … */
-    uint64_t event_watch;    /* … and which of the watches it was for */
+    uint64_t seen_index;     /* replies prove that all events up to this index arrived */
+    uint64_t event_index;    /* log index of the newest watch event */
+    uint64_t event_ordinal;  /* that event's position within its index */
+    uint64_t event_watch;    /* that event's watch id */
     struct held_locks locks; /* newest first */
     char lost_reason[VXC_ERROR_TEXT_MAX];
     void *data;
     void (*on_done)(void *data, int code, const char *text);
 };
 
-/* No byte from this offset of the connection on was sent before this time. */
+/* All bytes from this stream offset on were sent at sent_ms or later. */
 struct send_mark {
     uint64_t offset, sent_ms;
 };
 
-/* One byte was sent at this time or later, and had arrived by this time of the server's clock. */
+/* One byte was sent at sent_ms (client clock) or later, and had arrived by received_ms (server
+ * clock). */
 struct clock_pair {
     uint64_t sent_ms, received_ms;
 };
@@ -168,36 +171,36 @@ struct core_renewals {
 
 /* The size of a set of requests. */
 struct load {
-    uint64_t bytes;    /* of their frames */
-    size_t data_reads; /* among them */
+    uint64_t bytes; /* total frame size */
+    size_t data_reads;
     size_t writes;
 };
 
 struct core_window {
-    struct load listed, sent; /* all requests but the queued acquires, and those in flight */
+    struct load listed, sent;           /* all requests except queued acquires; those in flight */
     uint64_t read_bytes, write_bytes;   /* the expected size of a response */
-    size_t more_reads;                  /* that may be in flight, beyond the minimum */
+    size_t more_reads;                  /* reads allowed in flight beyond the minimum */
     size_t writes_since_floor;          /* sent since the floor was last allowed to advance */
-    uint64_t bytes_max;                 /* of the requests in flight and their responses */
-    uint64_t latency_ms, round_trip_ms; /* of the latest response, and of one without a queue */
+    uint64_t bytes_max;                 /* limit for requests in flight and their responses */
+    uint64_t latency_ms, round_trip_ms; /* of the latest response; without queuing delay */
     uint64_t raised_ms;     /* when the round trip rose sharply; 0 = it was confirmed since */
-    uint64_t late_since_ms; /* since when requests leave the queue late; 0 = not */
-    struct load submitted, answered; /* since then */
+    uint64_t late_since_ms; /* since when requests leave the queue late; 0 = on time */
+    struct load submitted, answered; /* since late_since_ms */
     /* Requests that have timed out in flight. They occupy the window until they are answered. */
     uint64_t overdue_count, overdue_bytes;
 };
 
 struct core_send {
     struct pending *next; /* where sending continues; NULL = at the end of the list */
-    uint64_t retry_ms;    /* when it returns to the front; 0 = no request awaits a retry */
-    bool is_stopped;      /* until then, and until all requests in flight are answered */
+    uint64_t retry_ms;    /* when sending restarts at the front; 0 = no retry is pending */
+    bool is_stopped;      /* paused until retry_ms, and until all requests in flight are answered */
     bool discards_reads;  /* a write was refused, and the reads in flight follow it */
 };
 
 struct core_waiters {
-    struct pending_list list; /* the requests in PENDING_QUEUED, in order */
-    uint64_t due_ms;          /* none of their deadlines is earlier */
-    size_t count;             /* of the requests with was_queued, in any state */
+    struct pending_list list;                     /* the requests in PENDING_QUEUED, in order */
+    uint64_t due_ms;                              /* lower bound on their deadlines */
+    size_t count;                                 /* requests with was_queued, in any state */
     LIST_HEAD(, pending) buckets[WAITER_BUCKETS]; /* the same requests, by sequence */
 };
 
@@ -208,84 +211,84 @@ struct vxc_core {
     struct vxc_buffer token;
     uint32_t max_staleness_ms;
     bool was_displaced;   /* a node has rejected a stale read */
-    uint64_t return_ms;   /* from then on, a stale read may leave a fallback node */
+    uint64_t return_ms;   /* earliest time for a stale read to leave a fallback node */
     uint64_t refused_ms;  /* since when followers have refused the credential; 0 = they have not */
     bool authenticated;   /* the hello reply named the user */
     bool denied;          /* see vxc_core_take_denied() */
     uint16_t denied_kind; /* see vxc_core_denied_kind() */
-    bool renewing;        /* the connection is left for one with a new credential */
+    bool renewing;        /* the client is reconnecting with a new credential */
 
     enum vxc_core_state state;
-    bool probing; /* the hello in flight has neither namespace nor token */
-    bool
-        provisional; /* the node had no cluster id yet: greet it again before using it as primary */
+    bool probing;     /* the hello in flight has neither namespace nor token */
+    bool provisional; /* the node had no cluster id yet; a new hello must precede use as primary */
     struct core_session session;
     struct vxc_server server;
-    uint64_t reported_epoch; /* by the server; 0 = a release without sites */
+    uint64_t reported_epoch; /* from the hello reply; 0 = a release without sites */
     bool has_shared_locks;   /* the server lets the floor pass a queued acquire */
-    uint8_t levels;          /* of the user in the namespace, from the last hello reply */
-    bool has_order;          /* the server keeps the session's writes in order */
-    bool has_report;         /* see vxc_core_take_report() */
+    uint8_t levels;  /* the user's permissions in the namespace, from the last hello reply */
+    bool has_order;  /* the server keeps the session's writes in order */
+    bool has_report; /* see vxc_core_take_report() */
     char primary_address[ADDRESS_SIZE_MAX];
     char busy_text[VXC_ERROR_TEXT_MAX]; /* the reason in the latest "busy" response */
-    char trouble[VXC_ERROR_TEXT_MAX];   /* why the last attempt at a connection that serves ended */
+    char trouble[VXC_ERROR_TEXT_MAX];   /* why the last connection or attempt failed */
 
     struct core_waiters waiters;
-    struct pending_list pending; /* all other requests, in order */
+    struct pending_list pending; /* all requests except the waiters, in order */
     uint64_t next_order;
     size_t pending_count; /* including the waiters */
-    size_t sent_count;    /* of them, those in PENDING_SENT */
+    size_t sent_count;    /* requests in PENDING_SENT */
     struct core_send send;
     struct core_window window;
     struct vxc_buffer in;
-    struct vxc_buffer out;  /* own bytes to be sent */
-    size_t out_sent;        /* of them, those that were */
-    uint64_t out_offset;    /* of out[0] among the connection's own bytes */
-    struct loan_list loans; /* what goes between own bytes, in order */
-    uint64_t lent_bytes;    /* of all loans of this connection */
-    uint64_t sent_bytes;    /* of this connection, own and lent */
-    bool out_torn;          /* no memory to keep lent bytes: the connection is of no use */
-    uint64_t next_due_ms;   /* no deadline of a request is earlier */
-    uint64_t sent_ms;       /* when something was last sent, and received */
+    struct vxc_buffer out;  /* own (not borrowed) bytes to send */
+    size_t out_sent;        /* bytes of `out` already sent */
+    uint64_t out_offset;    /* offset of out[0] among the connection's own bytes */
+    struct loan_list loans; /* borrowed bytes to insert into `out`, in order */
+    uint64_t lent_bytes;    /* total borrowed bytes on this connection */
+    uint64_t sent_bytes;    /* on this connection, own and borrowed */
+    bool out_torn;          /* copying borrowed bytes failed, so the connection must be dropped */
+    uint64_t next_due_ms;   /* lower bound on all request deadlines */
+    uint64_t sent_ms;       /* time of the last output */
     uint64_t heard_ms;
-    uint64_t life_ms;  /* when the request that last renewed the lease was sent, … */
-    uint64_t mark_ms;  /* … and when so much had been sent … */
-    uint64_t mark_end; /* … of this connection, which it has not answered yet; 0 = none */
-    uint64_t asked_ms; /* since when there have been requests without answer */
-    bool ping_open;    /* a ping is unanswered … */
-    uint64_t ping_end; /* … its end within all that this connection sends … */
-    uint64_t ping_ms;  /* … and when that was sent; 0 = not yet */
+    uint64_t life_ms;  /* send time of the request that last renewed the lease */
+    uint64_t mark_ms;  /* when the output up to mark_end was written */
+    uint64_t mark_end; /* stream offset that awaits a response to renew the lease; 0 = none */
+    uint64_t asked_ms; /* since when requests have been in flight continuously */
+    bool ping_open;
+    uint64_t ping_end; /* stream offset of the end of the ping */
+    uint64_t ping_ms;  /* when the ping was written; 0 = not yet */
     uint32_t next_request_id;
-    uint32_t hello_id; /* request id of the last hello */
+    uint32_t hello_id;
     bool hello_rejected;
     bool hello_redirected; /* the last hello was answered, but the primary is needed */
-    uint32_t session_id;   /* of the unanswered open or resume on this connection; 0 = none */
-    uint32_t members_id;   /* of the last question for members … */
-    uint64_t members_end;  /* … and its end within all that this connection sends */
+    uint32_t session_id;   /* the unanswered open or resume on this connection; 0 = none */
+    uint32_t members_id;   /* the unanswered member list request; 0 = none */
+    uint64_t members_end;  /* stream offset of the end of that request */
     uint64_t members_due_ms;
 
-    /* of this connection */
+    /* reset for each connection */
     struct core_renewals renewals;
-    struct vxc_buffer fragments; /* of an incomplete frame */
+    struct vxc_buffer fragments; /* the received part of a fragmented frame */
     bool waives_grace;           /* the server has promised that its close starts no grace period */
     uint64_t hangup_ms;          /* see vxc_core_on_hangup(); 0 = none */
 
-    /* other servers */
-    bool others;          /* there are some to go to */
-    uint64_t hello_ms;    /* patience with the hello; 0 = as the one above says */
-    bool searching;       /* the last one was not the primary */
-    bool leaving;         /* this one is not: nothing more is asked, what was is answered … */
-    uint64_t leave_ms;    /* … until then at the latest */
-    uint64_t silent_node; /* was left for its silence, and how often in a row */
+    /* choice of server */
+    bool others;
+    uint64_t hello_ms; /* 0 = use the general silence timeout */
+    bool searching;    /* the last server was not the primary */
+    bool leaving;      /* send nothing more, and disconnect once the outstanding responses arrive */
+    uint64_t leave_ms; /* deadline for leaving */
+    /* the last node that timed out; silent_count counts its consecutive timeouts */
+    uint64_t silent_node;
     unsigned silent_count;
     uint32_t random;
-    uint64_t told; /* callbacks run */
+    uint64_t told; /* callbacks run so far */
 
-    /* callbacks that wait for somebody who may run them */
+    /* callbacks deferred while the keepalive thread drives */
     bool holding;
-    bool held_missed; /* events were not kept: to be told */
+    bool held_missed; /* notices were dropped, so a resync must be reported */
     struct held_list held;
-    size_t held_replies, held_bytes; /* bytes: of the notices */
+    size_t held_replies, held_bytes; /* held_bytes counts only notices */
 };
 
 /* Nothing is sent to a server that is being left. */
@@ -302,22 +305,23 @@ void vxc_core_fail(struct vxc_core *core, struct pending *p, int code, const cha
 /* Fails a request because its latest attempt was rejected or could not be made. The result is
  * VXC_EUNKNOWN if an earlier attempt may have been applied. */
 void vxc_core_fail_attempt(struct vxc_core *core, struct pending *p, int code, const char *reason);
-/* Creates a sequenced request of the core's own, without a deadline. NULL: out of memory. */
+/* Creates an internal sequenced request, without a deadline. NULL: out of memory. */
 struct pending *vxc_core_new_internal(const struct vxc_request *request);
-/* Queues it, regardless of VXC_CLIENT_PENDING_MAX. It is sent before any later request. */
+/* Queues an internal request, regardless of VXC_CLIENT_PENDING_MAX. It is sent before any later
+ * request. */
 void vxc_core_add_internal(struct vxc_core *core, struct pending *p);
 void vxc_core_become_ready(struct vxc_core *core, uint64_t now_ms);
-/* Moves a request into another state; nothing else does. */
+/* All state changes of a request go through this function. */
 void vxc_core_move(struct vxc_core *core, struct pending *p, enum pending_state state);
 int vxc_core_not_primary(const struct vxc_core *core, struct vxc_error *err);
-/* Sends nothing more to this server, and drops the connection once it owes no answer. */
+/* Stops sending to this server, and drops the connection once no needed response is outstanding. */
 void vxc_core_start_leaving(struct vxc_core *core, uint64_t now_ms);
-/* Notes that a request is due at this time. */
+/* Makes sure that request deadlines are checked by due_ms. */
 void vxc_core_note_due(struct vxc_core *core, uint64_t due_ms);
 void vxc_core_tell(struct vxc_core *core, const struct vxc_notice *notice);
 void vxc_core_notice(struct vxc_core *core, int type, uint64_t id, int64_t number,
                      const char *text);
-/* Called around every callback: give the driver's lock away and take it again. */
+/* Called around every callback, so that the driver can release its lock. */
 void vxc_core_leave(struct vxc_core *core);
 void vxc_core_enter(struct vxc_core *core);
 
@@ -330,46 +334,46 @@ int vxc_core_redirect(struct vxc_core *core, struct vxc_error *err);
 /* The node repeats its hello reply as an event when the cluster gets its id or a feature. */
 int vxc_core_on_hello_event(struct vxc_core *core, const struct vxc_message *m, uint64_t now_ms,
                             struct vxc_error *err);
-/* Has the client seen a higher epoch than this one? */
+/* Whether the client has seen a higher epoch than this one. */
 bool vxc_core_is_superseded(const struct vxc_core *core, uint64_t epoch);
 
 /* denial.c */
-/* The hello reply of core->server has a refusal. VXC_EDENIED, or VXC_ENOTPRIMARY: ask the
- * primary. */
+/* Handles a hello reply that refuses the credential. Returns VXC_EDENIED, or VXC_ENOTPRIMARY to
+ * retry at the primary. */
 int vxc_core_on_refusal(struct vxc_core *core, struct vxc_slice refusal, uint64_t now_ms,
                         struct vxc_error *err);
-/* Is this a follower, which may lack a new token or grant, with a primary that can be asked? */
+/* Whether the server is a follower, which may lack a new token or grant, and names a primary to
+ * retry at. */
 bool vxc_core_can_appeal(const struct vxc_core *core);
 
-/* held.c. True: it is kept, and will be told later. */
+/* held.c. These return true if the callback was deferred. */
 bool vxc_core_hold_reply(struct vxc_core *core, struct pending *p, const struct vxc_reply *reply);
 bool vxc_core_hold_notice(struct vxc_core *core, const struct vxc_notice *notice);
 
 /* output.c */
-void vxc_core_output_clear(struct vxc_core *core); /* a connection begins or is gone */
+void vxc_core_output_clear(struct vxc_core *core); /* on connect and disconnect */
 /* Appends the frame of a request. VXC_ENOMEM, VXC_ETOOBIG: nothing was appended. */
 int vxc_core_output_add(struct vxc_core *core, struct pending *p, uint64_t floor);
-/* Copies the lent bytes that were not sent, because the request ends and its caller takes them
- * back. */
+/* Copies the request's unsent borrowed bytes, so that the caller can reuse its memory. */
 void vxc_core_output_release(struct vxc_core *core, struct pending *p);
 
 /* time.c */
 /* Fails a request that has reached its deadline, or that is shed from the send queue. */
 void vxc_core_fail_overdue(struct vxc_core *core, struct pending *p);
-/* A request has succeeded, which may show that the server is no longer slow. */
+/* Resets the silence timeout if this request succeeded quickly. */
 void vxc_core_note_prompt(struct vxc_core *core, const struct pending *p, uint64_t now_ms);
 void vxc_core_on_pong(struct vxc_core *core, uint64_t now_ms);
 void vxc_core_ask_members(struct vxc_core *core, uint64_t now_ms);
 
-/* session.c: what follows the hello */
+/* session.c */
 /* Sends the open or resume request. */
 int vxc_core_request_session(struct vxc_core *core, uint64_t now_ms);
-/* Waits for its reply, after sending it if necessary. */
+/* Enters VXC_CORE_SESSION, and sends the open or resume request unless it is in flight. */
 int vxc_core_begin_session(struct vxc_core *core, uint64_t now_ms);
 int vxc_core_on_session_reply(struct vxc_core *core, const struct vxc_message *m, uint64_t now_ms,
                               struct vxc_error *err);
 void vxc_core_lose_session(struct vxc_core *core, const char *text);
-/* Ends the wait for the one that is wanted, if anybody waits: there was no connection for it. */
+/* Fails the caller that waits for a session to be opened or resumed, if there is one. */
 void vxc_core_give_up_session(struct vxc_core *core, int code, const char *text);
 void vxc_core_on_grace_reply(struct vxc_core *core, const struct vxc_message *m);
 
@@ -380,12 +384,13 @@ void vxc_core_renew_lease(struct vxc_core *core, uint64_t sent_ms, uint64_t now_
 void vxc_core_note_life(struct vxc_core *core, uint64_t end_offset, bool by_quorum,
                         uint64_t now_ms);
 bool vxc_core_is_in_doubt(const struct vxc_core *core, uint64_t now_ms);
-/* Tells, once per silence, that the lease may be over. */
+/* Raises VXC_NOTICE_SESSION_DOUBTFUL, once, when the lease may have expired. */
 void vxc_core_doubt_session(struct vxc_core *core, uint64_t now_ms);
-uint64_t vxc_core_doubt_ms(const struct vxc_core *core); /* when to call it; UINT64_MAX = never */
+uint64_t vxc_core_doubt_ms(const struct vxc_core *core); /* when doubt begins; UINT64_MAX = never */
 
 /* renewal.c. An error drops the connection. */
-void vxc_core_note_send_time(struct vxc_core *core, uint64_t now_ms); /* before sent_bytes grows */
+/* call it before sent_bytes grows */
+void vxc_core_note_send_time(struct vxc_core *core, uint64_t now_ms);
 int vxc_core_on_renewal(struct vxc_core *core, const struct vxc_msg_event_renewal *m,
                         uint64_t now_ms, struct vxc_error *err);
 int vxc_core_on_fragment(struct vxc_core *core, const struct vxc_frame *fragment, uint64_t now_ms,
@@ -394,19 +399,18 @@ int vxc_core_on_fragment(struct vxc_core *core, const struct vxc_frame *fragment
 /* send.c */
 /* Appends a new request to the list, and sends it if it need not wait. Runs no callback. */
 void vxc_send_append(struct vxc_core *core, struct pending *p, uint64_t now_ms);
-/* Takes a request off the list. */
 void vxc_send_unlink(struct vxc_core *core, struct pending *p);
-/* Sends the waiting requests that may go now, in order. */
+/* Sends the waiting requests in order, as far as the window allows. */
 void vxc_send_waiting(struct vxc_core *core, uint64_t now_ms);
-/* When that is due; UINT64_MAX if it is not. */
+/* When vxc_send_waiting() is due; UINT64_MAX = never. */
 uint64_t vxc_send_due_ms(const struct vxc_core *core);
-/* Sends the sequenced requests at the front of the list, behind a resume. */
+/* Pipelines the sequenced requests at the front of the list behind a resume. */
 void vxc_send_sequenced(struct vxc_core *core, uint64_t now_ms);
 /* Puts a request back into the queue, to be resent after the backoff. */
 void vxc_send_retry(struct vxc_core *core, struct pending *p, uint64_t now_ms);
 /* Fails the refused writes that this successful one has overtaken on a server without order. */
 void vxc_send_fail_overtaken(struct vxc_core *core, const struct pending *write);
-/* Starts again at the front without a backoff, because no earlier attempt can be answered. */
+/* Restarts at the front without a backoff, because no earlier attempt can be answered. */
 void vxc_send_restart(struct vxc_core *core);
 
 /* window.c */
@@ -437,9 +441,9 @@ bool vxc_window_sheds(struct core_window *window, const struct pending *p, uint6
 void vxc_waiters_enter(struct vxc_core *core, struct pending *p);
 void vxc_waiters_leave(struct vxc_core *core, struct pending *p);
 void vxc_waiters_forget(struct vxc_core *core, struct pending *p);
-/* Moves the waiters with a deadline up to this one to PENDING_WAITING. UINT64_MAX: all of them. */
+/* Moves the waiters whose deadline is at most deadline_ms_max to PENDING_WAITING. */
 void vxc_waiters_recall(struct vxc_core *core, uint64_t deadline_ms_max);
-/* NULL if it has completed. */
+/* Returns NULL if the acquire has completed. */
 struct pending *vxc_core_find_acquire(const struct vxc_core *core, uint64_t sequence);
 
 /* lock.c */
@@ -450,7 +454,7 @@ void vxc_core_unprepare_lock(struct pending *p);
  * acquire that fails is canceled. */
 void vxc_core_note_release(struct vxc_core *core, struct pending *p);
 void vxc_core_note_lock(struct vxc_core *core, struct pending *p, const struct vxc_reply *reply);
-/* Empties the list with or without VXC_NOTICE_LOCK_LOST. */
+/* Clears the list of held locks, with (lose) or without (forget) VXC_NOTICE_LOCK_LOST. */
 void vxc_core_lose_locks(struct vxc_core *core, const char *text);
 void vxc_core_forget_locks(struct vxc_core *core);
 

@@ -94,7 +94,7 @@ static bool is_exact(const struct vxc_message *m)
     return m->kind == VXC_KIND_LOCK_CANCEL || m->lock_release.token != 0;
 }
 
-/* Was a release submitted before the grant arrived? */
+/* Whether a release was submitted before the grant arrived. */
 static bool has_early_release(const struct vxc_core *core, const struct held_lock *lock)
 {
     const struct pending *p;
@@ -155,8 +155,8 @@ static struct held_lock *mark_held(struct vxc_core *core, const struct pending *
     return oldest;
 }
 
-/* The same for grants that have not been delivered. The retry of an acquire returns the stored
- * grant, even if the lock has been released since. */
+/* Marks the undelivered grants that a completed release may have affected. The retry of an acquire
+ * returns the stored grant, even if the lock has been released since. */
 static void mark_pending(struct pending_list *list, const struct pending *p,
                          const struct vxc_message *m, const struct vxc_reply *reply)
 {
@@ -168,7 +168,7 @@ static void mark_pending(struct pending_list *list, const struct pending *p,
     TAILQ_FOREACH(acquire, list, link)
     {
         if (acquire->order > p->order && !p->was_refused) {
-            return; /* the rest were applied after it */
+            return; /* the remaining acquires were applied after the release */
         }
         if (acquire->lock != NULL && releases(m, acquire->lock)) {
             acquire->lock->releasing = true;
@@ -176,7 +176,7 @@ static void mark_pending(struct pending_list *list, const struct pending *p,
     }
 }
 
-/* ---- the list ---- */
+/* ---- held locks ---- */
 
 static void forget_lock(struct vxc_core *core, struct held_lock *lock)
 {
@@ -192,7 +192,8 @@ void vxc_core_note_lock(struct vxc_core *core, struct pending *p, const struct v
         struct held_lock *released = mark_held(core, p, &m);
 
         mark_pending(&core->pending, p, &m, reply);
-        if (reply->code != 0) { /* it may yet be applied, after their grants */
+        if (reply->code != 0) {
+            /* a failed release may still be applied after the waiters' grants */
             mark_pending(&core->waiters.list, p, &m, reply);
         }
         if (released != NULL && reply->code == 0) {

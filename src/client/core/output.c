@@ -1,15 +1,15 @@
-/* What is to be sent: own bytes, and between them bytes that callers lent.
+/* The output stream of a client: its own bytes, interleaved with values borrowed from callers.
  *
- * Own bytes are a buffer that is compacted now and then; a loan knows before which own byte of the
- * connection it goes. Lent bytes are handed to the driver where they lie. They are the caller's
- * again when its request ends, which a deadline may bring before they were sent: the rest is copied
- * then, for a frame that was begun must be ended.
+ * Own bytes are in a buffer that is compacted occasionally. Each borrowed value (a loan) records
+ * its offset among them, and is passed to the driver without a copy. If its request completes
+ * before it is sent, such as by a timeout, the rest is copied, because a started frame must be
+ * finished.
  */
 #include "base/check.h"
 #include "base/memory.h"
 #include "client/core/internal.h"
 
-/* Compacting moves at most what is left behind so many sent bytes. */
+/* The buffer is compacted once it starts with more sent bytes than this. */
 #define SENT_KEPT_MAX VXC_MIB
 
 static void drop_loan(struct vxc_core *core, struct loan *loan)
@@ -73,7 +73,7 @@ int vxc_core_output_add(struct vxc_core *core, struct pending *p, uint64_t floor
     size_t offset;
     int rv;
 
-    /* An answer "busy" to what has not left whole, from an odd server: the first frame goes on. */
+    /* A faulty server may answer "busy" to a partly sent frame, which must still be finished. */
     vxc_core_output_release(core, p);
     if (p->sequence != 0) {
         offset = vxc_frame_begin_sequenced(&core->out, p->flags, p->kind, p->request_id,
@@ -99,7 +99,7 @@ void vxc_core_output_release(struct vxc_core *core, struct pending *p)
     loan->owner = NULL;
     loan->copy = vxc_malloc(loan->rest.size);
     if (loan->copy == NULL) {
-        core->out_torn = true; /* nothing more is sent; the next tick ends the connection */
+        core->out_torn = true; /* stops the output; the next tick drops the connection */
         loan->rest = vxc_slice(NULL, 0);
         return;
     }
@@ -141,7 +141,7 @@ size_t vxc_core_output(const struct vxc_core *core, struct vxc_slice *parts, siz
     return count;
 }
 
-/* Own bytes up to the first loan, or all. */
+/* The number of unsent own bytes before the first loan, if any. */
 static size_t own_before_loan(const struct vxc_core *core)
 {
     const struct loan *loan = TAILQ_FIRST(&core->loans);
@@ -186,7 +186,7 @@ void vxc_core_sent(struct vxc_core *core, size_t size, uint64_t now_ms)
     if (core->out_sent == core->out.size) {
         core->out_offset += core->out.size;
         core->out.size = core->out_sent = 0;
-    } else if (core->out_sent > SENT_KEPT_MAX) { /* keep what is left near the front */
+    } else if (core->out_sent > SENT_KEPT_MAX) {
         memmove(core->out.data, core->out.data + core->out_sent, core->out.size - core->out_sent);
         core->out_offset += core->out_sent;
         core->out.size -= core->out_sent;

@@ -1,12 +1,13 @@
 /* The send queue: the order in which requests are sent and resent, and the backoff.
  *
- *     pending:   sent or refused … │ waiting …
- *                                  └ next
+ *     pending:   sent or refused ... | waiting ...
+ *                                      ^ next
  *
- * A request is sent when it is next and the window has space. A refused request stays in its place.
+ * A request is sent when it is next and the window has space. A refused request keeps its position.
  * If it is a write, sending stops until all requests in flight are answered and the backoff has
- * passed, and then restarts at the front. The server refuses the later writes in flight (feature
- * 4096), and the responses to later reads are discarded, so all of them are resent in order.
+ * passed, and then restarts at the front. The server refuses the later writes in flight
+ * (FEATURE_ORDER), and the responses to later reads are discarded, so all of them are resent in
+ * order.
  *
  * A refused request on which no later one depends is resent after the same backoff, but does not
  * stop the queue.
@@ -36,7 +37,7 @@ static uint64_t floor_now(const struct vxc_core *core)
     return oldest - 1;
 }
 
-/* Sends the next request. VXC_ENOMEM, VXC_ETOOBIG: it is still the next one. */
+/* Sends the next request. After VXC_ENOMEM or VXC_ETOOBIG, it remains the next one. */
 static int send_next(struct vxc_core *core, uint64_t now_ms)
 {
     struct pending *p = core->send.next;
@@ -93,7 +94,7 @@ void vxc_send_append(struct vxc_core *core, struct pending *p, uint64_t now_ms)
     core->send.next = p;
     core->window.late_since_ms = 0; /* the queue was empty */
     if (vxc_core_may_write(core) && may_send_next(core)) {
-        (void)send_next(core, now_ms); /* otherwise the next tick tries again */
+        (void)send_next(core, now_ms); /* on failure, the next tick retries */
     }
 }
 
@@ -169,7 +170,8 @@ void vxc_send_restart(struct vxc_core *core)
 
 /* ---- refusals ---- */
 
-/* A lock that is in use makes its destruction wait, and later requests may be what releases it. */
+/* Destroying a lock that is in use does not stop the queue, because a later request may release
+ * it. */
 static bool stops_queue(const struct pending *p)
 {
     return !VXC_PLANTED(retries_unordered) &&

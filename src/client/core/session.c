@@ -1,4 +1,5 @@
-/* The session of a client: opened or resumed after the hello, lost when the server forgot it. */
+/* The session of a client: opening or resuming it after the hello, its grace period, and its loss.
+ */
 #include "client/core/internal.h"
 
 #include <stdio.h>
@@ -43,7 +44,7 @@ int vxc_core_want_session(struct vxc_core *core, uint64_t session, struct vxc_sl
                                .data = data,
                                .on_done = on_done};
     TAILQ_INIT(&s->locks);
-    core->life_ms = 0; /* what was heard before says nothing of this one */
+    core->life_ms = 0; /* earlier responses did not renew this session */
     if (secret.size > 0) {
         memcpy(s->secret, secret.data, secret.size);
     }
@@ -55,21 +56,21 @@ int vxc_core_want_session(struct vxc_core *core, uint64_t session, struct vxc_sl
     return 0;
 }
 
-/* Which events the server is to repeat: those of the newest index too, for some of them may have
- * been on their way; those that came are passed over then. */
+/* The index after which the server must resend events. The newest index is resent too, because some
+ * of its events may have been lost; duplicates are skipped. */
 static uint64_t resume_index(const struct core_session *s)
 {
     return s->event_index <= s->seen_index ? s->seen_index : s->event_index - 1;
 }
 
-/* ---- how long it outlives its connection ---- */
+/* ---- the grace period ---- */
 
 static uint32_t close_grace_ms(const struct vxc_core *core)
 {
     return core->session.kept ? 0 : core->options.close_grace_ms;
 }
 
-/* Until the server has answered it may go by either. */
+/* Until the server responds, it may apply either the old or the new grace period. */
 static void note_told_grace(struct core_session *s, uint32_t grace_ms)
 {
     s->told_grace_ms = grace_ms;
@@ -92,18 +93,18 @@ static struct vxc_message resume_message(struct vxc_core *core)
     return m;
 }
 
-/* A session that is resumed where it is changes nothing but its grace. */
+/* Sends a changed grace period as a resume, which has no other effect on the same connection. */
 static void tell_grace(struct vxc_core *core)
 {
     struct core_session *s = &core->session;
 
     if (core->state != VXC_CORE_READY || core->leaving || s->id == 0 || s->closing ||
         s->told_grace_ms == close_grace_ms(core)) {
-        return; /* else the next connection tells it */
+        return; /* unchanged, or left to the next connection */
     }
     const struct vxc_message m = resume_message(core);
     s->grace_id = vxc_core_next_id(core);
-    /* Without memory for it the next connection tells it. */
+    /* Without memory, the next connection sends the change. */
     if (vxc_message_frame(&m, VXC_FRAME_REQUEST, s->grace_id, &core->out) != 0) {
         s->grace_id = 0;
     }
@@ -123,7 +124,7 @@ void vxc_core_keep_session(struct vxc_core *core)
 
 void vxc_core_on_grace_reply(struct vxc_core *core, const struct vxc_message *m)
 {
-    core->session.grace_id = 0; /* refused: the next connection tells it */
+    core->session.grace_id = 0; /* if refused, the next connection sends the change */
     if (m->kind == VXC_KIND_SESSION_REPLY) {
         core->session.least_grace_ms = core->session.told_grace_ms;
     }
@@ -148,11 +149,12 @@ int vxc_core_request_session(struct vxc_core *core, uint64_t now_ms)
     } else {
         m = resume_message(core);
     }
-    s->grace_id = 0;    /* what a connection before this one has not answered */
-    core->mark_end = 0; /* its lease begins now, whatever is still to be answered */
+    s->grace_id = 0;    /* drops a request from an earlier connection */
+    core->mark_end = 0; /* the lease starts with this request, not an earlier one */
     core->session_id = vxc_core_next_id(core);
     rv = vxc_message_frame(&m, VXC_FRAME_REQUEST, core->session_id, &core->out);
-    /* Only on a new connection, which cannot have another session, and for our own session. */
+    /* Pipeline only on a new connection, which cannot have another session, and only for a session
+     * that this client already had. */
     if (rv == 0 && core->state == VXC_CORE_HELLO && s->id != 0 && s->on_done == NULL) {
         vxc_send_sequenced(core, now_ms);
     }
@@ -181,7 +183,7 @@ static void recall_pipelined(struct vxc_core *core)
     vxc_send_restart(core);
 }
 
-/* ---- its end ---- */
+/* ---- losing and closing ---- */
 
 /* The close request whose earlier attempt may have ended the session, or NULL. */
 static struct pending *retried_close(const struct vxc_core *core)
@@ -197,7 +199,7 @@ static struct pending *retried_close(const struct vxc_core *core)
     return NULL;
 }
 
-/* The server does not know the session any more. What was sent under it may have taken effect. */
+/* Handles a session that the server has dropped. Requests sent in it may have taken effect. */
 void vxc_core_lose_session(struct vxc_core *core, const char *text)
 {
     const uint64_t id = core->session.id;
@@ -242,7 +244,7 @@ void vxc_core_give_up_session(struct vxc_core *core, int code, const char *text)
     }
 }
 
-/* Does the refusal say nothing about the session itself? It is asked for again then. */
+/* Whether the error is temporary, so that the session request is retried. */
 static bool is_for_a_while(const struct vxc_core *core, int code)
 {
     switch (code) {
@@ -250,7 +252,7 @@ static bool is_for_a_while(const struct vxc_core *core, int code)
     case VXC_ENOQUORUM:
     case VXC_EUNKNOWN:
         return true;
-    case VXC_ENOSPC: /* a resume may need a place in the log; the lease goes on */
+    case VXC_ENOSPC: /* a resume may need log space; the lease keeps running */
     case VXC_ENOMEM:
         return core->session.id != 0;
     default:
@@ -326,31 +328,32 @@ int vxc_core_on_session_reply(struct vxc_core *core, const struct vxc_message *m
     }
     s->id = r->session;
     s->epoch = vxc_core_epoch(core);
-    core->server.primary = true; /* nobody else gives sessions */
+    core->server.primary = true; /* only the primary grants sessions */
     s->timeout_ms = r->timeout_ms;
     s->least_grace_ms = s->told_grace_ms;
     s->is_attached = true;
-    s->closed_ms = s->denied_ms = 0; /* it has a connection again */
+    s->closed_ms = s->denied_ms = 0;
     vxc_core_note_life(core, core->sent_bytes, true, now_ms);
     if (r->secret.size > 0) {
         memcpy(s->secret, r->secret.data, r->secret.size);
         s->secret_size = r->secret.size;
     }
     if (r->resync) {
-        /* What is read again now has all up to here in it: none of that is to come a second
-         * time. */
+        /* The application rereads everything up to this index, so those events must not be
+         * delivered. */
         s->event_index = r->index;
         s->event_ordinal = s->event_watch = UINT64_MAX;
         s->seen_index = r->index > s->seen_index ? r->index : s->seen_index;
         vxc_core_notice(core, VXC_NOTICE_RESYNC, 0, 0, "events were missed");
     }
     vxc_core_become_ready(core, now_ms);
-    tell_grace(core); /* it may have changed meanwhile */
+    tell_grace(core); /* the grace period may have changed meanwhile */
     session_done(core, 0, "");
     return 0;
 }
 
-/* They time out at the next tick. In another session, a retry could be applied a second time. */
+/* Makes the session's requests time out at the next tick. In another session, a retry could be
+ * applied twice. */
 static void abandon_sequenced(struct vxc_core *core)
 {
     struct pending *p;

@@ -1,8 +1,8 @@
-/* Time: deadlines of requests, pings, and when a silent server is given up.
+/* The timers of the client core: request deadlines, pings, and the timeout for a silent server.
  *
- * A server that is nobody's only hope is given up soon: it is pinged as soon as a request has
- * waited for VXC_CLIENT_ASK_MS in silence, and left VXC_CLIENT_SILENCE_MS after the ping. One that
- * is merely slow is found again by the search for the primary, and given twice the time.
+ * If other servers are available, a silent one is pinged once a request has waited for
+ * VXC_CLIENT_ASK_MS, and abandoned VXC_CLIENT_SILENCE_MS after the ping. If it was only slow, the
+ * search for the primary finds it again, and its timeout doubles.
  */
 #include "client/core/internal.h"
 
@@ -17,8 +17,8 @@ static uint64_t ping_interval(const struct vxc_core *core)
     return vxc_max_u64(core->options.ping_interval_ms, 1);
 }
 
-/* Is a response owed that a new connection could get sooner? After packet loss, TCP retransmits
- * later and later, so that holds for the only server too, if a session makes it safe. */
+/* Whether a response is outstanding that a new connection could get sooner. TCP backs off after
+ * packet loss, so that holds even for the only server, if a session makes retries safe. */
 static bool is_impatient(const struct vxc_core *core)
 {
     return core->sent_count + core->window.overdue_count > 0 &&
@@ -35,7 +35,7 @@ static uint64_t renewal_due_ms(const struct vxc_core *core)
            vxc_max_u64(core->session.timeout_ms / VXC_CLIENT_PINGS_PER_LEASE, 1);
 }
 
-/* When the next ping is due, if none is open. */
+/* When the next ping is due, if none is outstanding. */
 static uint64_t ping_due_ms(const struct vxc_core *core)
 {
     const uint64_t idle_ms = vxc_min_u64(core->sent_ms + ping_interval(core), renewal_due_ms(core));
@@ -66,14 +66,14 @@ static void send_ping(struct vxc_core *core, uint64_t now_ms)
 void vxc_core_on_pong(struct vxc_core *core, uint64_t now_ms)
 {
     if (core->ping_open && core->state == VXC_CORE_READY && !core->leaving) {
-        vxc_core_note_life(core, core->ping_end, false, now_ms); /* it has its own send time */
+        vxc_core_note_life(core, core->ping_end, false, now_ms); /* a ping has its own send time */
         vxc_core_renew_lease(core, core->ping_ms, now_ms);
     }
     core->ping_open = false;
 }
 
-/* While data arrives instead of a pong or the response to a resume, the server must still hear from
- * the client. Every release accepts a pong for that, and does not respond. */
+/* While data arrives instead of a pong or the response to a resume, the server still needs traffic
+ * from the client. Every release accepts a pong for that, and does not respond. */
 static uint64_t keepalive_due_ms(const struct vxc_core *core)
 {
     if (core->session.id == 0 || !(core->ping_open || core->state == VXC_CORE_SESSION) ||
@@ -87,7 +87,8 @@ static void send_keepalive(struct vxc_core *core, uint64_t now_ms)
 {
     const struct vxc_message pong = {.kind = VXC_KIND_PONG};
 
-    (void)vxc_message_frame(&pong, VXC_FRAME_PONG, 0, &core->out); /* or the next one is sent */
+    /* on failure, the next one suffices */
+    (void)vxc_message_frame(&pong, VXC_FRAME_PONG, 0, &core->out);
     core->sent_ms = now_ms;
 }
 
@@ -109,14 +110,14 @@ void vxc_core_ask_members(struct vxc_core *core, uint64_t now_ms)
     }
     core->members_due_ms = now_ms + VXC_CLIENT_MEMBERS_MS;
     core->members_id = vxc_core_next_id(core);
-    /* Without memory for it the next time will do. */
+    /* Without memory, the next periodic request suffices. */
     (void)vxc_message_frame(&ask, VXC_FRAME_REQUEST, core->members_id, &core->out);
     core->members_end = core->out_offset + core->out.size + core->lent_bytes;
 }
 
 /* ---- silence ---- */
 
-/* How long a server may be silent that has to say something. */
+/* How long a server that owes a response may be silent. */
 static uint64_t patience(const struct vxc_core *core)
 {
     uint64_t alone = vxc_min_u64(3 * vxc_min_u64(ping_interval(core), VXC_CLIENT_SILENCE_MS_ALONE),
@@ -145,13 +146,13 @@ static uint64_t patience(const struct vxc_core *core)
     return others < alone ? others : alone;
 }
 
-/* When the server is silent for too long. */
+/* When the connection times out if the server stays silent. */
 static uint64_t silent_ms(const struct vxc_core *core)
 {
     uint64_t since_ms = core->sent_ms;
 
     if (core->state == VXC_CORE_READY && !core->ping_open) {
-        return UINT64_MAX; /* nothing to say */
+        return UINT64_MAX; /* no pong is expected */
     }
     if (core->ping_open && core->ping_ms != 0) {
         since_ms = core->ping_ms;
@@ -165,8 +166,7 @@ uint64_t vxc_core_silent_since_ms(const struct vxc_core *core)
                                                             : UINT64_MAX;
 }
 
-/* The longer patience is for a server that is still slow. Without a session it stays, because each
- * reconnection leaves outcomes unknown. */
+/* Without a session the longer timeout stays, because each reconnection leaves outcomes unknown. */
 void vxc_core_note_prompt(struct vxc_core *core, const struct pending *p, uint64_t now_ms)
 {
     if (p->sequence != 0 && now_ms < p->written_ms + VXC_CLIENT_SILENCE_MS &&
@@ -179,7 +179,7 @@ static int give_up(struct vxc_core *core, uint64_t now_ms, struct vxc_error *err
 {
     const uint64_t since_ms = core->heard_ms != 0 ? core->heard_ms : core->sent_ms;
 
-    if (core->state != VXC_CORE_HELLO) { /* else we do not know who is silent */
+    if (core->state != VXC_CORE_HELLO) { /* before the hello reply, the node id is unknown */
         core->silent_count = core->server.node_id == core->silent_node ? core->silent_count + 1 : 1;
         core->silent_node = core->server.node_id;
     }
@@ -193,7 +193,7 @@ void vxc_core_fail_overdue(struct vxc_core *core, struct pending *p)
 {
     const bool unasked = p->state == PENDING_WAITING && (p->read || !p->ever_sent);
     const bool is_held = vxc_core_may_write(core) && p->deadline_ms != 0 &&
-                         !vxc_core_may_have_executed(p); /* 0: its session was abandoned */
+                         !vxc_core_may_have_executed(p); /* deadline 0: session abandoned */
     struct vxc_error obstacle = {0}, failure = {0};
     const bool is_explained = vxc_core_explain_wait(core, &obstacle);
     const char *cause = is_explained ? obstacle.text : core->trouble;
@@ -258,7 +258,7 @@ static void expire_requests(struct vxc_core *core, uint64_t now_ms)
     }
 }
 
-/* ---- all of it ---- */
+/* ---- the tick ---- */
 
 int vxc_core_tick(struct vxc_core *core, uint64_t now_ms, struct vxc_error *err)
 {

@@ -1,5 +1,6 @@
-/* Queued acquires. They can be many and wait for long, so they are kept out of the list that every
- * other request searches, and return to their place in it only to be sent again. */
+/* Acquires that wait in a lock's queue. They can be many and wait long, so they are kept out of the
+ * pending list, which every response searches, and return to it only to be resent.
+ */
 #include "client/core/internal.h"
 
 #include "base/minmax.h"
@@ -50,7 +51,7 @@ void vxc_waiters_forget(struct vxc_core *core, struct pending *p)
     }
 }
 
-/* Newest first, so that each finds its place at the front of the list. */
+/* Goes from newest to oldest, so that each is inserted near the front of the pending list. */
 void vxc_waiters_recall(struct vxc_core *core, uint64_t deadline_ms_max)
 {
     struct core_waiters *w = &core->waiters;

@@ -1,6 +1,6 @@
 /* The send window: how much a client has in flight, and what it sheds when it is overloaded.
  *
- * Sent requests cannot be withdrawn or passed. So the window admits only what the link and the
+ * Sent requests cannot be withdrawn or overtaken. So the window admits only what the link and the
  * server complete within two round trips and VXC_CLIENT_WINDOW_QUEUE_MS. It counts requests and
  * their expected responses, and is resized with each response. It outlives the connection, because
  * a backlog that was sent all at once would time out as a whole.
@@ -9,14 +9,14 @@
  *
  * Under lasting overload, each request would reach the front of the queue just before its deadline,
  * and then time out with an unknown outcome. So late requests fail unsent while the queue is long
- * and grows, or if they cannot succeed any more. A backlog that can finish in time loses nothing.
+ * and grows, or if they cannot succeed. A backlog that can finish in time loses nothing.
  */
 #include "client/core/internal.h"
 
 #include "base/minmax.h"
 #include "base/planted.h"
 
-/* bytes by which a cached response can weigh more than its frame */
+/* bytes by which a cached response can exceed its frame */
 enum { RESPONSE_OVERHEAD = 32 };
 
 /* ---- accounting ---- */
@@ -113,8 +113,8 @@ static bool awaits_read_sizes(const struct core_window *w)
            !VXC_PLANTED(reads_are_sent_at_once);
 }
 
-/* A single stall looks like a long round trip, and would allow a long queue for as long as the
- * backlog lasts. So once such a queue has formed, it is drained to measure again. */
+/* The effective window. A single stall resembles a long round trip, and would allow a long queue
+ * while the backlog lasts. So once such a queue has formed, it is drained to measure again. */
 static uint64_t bytes_max_now(const struct core_window *w)
 {
     return w->raised_ms != 0 && w->latency_ms >= 2 * w->round_trip_ms &&
@@ -125,7 +125,7 @@ static uint64_t bytes_max_now(const struct core_window *w)
 
 bool vxc_window_is_full(const struct vxc_core *core, const struct pending *p)
 {
-    /* Closing has no sequence number, so it would pass a write that the server refuses. */
+    /* A close has no sequence number, so it would overtake a write that the server refuses. */
     if (core->sent_count >= VXC_CLIENT_PENDING_MAX ||
         (p->kind == VXC_KIND_SESSION_CLOSE && core->window.sent.writes > 0 &&
          !VXC_PLANTED(close_passes_writes))) {
@@ -167,7 +167,7 @@ static void estimate(uint64_t *expected, uint64_t size)
                                     : *expected - (*expected - size + 7) / 8;
 }
 
-/* Whether the latest latency is a round trip without a queue. A window that has shrunk in vain
+/* Whether the latest latency is a round trip without a queue. A window that has shrunk needlessly
  * gets such a sample, and grows again. */
 static bool shows_round_trip(const struct core_window *w, const struct pending *p)
 {
@@ -179,8 +179,8 @@ static bool shows_round_trip(const struct core_window *w, const struct pending *
     if (vxc_window_bytes(w) < light_bytes || VXC_PLANTED(window_widened_by_batch)) {
         return true;
     }
-    /* The requests behind it may have shared its commit. A sharp rise counts nevertheless, until it
-     * is measured again, because a burst would time out while a minimal window grows. */
+    /* Later requests may have shared this one's commit. A sharp rise still counts until it is
+     * measured again, because a burst would time out while a minimal window grows. */
     return w->raised_ms == 0 && w->latency_ms > 2 * target_of(w->round_trip_ms) &&
            !VXC_PLANTED(slow_commit_closes_window);
 }
@@ -204,7 +204,7 @@ void vxc_window_on_response(struct core_window *w, const struct pending *p, uint
     if (w->late_since_ms != 0) {
         add(&w->answered, p);
     }
-    if (!p->on_data) { /* others can take long for reasons of their own */
+    if (!p->on_data) { /* other operations can be slow regardless of load */
         return;
     }
     w->latency_ms = latency_of(p, now_ms);

@@ -1,6 +1,7 @@
+/* Decodes messages from the server into public replies, notices and records. */
 #include "client/payload/payload.h"
 
-/* How the rows of a list stand one after the other. */
+/* The encoding of the rows in a list. */
 enum rows_shape { ROWS_ITEMS = 1, ROWS_PAIRS = 2, ROWS_MESSAGES = 3 };
 
 static struct vxc_rows rows_of(struct vxc_list list, enum rows_shape shape)
@@ -55,7 +56,7 @@ bool vxc_reply_next(struct vxc_rows *replies, struct vxc_reply *reply)
 
 static void optional(struct vxc_opt_bytes bytes, struct vxc_bytes *to)
 {
-    /* An empty value is there all the same: its pointer must not read as "none". */
+    /* A present but empty value needs a non-NULL pointer, because NULL means absent. */
     *to = vxc_bytes(NULL, 0);
     if (bytes.present) {
         *to = vxc_bytes(bytes.bytes.data == NULL ? "" : (const void *)bytes.bytes.data,

@@ -1,4 +1,4 @@
-/* Replies that own their bytes. */
+/* Deep copies of replies, which own their memory. */
 #include "base/memory.h"
 #include "client/payload/payload.h"
 
@@ -20,7 +20,7 @@ void vxc_reply_fail(struct vxc_reply *reply, int code, const char *text)
     reply->message = copy == NULL ? vxc_strerror(code) : copy;
 }
 
-/* With a zero behind it, so that a value which is a text can be printed as one. */
+/* Appends a NUL, so that a text value can be used as a C string. */
 static void *take_copy(uint8_t **at, const void *data, size_t size)
 {
     uint8_t *copy = *at;

@@ -1,3 +1,4 @@
+/* Encodes public requests as message payloads. */
 #include "client/payload/payload.h"
 
 #include "base/limits.h"
@@ -6,7 +7,7 @@
 
 #include <assert.h>
 
-/* The public numbers are the protocol's. */
+/* Public operation numbers equal the protocol's message kinds. */
 #define C(NAME, ...) static_assert((int)VXC_CALL_##NAME == (int)VXC_KIND_##NAME, #NAME);
 #define SKIP(...)
 VXC_REQUEST_MAP(C, SKIP, SKIP, SKIP)
@@ -84,7 +85,7 @@ static bool fill_fields(const struct vxc_request *r, struct vxc_message *m)
 #define C(NAME, name, arguments)                                                                   \
     case VXC_CALL_##NAME: {                                                                        \
         struct vxc_msg_##name *fields = &m->name;                                                  \
-        (void)fields; /* there may be none */                                                      \
+        (void)fields; /* unused for a message without fields */                                    \
         arguments return true;                                                                     \
     }
         VXC_REQUEST_MAP(C, SKIP, SKIP, A)
@@ -112,7 +113,7 @@ static int check_sizes(const struct vxc_request *r, struct vxc_error *err)
         return vxc_error_set(err, VXC_ETOOBIG, "the key has %zu bytes; the limit is %u",
                              r->key.size, VXC_KEY_SIZE_MAX);
     }
-    /* What stands in a set is a key to it, sent in the field `value`. */
+    /* A set element is sent in `value`, but has the size limit of a key. */
     const bool element =
         vxc_op_info(vxc_message_op((uint16_t)r->operation))->object == VXC_OBJECT_SET;
     const size_t value_max = element ? VXC_KEY_SIZE_MAX : VXC_VALUE_SIZE_MAX;
@@ -124,7 +125,7 @@ static int check_sizes(const struct vxc_request *r, struct vxc_error *err)
     return 0;
 }
 
-/* One operation that is not a transaction, as a message that borrows from the request. */
+/* Converts any request but a transaction to a message that borrows from it. */
 static int fill(const struct vxc_request *r, struct vxc_message *m, struct vxc_error *err)
 {
     const int rv = check_sizes(r, err);
@@ -139,7 +140,7 @@ static int fill(const struct vxc_request *r, struct vxc_message *m, struct vxc_e
     return vxc_error_set(err, VXC_EINVAL, "unknown operation %d", r->operation);
 }
 
-/* Lists of messages within a transaction: (u16 kind, bytes) each, in front of them their count. */
+/* Appends an item to a transaction's message list: a u16 kind, then the length-prefixed payload. */
 static int append_message(const struct vxc_message *m, struct vxc_buffer *raw)
 {
     struct vxc_buffer payload = {0};
@@ -222,7 +223,7 @@ static int write_transaction(const struct vxc_request *r, struct vxc_buffer *out
     return rv;
 }
 
-/* Is the value to be left where it is? */
+/* Whether the value is borrowed instead of copied. */
 static bool is_lent(const struct vxc_request *request)
 {
     return (request->flags & VXC_REQUEST_BORROW) != 0 &&
@@ -238,7 +239,7 @@ static int write_one(const struct vxc_request *request, struct vxc_buffer *out,
     if (rv == 0 && lent != NULL && is_lent(request)) {
         *lent = vxc_slice_of(request->value);
         rv = vxc_message_encode_around(&m, *lent, out, lent_at);
-        if (rv != VXC_EINVAL) { /* else the message has no value */
+        if (rv != VXC_EINVAL) { /* VXC_EINVAL: the message has no value field */
             return rv;
         }
         *lent = vxc_slice(NULL, 0);

@@ -28,7 +28,7 @@ static int begin(struct vxc_discovery_channel *channel, bool outgoing, struct vx
                                            &channel->is_anonymous, err);
 }
 
-/* `proof` is the field of `m`. */
+/* Signs and sends `m`. `proof` points to its proof field. */
 static int send_proved(struct vxc_discovery_channel *channel, enum vxc_prover prover,
                        struct vxc_message *m, struct vxc_slice *proof, struct vxc_error *err)
 {

@@ -1,8 +1,9 @@
-/* Authentication and encoding of the two messages of an exchange.
+/* Authentication and encoding of discovery requests and responses.
  *
- * The request proves the cluster secret over its payload and the TLS channel binding. The response
- * proves it over both payloads, and so over the request's nonce: an old response is useless.
- * Without a secret, the rules for peers apply (cluster_trust.c). */
+ * The request's proof covers its payload and the TLS channel binding. The response's proof covers
+ * both payloads, including the request's nonce, so it cannot be replayed. Without a secret, the
+ * rules for peers apply (cluster_trust.c).
+ */
 #ifndef VXC_CLUSTER_DISCOVERY_CHANNEL_H
 #define VXC_CLUSTER_DISCOVERY_CHANNEL_H
 
@@ -15,19 +16,19 @@ struct vxc_discovery_channel {
     struct vxc_conn *conn;
     const struct vxc_secrets *secrets;
     bool refuses_anonymous;
-    bool is_anonymous;         /* the other side is, once the exchange has begun */
-    enum vxc_secret_of secret; /* that both sides have */
+    bool is_anonymous;         /* of the other side; set when the exchange begins */
+    enum vxc_secret_of secret; /* the secret that both sides have */
     struct vxc_transcript transcript;
 };
 
-/* The side that dialed. An error reply of the other side becomes *err. */
+/* For the dialer. An error reply is returned in *err. */
 int vxc_discovery_send_request(struct vxc_discovery_channel *channel, const struct vxc_clock *clock,
                                const struct vxc_discovery_request *request, struct vxc_error *err);
 int vxc_discovery_read_response(struct vxc_discovery_channel *channel,
                                 const struct vxc_frame *frame,
                                 struct vxc_discovery_response *response, struct vxc_error *err);
 
-/* The side that accepted. */
+/* For the acceptor. */
 int vxc_discovery_read_request(struct vxc_discovery_channel *channel, const struct vxc_frame *frame,
                                struct vxc_discovery_request *request, struct vxc_error *err);
 int vxc_discovery_send_response(struct vxc_discovery_channel *channel,

@@ -11,7 +11,7 @@
 #include <string.h>
 
 enum {
-    /* those of --discover, the primary, and the extra addresses */
+    /* the --discover names, the primary, and the extra addresses */
     NAMES_MAX = 2 * VXC_CONFIGURATION_MEMBERS_MAX + 1,
     LOOKUP_POLL_MS = 10,
 };
@@ -26,8 +26,8 @@ struct name {
 
 /* One dialed connection, until its on_close. */
 struct probe {
-    struct vxc_discovery *discovery; /* NULL: its answer is complete */
-    size_t index;                    /* of that answer */
+    struct vxc_discovery *discovery; /* NULL once the answer is complete */
+    size_t index;                    /* in discovery->answers */
     struct vxc_discovery_channel channel;
     struct vxc_conn_hooks hooks;
 };
@@ -36,19 +36,19 @@ struct vxc_discovery {
     struct vxc_discovery_options options;
     struct vxc_secrets secrets;
     struct name names[NAMES_MAX];
-    uint32_t given_count; /* names of --discover; the primary follows them */
+    uint32_t given_count; /* names from --discover; the primary's slot is next */
     uint32_t name_count;
 
     bool is_in_round;
     uint64_t due_ms; /* the end of this round, or the start of the next */
     size_t count;
-    struct vxc_discovery_answer *answers;              /* NULL without names */
-    struct probe *probes[VXC_DISCOVERY_ADDRESSES_MAX]; /* of the answers that are incomplete */
+    struct vxc_discovery_answer *answers;              /* NULL if this node only responds */
+    struct probe *probes[VXC_DISCOVERY_ADDRESSES_MAX]; /* by answer; NULL if complete */
     size_t previous_count;
     struct vxc_discovery_answer *previous; /* the answers of the last round */
 };
 
-/* Peer connections log changed and invalid files. */
+/* Errors and changes are ignored here, because vxc_cluster_reload_secrets() logs them. */
 static void reload_secrets(struct vxc_discovery *d)
 {
     for (enum vxc_secret_of i = 0; i < VXC_SECRET_COUNT; i++) {
@@ -65,7 +65,7 @@ void vxc_discovery_accept(struct vxc_discovery *d, struct vxc_conn *conn,
                           const struct vxc_frame *frame)
 {
     static const struct vxc_conn_hooks none = {
-        0}; /* a closed connection without a user has no calls */
+        0}; /* never called for a cut connection without user data */
     struct vxc_discovery_channel channel = {
         .conn = conn, .secrets = &d->secrets, .refuses_anonymous = d->options.refuses_anonymous};
     struct vxc_discovery_request request;
@@ -87,7 +87,7 @@ void vxc_discovery_accept(struct vxc_discovery *d, struct vxc_conn *conn,
     vxc_conn_cut(conn, VXC_ECLOSED, "the discovery request is answered", true);
 }
 
-/* ---- asking one address ---- */
+/* ---- querying one address ---- */
 
 static void complete(struct probe *probe)
 {
@@ -200,8 +200,8 @@ static void ask(struct vxc_discovery *d, struct vxc_discovery_answer *answer)
 
 /* ---- rounds ---- */
 
-/* A new answer without a response. NULL: the address already has one, or there are too many; the
- * last place then reports that, so that the round cannot pass for complete. */
+/* Adds an answer that has no response yet. Returns NULL if the address already has one, or if there
+ * are too many. The last slot then holds an error, so that the round cannot appear complete. */
 static struct vxc_discovery_answer *add_answer(struct vxc_discovery *d, const struct name *name,
                                                const char *address)
 {
@@ -246,8 +246,8 @@ static bool is_loopback(const union vxc_address *address)
                : ntohl(address->four.sin_addr.s_addr) >> IN_CLASSA_NSHIFT == IN_LOOPBACKNET;
 }
 
-/* A node usually listens on one kind of address, so the other kind would never respond. And
- * /etc/hosts often adds a loopback address to a machine's own name. */
+/* Prefers non-loopback addresses, because /etc/hosts often maps a host's own name to loopback, and
+ * then the preferred IP version, because a node usually listens on only one. */
 static int rank_of(const struct vxc_discovery *d, const union vxc_address *address)
 {
     return 2 * !is_loopback(address) +
@@ -276,12 +276,12 @@ static void ask_addresses(struct vxc_discovery *d, const struct name *name,
     keep_best(d, found);
     for (size_t i = 0; i < found->count; i++) {
         const socklen_t size = vxc_address_complete(&found->list[i], name->endpoint.port);
-        char number[INET6_ADDRSTRLEN + 16] = ""; /* with a scope */
+        char number[INET6_ADDRSTRLEN + 16] = ""; /* with space for an IPv6 scope */
         const char *host = number;
         char address[VXC_ADDRESS_TEXT_MAX];
         struct vxc_discovery_answer *answer;
 
-        /* a failure leaves an address that cannot be dialed */
+        /* On failure the host stays empty, and the dial fails. */
         (void)getnameinfo(&found->list[i].any, size, number, sizeof number, NULL, 0,
                           NI_NUMERICHOST);
         if (d->options.network_host != NULL && is_loopback(&found->list[i]) &&
@@ -293,7 +293,7 @@ static void ask_addresses(struct vxc_discovery *d, const struct name *name,
                        name->endpoint.port);
         answer = add_answer(d, name, address);
         if (answer != NULL) {
-            /* a single name is meant for all nodes, even while it has only one address */
+            /* A single --discover name stands for all nodes, even while it has only one address. */
             (void)snprintf(answer->name, sizeof answer->name, "%s",
                            found->count == 1 && d->given_count > 1 ? name->text : address);
             ask(d, answer);
@@ -364,7 +364,8 @@ static void abandon_round(struct vxc_discovery *d)
     d->is_in_round = false;
 }
 
-/* The primary stays in the rounds for as long as it responds as the primary. */
+/* Chooses the primary's address to query next round. It is kept while it responds as the
+ * primary. */
 static void choose_referral(struct vxc_discovery *d)
 {
     char *referral = d->names[d->given_count].text;
@@ -394,7 +395,8 @@ static void end_round(struct vxc_discovery *d, uint64_t now_ms)
     uint32_t random;
 
     abandon_round(d);
-    if (d->count == VXC_DISCOVERY_ADDRESSES_MAX) { /* the first failure is the one that is logged */
+    if (d->count == VXC_DISCOVERY_ADDRESSES_MAX) {
+        /* move the overflow error first, so that it is logged */
         const struct vxc_discovery_answer overflow = d->answers[d->count - 1];
 
         d->answers[d->count - 1] = d->answers[0];
@@ -438,7 +440,7 @@ uint64_t vxc_discovery_turn(struct vxc_discovery *d)
     return is_resolving ? LOOKUP_POLL_MS : d->due_ms - now_ms;
 }
 
-/* ---- creation ---- */
+/* ---- creation and teardown ---- */
 
 int vxc_discovery_create(const struct vxc_discovery_options *options, struct vxc_discovery **out,
                          struct vxc_error *err)

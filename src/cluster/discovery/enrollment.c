@@ -7,8 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 
-/* The life in a candidate's row is first the term that wrote the row, modulo this, and then this.
- * Every start of a node has a higher one. */
+/* The run id in a candidate's row is first the term that wrote the row, modulo this value, and then
+ * this value once it is added. A real run id is always higher. */
 #define LIFE_ADDED UINT32_MAX
 
 /* The membership, as it concerns the sender of one request. */
@@ -17,10 +17,10 @@ struct survey {
     struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
     uint32_t count;
     uint32_t voters;
-    uint64_t highest_id; /* that was ever used */
-    uint64_t id;         /* of the row with the sender's incarnation; 0 = there is none */
-    uint64_t life;       /* in that row */
-    const struct vxc_replica_member *member; /* with that id; NULL = none */
+    uint64_t highest_id; /* ever used in this cluster */
+    uint64_t id;         /* from the row with the sender's incarnation; 0 = none */
+    uint64_t life;       /* from the row of `id` */
+    const struct vxc_replica_member *member; /* the member with `id`; NULL = none */
 };
 
 static void survey_row(void *data, const struct vxc_member_view *row)
@@ -49,8 +49,8 @@ static void survey(const struct vxc_enrollment *e, struct survey *s)
     }
 }
 
-/* The address in the member table comes first: while a member is down, address_of() alternates
- * between its name and its last IP address. */
+/* Checks the member table first: while a member is down, address_of() alternates between its name
+ * and its last IP address. */
 static bool has_address(const struct vxc_enrollment *e, uint64_t id, const char *address)
 {
     struct vxc_member_view row;
@@ -60,7 +60,7 @@ static bool has_address(const struct vxc_enrollment *e, uint64_t id, const char 
            vxc_address_is_same(e->address_of(e->data, id), address);
 }
 
-/* 0, or why the candidate has to wait. */
+/* Returns 0 if the candidate can be added, or the reason why it must wait. */
 static int check_vacancy(const struct vxc_enrollment *e, const struct survey *s,
                          struct vxc_error *err)
 {
@@ -146,7 +146,7 @@ static int add(const struct vxc_enrollment *e, const struct survey *s, uint64_t 
 
 static void promote(const struct vxc_enrollment *e, const struct survey *s)
 {
-    /* A refusal is followed by its next request. */
+    /* If this fails, the standby's next request retries it. */
     if (e->expect != 0 && vxc_replica_has_vacancy(e->replica, s->id) &&
         vxc_replica_promote(e->replica, s->id, NULL, NULL) == 0) {
         vxc_logger_event(e->logger, VXC_LOGGED_MEMBER_DISCOVERED,
@@ -195,7 +195,7 @@ void vxc_enroll(const struct vxc_enrollment *e, const struct vxc_discovery_reque
                             "--discover and --expect on all members, or use vxc member add and "
                             "--join");
     } else {
-        (void)add(e, &s, status.term % LIFE_ADDED, &err); /* the reason is the result */
+        (void)add(e, &s, status.term % LIFE_ADDED, &err); /* the sender gets err.text */
     }
     (void)snprintf(response->reason, sizeof response->reason, "%s", err.text);
 }

@@ -9,20 +9,21 @@
  *   4. a standby that has caught up is promoted if the intended topology has a vacancy for it
  *      (consensus/policy/placement.h)
  *
- * No member is ever removed. A candidate that would take the place of an unreachable member waits
- * until an operator has removed that member. */
+ * No member is ever removed. A candidate that would replace an unreachable member waits until an
+ * operator has removed that member.
+ */
 #ifndef VXC_CLUSTER_DISCOVERY_ENROLLMENT_H
 #define VXC_CLUSTER_DISCOVERY_ENROLLMENT_H
 
 #include "cluster/discovery/exchange.h"
 
 struct vxc_enrollment {
-    struct vxc_replica *replica; /* borrowed; NULL = none at present */
+    struct vxc_replica *replica; /* borrowed; NULL = none */
     struct vxc_fsm *fsm;         /* borrowed */
     const struct vxc_logger *logger;
     uint64_t node_id;
     uint32_t expect;     /* 0 = this node has no --discover and adds no members */
-    uint32_t silence_ms; /* after which a member counts as unreachable */
+    uint32_t silence_ms; /* a member silent this long is unreachable */
     void *data;
     const char *(*address_of)(void *data, uint64_t node_id); /* "" = not known */
 };

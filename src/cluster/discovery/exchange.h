@@ -10,8 +10,8 @@
 struct vxc_discovery_request {
     uint64_t incarnation;
     uint64_t node_id; /* 0 = a candidate */
-    /* Of a candidate: it asks to be added to this cluster. Of a member: its own; a standby thereby
-     * asks to be promoted. */
+    /* A candidate sends the id of the cluster that it wants to join. A member sends its own; for a
+     * standby, that requests promotion. */
     bool has_cluster_id;
     uint8_t cluster_id[VXC_CLUSTER_ID_SIZE];
     char address[VXC_ADDRESS_TEXT_MAX]; /* of the sender; "" = not known */
@@ -29,34 +29,34 @@ struct vxc_founders {
 
 struct vxc_discovery_response {
     uint64_t incarnation;
-    uint64_t life;    /* differs between processes, also on copies of one directory */
+    uint64_t life;    /* differs between processes, even on copies of one directory */
     uint64_t node_id; /* 0 = a candidate */
 
-    /* Of a candidate: */
+    /* Set by a candidate: */
     uint32_t expect;
     uint64_t attempt;
     struct vxc_founders promised;       /* durable; count 0 = no promise in this attempt */
-    char address[VXC_ADDRESS_TEXT_MAX]; /* its own; "" = not known yet */
+    char address[VXC_ADDRESS_TEXT_MAX]; /* the responder's; "" = not known yet */
     char site[VXC_SITE_TEXT_SIZE];      /* its --site; "" = none */
     uint64_t choice; /* the sum of the incarnations of the founders that it picks; 0 = none */
 
-    /* Of a member: */
+    /* Set by a member: */
     bool has_cluster_id;
     uint8_t cluster_id[VXC_CLUSTER_ID_SIZE];
-    char primary[VXC_ADDRESS_TEXT_MAX]; /* of another node; "" = this one, or not known */
+    char primary[VXC_ADDRESS_TEXT_MAX]; /* its address; "" = the responder, or unknown */
     bool is_primary;
-    uint64_t admitted_id;            /* the sender is a committed member with this id; 0 = not */
-    char reason[VXC_ERROR_TEXT_MAX]; /* why it is not, for the log */
+    uint64_t admitted_id;            /* the requester's id, once committed as a member; else 0 */
+    char reason[VXC_ERROR_TEXT_MAX]; /* why it is not admitted, for the log */
 };
 
-/* The outcome of asking one address in a round. */
+/* The outcome of querying one address in a round. */
 struct vxc_discovery_answer {
     char address[VXC_ADDRESS_TEXT_MAX]; /* numeric, or a name that did not resolve */
-    char name[VXC_ADDRESS_TEXT_MAX]; /* the name if it stands for this node alone, else the same */
-    uint32_t position;               /* of that name in --discover */
-    bool is_referral;                /* not in --discover: a named primary, or an extra address */
-    uint64_t asked_ms;               /* in this round, or an earlier one if it was reused */
-    struct vxc_error error;          /* code 0 = there is a response */
+    char name[VXC_ADDRESS_TEXT_MAX];    /* the name if it denotes only this node, else `address` */
+    uint32_t position;                  /* the name's index in --discover */
+    bool is_referral;       /* not in --discover: a named primary, or an extra address */
+    uint64_t asked_ms;      /* in an earlier round if the answer was reused */
+    struct vxc_error error; /* code 0 = there is a response */
     struct vxc_discovery_response response;
 };
 

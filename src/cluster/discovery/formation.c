@@ -16,7 +16,7 @@ struct round {
 
 /* The distinct candidates of a round, in the order of their future ids. */
 struct view {
-    uint32_t count; /* may exceed the list, which then holds the first ones */
+    uint32_t count; /* may exceed the capacity of `list`, which then holds the first ones */
     const struct vxc_discovery_response *list[VXC_CONFIGURATION_MEMBERS_MAX];
 };
 
@@ -50,7 +50,8 @@ void vxc_formation_respond(const struct vxc_formation *f, struct vxc_discovery_r
                                         .promised = f->record.promised,
                                         .choice = f->record.promised.count > 0 ? 0 : f->choice};
     for (uint32_t i = 0; i < f->record.promised.count; i++) {
-        response->choice += f->record.promised.list[i].incarnation; /* also after a restart */
+        /* recomputed, so it survives a restart */
+        response->choice += f->record.promised.list[i].incarnation;
     }
     memcpy(response->address, f->address, sizeof response->address);
     memcpy(response->site, f->site, sizeof response->site);
@@ -138,7 +139,7 @@ static bool is_promised_cluster(const struct vxc_formation *f, const uint8_t *cl
     return is_same_id(promised_id, cluster_id);
 }
 
-/* The member whose answer counts: the primary if it responded. NULL: no acceptable cluster did.
+/* Returns the answer of a member, preferably the primary; NULL if no acceptable cluster responded.
  * *other is a member of a second cluster, or NULL. The cluster that --discover leads to takes
  * precedence over one that made contact, such as the standby site from before a restore. */
 static const struct vxc_discovery_answer *find_member(const struct vxc_formation *f,
@@ -270,7 +271,7 @@ static enum vxc_formation_step await_promises(struct vxc_formation *f, struct ro
 
 /* ---- no promise yet ---- */
 
-/* Addresses come first, so that node-0 gets the id 1. */
+/* Orders by address first, so that node-0 gets id 1. */
 static int by_address(const void *a, const void *b)
 {
     const struct vxc_discovery_response *x = *(const struct vxc_discovery_response *const *)a;
@@ -296,7 +297,7 @@ static void gather(struct round round, struct view *view)
     }
 }
 
-/* The first place in --discover that leads to this candidate. */
+/* The first position in --discover that leads to this candidate. */
 static uint32_t position_of(struct round round, const struct vxc_discovery_response *candidate)
 {
     uint32_t position = UINT32_MAX;
@@ -310,8 +311,9 @@ static uint32_t position_of(struct round round, const struct vxc_discovery_respo
     return position;
 }
 
-/* Of too many candidates, those that the first names of --discover lead to. False if no names lead
- * to exactly `expect`, or if one of the rest shares a site with them and may be meant instead. */
+/* Picks the candidates that the first names of --discover lead to. Returns false if no prefix of
+ * the list yields exactly `expect`, or if a remaining candidate shares a site with them and might
+ * be meant instead. */
 static bool pick_first(const struct vxc_formation *f, struct round round, const struct view *view,
                        struct view *first)
 {
@@ -419,7 +421,7 @@ static bool is_complete(struct vxc_formation *f, struct round round, const struc
     return true;
 }
 
-/* Every founder needs an address of its own; if not, sets the reason. */
+/* Whether every founder has a distinct address; if not, sets the reason. */
 static bool has_addresses(struct vxc_formation *f, struct round round, const struct view *view)
 {
     for (size_t i = 0; i < round.count; i++) {
@@ -475,7 +477,7 @@ static enum vxc_formation_step consider_founding(struct vxc_formation *f, struct
             others_differ = true;
         }
     }
-    /* Its own answer may be older than its current attempt. */
+    /* This node's own answer may predate its current attempt. */
     if (others_differ || own_id_in(f, &founders) == 0) {
         return wait_for(f, "another node has agreed to different founders; its log has the reason");
     }

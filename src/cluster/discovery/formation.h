@@ -1,11 +1,11 @@
 /* How a candidate (exchange.h) becomes a member: the decisions of --discover. No I/O and no clock.
  *
- * The owner asks every address of --discover in rounds, passes the answers of each round to
+ * The owner queries every address of --discover in rounds, passes the answers of each round to
  * vxc_formation_decide(), and responds to other nodes with vxc_formation_respond().
  *
  * Joining. If any answer comes from a cluster, the candidate never founds one. It asks the primary
  * for an id (enrollment.h) and waits until it has one. An authenticated request from a member has
- * the same effect: --discover may name only a lost site, so the owner asks that member too.
+ * the same effect: --discover may name only a lost site, so the owner queries that member too.
  *
  * Founding is an atomic commit among exactly `expect` candidates:
  *
@@ -18,8 +18,9 @@
  *
  * A list names each candidate together with an attempt number, and a candidate makes at most one
  * promise per attempt. A list can therefore never complete once one of its candidates has promised
- * another list or begun a later attempt. Only that evidence releases a promise; no timeout does.
- * So no node founds two clusters, and two clusters need 2 × `expect` empty nodes. */
+ * another list or begun a later attempt. Only that evidence releases a promise; no timeout does. So
+ * no node founds two clusters, and two clusters need twice `expect` empty nodes.
+ */
 #ifndef VXC_CLUSTER_DISCOVERY_FORMATION_H
 #define VXC_CLUSTER_DISCOVERY_FORMATION_H
 
@@ -30,7 +31,7 @@ struct vxc_formation_record {
     uint64_t incarnation;
     uint64_t attempt;
     struct vxc_founders promised;      /* count 0 = none */
-    struct vxc_cluster_spec addresses; /* of those founders, with their ids */
+    struct vxc_cluster_spec addresses; /* the promised founders, with their ids */
     uint64_t node_id;                  /* the outcome; 0 = none yet */
     uint8_t cluster_id[VXC_CLUSTER_ID_SIZE];
 };
@@ -42,12 +43,11 @@ struct vxc_formation {
     const uint8_t *pinned_id;           /* --cluster-id; NULL = none; borrowed */
     char address[VXC_ADDRESS_TEXT_MAX]; /* of this node; "" = not known; may change */
     char site[VXC_SITE_TEXT_SIZE];      /* "" = none */
-    bool is_listening;                  /* a member may yet contact it: it makes no promise */
+    bool is_listening;                  /* no promise yet, as a member may still make contact */
     struct vxc_formation_record record; /* as loaded, or only a new incarnation */
 
-    char reason[VXC_ERROR_TEXT_MAX]; /* what the last round left it waiting for */
-    struct vxc_discovery_request
-        contact; /* from a member, which is to be asked; node_id 0 = none */
+    char reason[VXC_ERROR_TEXT_MAX];      /* what it is waiting for, as of the last round */
+    struct vxc_discovery_request contact; /* from a member, to be queried; node_id 0 = none */
     /* private: */
     uint64_t choice;
     bool has_seen_cluster;
@@ -60,18 +60,19 @@ enum vxc_formation_step {
     VXC_FORMATION_SAVE, /* the record has changed: make it durable before any further response */
     /* The record has the node id and the cluster id: make it durable, then start the node with its
      * incarnation. With a promise the node is a founder; without, it joins. A restart that loads
-     * such a record decides nothing again. */
+     * such a record keeps that outcome. */
     VXC_FORMATION_DONE,
 };
 
 void vxc_formation_request(const struct vxc_formation *formation,
                            struct vxc_discovery_request *request);
-/* Takes note of a request that this candidate has received. */
+/* Records a request that this candidate has received. */
 void vxc_formation_hear(struct vxc_formation *formation,
                         const struct vxc_discovery_request *request);
 void vxc_formation_respond(const struct vxc_formation *formation,
                            struct vxc_discovery_response *response);
-/* `answers` has one element for each address that was asked and each name that did not resolve. */
+/* `answers` has one element for each address that was queried and each name that did not
+ * resolve. */
 enum vxc_formation_step vxc_formation_decide(struct vxc_formation *formation,
                                              const struct vxc_discovery_answer *answers,
                                              size_t count);

@@ -1,4 +1,4 @@
-/* The founders and the formation record as bytes. */
+/* Encodes and decodes the list of founders and the formation record. */
 #include "cluster/discovery/formation.h"
 
 #include "base/crc.h"
@@ -83,7 +83,7 @@ static bool read_address(struct vxc_reader *reader, char address[VXC_ADDRESS_TEX
     return true;
 }
 
-/* A promise lists the node itself in its current attempt, at the position of its id. */
+/* A promised list must contain this node in its current attempt, at the position of its id. */
 static bool is_consistent(const struct vxc_formation_record *record)
 {
     for (uint32_t i = 0; i < record->promised.count; i++) {

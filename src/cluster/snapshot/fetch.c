@@ -15,9 +15,9 @@
 #include <unistd.h>
 
 enum {
-    LOOK_MS = 50,                       /* between checks of the thread */
-    THROTTLED_MS = 2,                   /* the same while the next request waits for it */
-    VERIFY_BYTES_PER_MS_MIN = 8 * 1024, /* a slower verification is taken to hang */
+    LOOK_MS = 50,     /* between checks of the thread */
+    THROTTLED_MS = 2, /* between checks while the next request waits for the thread */
+    VERIFY_BYTES_PER_MS_MIN = 8 * 1024, /* a slower verification is assumed to hang */
 };
 
 struct vxc_fetch {
@@ -26,34 +26,35 @@ struct vxc_fetch {
 
     enum vxc_fetch_state state;
     uint64_t peer;
-    uint64_t index;     /* the image has to end there or later */
-    uint64_t site_term; /* from a member of this site: the announced term; else 0 */
-    uint64_t peer_progress, progress_ms; /* what a busy peer reported last, and since when */
+    uint64_t index;     /* the snapshot must end at this entry or later */
+    uint64_t site_term; /* the announced term if fetching within this site; else 0 */
+    /* the busy peer's last progress value, and when it changed */
+    uint64_t peer_progress, progress_ms;
     bool any_cluster;
     uint8_t cluster_id[VXC_SNAPSHOT_CLUSTER_ID_SIZE];
     uint64_t began_ms;
-    uint64_t heard_ms;   /* when the peer last said something about it */
-    uint64_t arrived_ms; /* when the last piece did */
-    uint64_t asked_ms;   /* when it was last asked without an answer since */
+    uint64_t heard_ms;   /* last response from the peer */
+    uint64_t arrived_ms; /* when the last piece arrived */
+    uint64_t asked_ms;   /* last request or piece; retries are timed from here */
 
-    uint64_t image;       /* the peer's name for it */
-    uint64_t file_bytes;  /* 0 = it is streamed, and ends with an empty piece */
-    uint64_t state_bytes; /* an estimate; 0 from a released peer */
-    uint64_t asked_to;    /* pieces up to here are asked for */
-    bool throttled;       /* none is outstanding, because the thread is behind */
-    uint64_t refused_at;  /* where damage was met last … */
-    uint32_t refusals;    /* … and how often there */
-    uint64_t again_total; /* pieces that were asked for again */
+    uint64_t image;       /* assigned by the peer */
+    uint64_t file_bytes;  /* 0 if streamed; an empty piece then marks the end */
+    uint64_t state_bytes; /* an estimate; 0 from an older release */
+    uint64_t asked_to;    /* pieces are requested up to this offset */
+    bool throttled;       /* no request is in flight, because the thread is behind */
+    uint64_t refused_at;  /* offset of the last corrupt chunk */
+    uint32_t refusals;    /* consecutive failures at corrupt_offset */
+    uint64_t again_total; /* repeated requests */
     uint64_t resumed_at;  /* the offset at which this transfer continued an earlier one */
-    uint64_t left_ms; /* when files of a former life go, if nobody wants them; 0 = there are none */
+    uint64_t left_ms;     /* when unused files of a previous run are removed; 0 = there are none */
 
     struct vxc_error err;
-    int told;          /* the failure that was logged last; 0 = none since an image was there … */
-    uint64_t quiet_ms; /* … and until when the same one is not */
+    int told;          /* last logged failure; 0 = none since the last success */
+    uint64_t quiet_ms; /* logged_code is not logged again before this */
 
     /* Shared with the thread, which runs while there is a spool. */
     pthread_t thread;
-    struct vxc_unpacker receiver; /* the thread's until `finished`, except for the spool */
+    struct vxc_unpacker receiver; /* owned by the thread until `finished`, except for the spool */
     atomic_bool canceled, finished;
     _Atomic uint64_t activity;
     _Atomic uint64_t unpacked_bytes;
@@ -72,7 +73,7 @@ static bool on_progress(void *data, enum vxc_snapshot_step step, uint64_t done, 
     struct vxc_fetch *f = data;
 
     (void)total;
-    f->activity += step != VXC_SNAPSHOT_WALKING; /* a verification that hangs is polled too */
+    f->activity += step != VXC_SNAPSHOT_WALKING; /* a hung verification still calls this */
     if (step == VXC_SNAPSHOT_EXTRACTING) {
         f->unpacked_bytes = done;
     }
@@ -113,7 +114,7 @@ static void *receive(void *data)
     struct vxc_fetch *f = data;
 
     (void)pthread_setname_np(pthread_self(), "vxc-fetch");
-    vxc_thread_lower_priority(); /* votes and heartbeats come first */
+    vxc_thread_lower_priority(); /* votes and heartbeats have priority */
     f->thread_err.code = vxc_unpacker_run(&f->receiver, &f->thread_err);
     f->finished = true;
     return NULL;
@@ -144,7 +145,7 @@ static void stop(struct vxc_fetch *f)
     if (f->receiver.spool != NULL) {
         f->canceled = true;
         vxc_spool_close(f->receiver.spool);
-        (void)pthread_join(f->thread, NULL); /* fails for no thread of ours */
+        (void)pthread_join(f->thread, NULL); /* cannot fail for our own thread */
         vxc_spool_free(f->receiver.spool, NULL);
         f->receiver.spool = NULL;
     }
@@ -166,7 +167,8 @@ int vxc_fetch_create(const struct vxc_fetch_options *options, struct vxc_fetch *
     f->receiver.progress = (struct vxc_snapshot_progress){.data = f, .on_progress = on_progress};
     f->receiver.check_header = check_header;
     if (access(f->folder, F_OK) == 0) {
-        f->left_ms = now_ms(f) + VXC_SNAPSHOT_IDLE_MS; /* the peer keeps its own no longer either */
+        /* the peer keeps its snapshot equally long */
+        f->left_ms = now_ms(f) + VXC_SNAPSHOT_IDLE_MS;
     }
     *fetch = f;
     return 0;
@@ -175,7 +177,7 @@ int vxc_fetch_create(const struct vxc_fetch_options *options, struct vxc_fetch *
 void vxc_fetch_end(struct vxc_fetch *f)
 {
     stop(f);
-    /* The transfer from the primary that a restart interrupted may still resume. */
+    /* Keep an interrupted transfer from the primary, which may still resume. */
     if (f->site_term == 0 || f->left_ms == 0) {
         vxc_unpacker_remove(f->folder);
     }
@@ -216,14 +218,14 @@ static void fail(struct vxc_fetch *f)
 
 /* ---- requests ---- */
 
-/* The peer continues the snapshot `image` from `offset` if it can. */
+/* Requests a snapshot. The peer resumes `snapshot_id` at `offset` if it can. */
 static void send_want(struct vxc_fetch *f, uint64_t image, uint64_t offset)
 {
     struct vxc_message m = {.kind = VXC_KIND_PEER_IMAGE_WANT};
 
     m.peer_image_want = (struct vxc_msg_peer_image_want){
         .index = f->index, .stream = true, .image = image, .offset = offset};
-    (void)f->options.send(f->options.data, f->peer, &m); /* it is sent again until it is heard */
+    (void)f->options.send(f->options.data, f->peer, &m); /* repeated until the peer responds */
     f->asked_ms = now_ms(f);
 }
 
@@ -235,7 +237,8 @@ static void ask_for_image(struct vxc_fetch *f)
     send_want(f, f->receiver.position.image, f->receiver.position.offset);
 }
 
-/* A piece must fit into the spools of both nodes, which begin at what the thread has stored. */
+/* Requests more pieces. They must fit into the spools of both nodes, which begin at the offset that
+ * the thread has stored. */
 static void ask_for_pieces(struct vxc_fetch *f)
 {
     const struct vxc_spool_range range = vxc_spool_range(f->receiver.spool);
@@ -254,7 +257,7 @@ static void ask_for_pieces(struct vxc_fetch *f)
             .size = (uint32_t)vxc_min_u64(end - f->asked_to, VXC_PEER_SNAPSHOT_READ_SIZE),
             .stored = range.begin};
         if (f->options.send(f->options.data, f->peer, &m) != 0) {
-            return; /* asked again in a while */
+            return; /* retried later */
         }
         f->asked_to += m.peer_image_read.size;
         f->asked_ms = now_ms(f);
@@ -302,7 +305,7 @@ static void on_image(struct vxc_fetch *f, const struct vxc_msg_peer_image *image
 
     if (image->term != 0 || image->image == 0 || image->index < f->index ||
         (fetching && image->image == f->image) || (!fetching && f->state != VXC_FETCH_ASKING)) {
-        return; /* an announcement to the engine, or nothing new */
+        return; /* an announcement for the engine, or a stale response */
     }
     stop(f);
     if (position->peer != f->peer || position->image != image->image) {
@@ -343,7 +346,7 @@ static void on_piece(struct vxc_fetch *f, uint64_t offset, struct vxc_slice piec
     if (f->file_bytes != 0 ? end >= f->file_bytes : piece.size == 0) {
         end_stream(f);
     } else {
-        f->asked_ms = now_ms(f); /* the rest is on its way */
+        f->asked_ms = now_ms(f); /* more pieces are in flight */
         ask_for_pieces(f);
     }
 }
@@ -360,13 +363,13 @@ static void on_bytes(struct vxc_fetch *f, const struct vxc_msg_peer_image_bytes 
             f->progress_ms = now_ms(f);
             f->activity++;
         }
-        return; /* busy: it is being made */
+        return; /* the peer is still preparing the snapshot */
     }
     if (f->state != VXC_FETCH_FETCHING || bytes->image != f->image) {
         return;
     }
     if (bytes->code == VXC_EBUSY) {
-        return; /* asked again in a while */
+        return; /* retried later */
     }
     if (bytes->code != 0) {
         (void)vxc_error_set(
@@ -385,7 +388,7 @@ void vxc_fetch_on_message(struct vxc_fetch *f, uint64_t peer, const struct vxc_m
         return;
     }
     if (message->kind == VXC_KIND_PEER_IMAGE_WANT || message->kind == VXC_KIND_PEER_IMAGE_READ) {
-        return; /* a request of its own says nothing about ours */
+        return; /* the peer's own requests are not responses to ours */
     }
     f->heard_ms = now_ms(f);
     f->activity += f->site_term == 0 || f->state != VXC_FETCH_ASKING;
@@ -398,7 +401,7 @@ void vxc_fetch_on_message(struct vxc_fetch *f, uint64_t peer, const struct vxc_m
 
 /* ---- turns ---- */
 
-/* A corrupt chunk is requested again, but not indefinitely. */
+/* Logs a corrupt chunk. Returns whether to request it again. */
 static bool refuse(struct vxc_fetch *f)
 {
     const uint64_t offset = f->receiver.position.offset;
@@ -448,14 +451,14 @@ static void judge_silence(struct vxc_fetch *f)
         f->site_term != 0 ? VXC_SITE_SNAPSHOT_SILENCE_MS : VXC_PEER_SNAPSHOT_SILENCE_MS;
 
     if (f->state == VXC_FETCH_FETCHING && f->throttled) {
-        f->heard_ms = now; /* the peer has nothing to answer */
+        f->heard_ms = now; /* no response is due */
         ask_for_pieces(f);
         if (f->throttled && now - f->asked_ms >= VXC_PEER_SNAPSHOT_RETRY_MS) {
-            send_want(f, f->image, f->asked_to); /* the peer drops a snapshot that is idle */
+            send_want(f, f->image, f->asked_to); /* so that the peer does not drop it as idle */
         }
     } else if (f->state == VXC_FETCH_FETCHING && f->options.is_receiving != NULL &&
                f->options.is_receiving(f->options.data, f->peer)) {
-        f->heard_ms = f->asked_ms = now; /* asking again would fill the link with duplicates */
+        f->heard_ms = f->asked_ms = now; /* a retry would fill the link with duplicates */
         f->activity++;
     } else if (now - f->heard_ms >= silence_ms) {
         (void)vxc_error_set(&f->err, VXC_ETIMEOUT, "the peer did not respond for %u ms",
@@ -478,7 +481,7 @@ static void judge_silence(struct vxc_fetch *f)
     }
 }
 
-/* Nobody has wanted what a former life has left: its room is given back. */
+/* Removes the unused files of a previous run when they expire. Returns the ms until then. */
 static uint64_t judge_leftovers(struct vxc_fetch *f)
 {
     if (f->left_ms == 0) {
@@ -515,7 +518,7 @@ uint64_t vxc_fetch_turn(struct vxc_fetch *f)
     }
 }
 
-/* ---- looking ---- */
+/* ---- accessors ---- */
 
 enum vxc_fetch_state vxc_fetch_state(const struct vxc_fetch *fetch)
 {

@@ -29,25 +29,25 @@ enum state {
     WRITING,
     READY,
     FAILED,  /* its owner has not received the error yet */
-    DROPPED, /* it is freed when its thread has exited */
+    DROPPED, /* freed once its thread has exited */
 };
 
 struct snapshot {
     struct snapshot *next;
     struct vxc_snapshot_jobs *all;
-    struct vxc_snapshot_request request; /* `path` is `target` */
+    struct vxc_snapshot_request request; /* its `path` points to `target` */
     char *target;
     uint64_t id;
     enum state state;
-    uint64_t index; /* that it must include */
+    uint64_t index; /* the snapshot must include this entry */
     uint64_t began_ms, ready_ms;
     uint64_t asked_ms, read_ms; /* the owner's last request, and its last read */
-    uint64_t behind_ms;         /* for which the writer has waited for the reader */
-    uint64_t first_headroom;    /* when the writer started */
-    bool yields_space;          /* a save: that is why it is canceled */
-    struct vxc_error err;       /* FAILED */
+    uint64_t behind_ms;         /* total time that the writer has been ahead of the reader */
+    uint64_t first_headroom;    /* disk headroom when the writer started */
+    bool yields_space;          /* a save that was canceled to free disk space */
+    struct vxc_error err;       /* valid in state FAILED */
 
-    /* Shared with the thread. It frees the spool, which the loop uses until it closes it. */
+    /* Shared with the thread. The thread frees the spool once the loop has closed it. */
     pthread_t thread;
     bool has_thread;
     struct vxc_spool *spool;
@@ -63,11 +63,11 @@ struct snapshot {
 struct vxc_snapshot_jobs {
     struct vxc_snapshot_jobs_options options;
     char *folder;
-    struct vxc_replica *replica; /* all three or none */
+    struct vxc_replica *replica; /* replica, fsm and store are all set or all NULL */
     struct vxc_fsm *fsm;
     struct vxc_store *store;
     uint64_t last_id;
-    struct snapshot *first; /* in the order of their requests */
+    struct snapshot *first; /* list in request order */
 };
 
 static uint64_t now_ms(const struct vxc_snapshot_jobs *all)
@@ -104,7 +104,8 @@ static int put(void *spool, const void *bytes, size_t size, struct vxc_error *er
     return vxc_spool_put(spool, bytes, size, err);
 }
 
-/* Freeing a spilled gigabyte takes a third of a second, so the thread stays to do that. */
+/* Writes the snapshot, then waits to free the spool: freeing a spilled gigabyte takes a third of a
+ * second, too long for the loop. */
 static void *run(void *data)
 {
     struct snapshot *s = data;
@@ -127,7 +128,7 @@ static void *run(void *data)
     return NULL;
 }
 
-/* ---- the end of a snapshot ---- */
+/* ---- completion and teardown ---- */
 
 static void stop(struct snapshot *s, enum state state)
 {
@@ -144,12 +145,12 @@ static void join(struct snapshot *s)
 {
     if (s->has_thread) {
         vxc_snapshot_throttle_end(&s->pace);
-        (void)pthread_join(s->thread, NULL); /* fails for no thread of ours */
+        (void)pthread_join(s->thread, NULL); /* cannot fail for our own thread */
         s->has_thread = false;
     }
 }
 
-/* s->err is the outcome. */
+/* Logs and reports the outcome in s->err. */
 static void finish(struct snapshot *s)
 {
     if (s->err.code != 0) {
@@ -264,7 +265,7 @@ void vxc_snapshot_jobs_free(struct vxc_snapshot_jobs *all)
     }
 }
 
-/* ---- admission ---- */
+/* ---- starting a snapshot ---- */
 
 static uint64_t headroom(const struct vxc_snapshot_jobs *all)
 {
@@ -274,8 +275,8 @@ static uint64_t headroom(const struct vxc_snapshot_jobs *all)
     return status.headroom_bytes;
 }
 
-/* Whether a snapshot may start before those in the queue from `queued` on. When slots or disk space
- * have run out, a reader that has stalled loses its snapshot. */
+/* Whether `queued` may start, given the snapshots ahead of it; NULL means a new staged one. If
+ * slots or disk space have run out, drops the snapshot of a stalled reader. */
 static bool admit(struct vxc_snapshot_jobs *all, const struct snapshot *queued)
 {
     const uint64_t now = now_ms(all);
@@ -358,7 +359,7 @@ int vxc_snapshot_jobs_begin(struct vxc_snapshot_jobs *all,
     s->request = *request;
     s->request.path = s->target;
     s->state = request->is_streamed ? QUEUED : COMMITTING;
-    s->index = vxc_replica_ask_commit(all->replica); /* what is acknowledged is applied */
+    s->index = vxc_replica_ask_commit(all->replica); /* covers all acknowledged writes */
     s->asked_ms = s->began_ms = now_ms(all);
     vxc_snapshot_throttle_init(&s->pace);
     for (link = &all->first; *link != NULL; link = &(*link)->next) {
@@ -432,7 +433,8 @@ static void await_commit(struct snapshot *s)
     }
 }
 
-/* The writer of a streamed snapshot has been ahead of its reader for `ms`. */
+/* Decides whether to wait, spill or abort, after a streamed snapshot's reader has been behind for
+ * another `ms`. */
 static void judge_reader(struct snapshot *s, uint64_t ms, const struct vxc_spool_range *range,
                          const struct vxc_store_stats *stats, const struct vxc_store_space *space)
 {
@@ -456,7 +458,8 @@ static void judge_reader(struct snapshot *s, uint64_t ms, const struct vxc_spool
         break;
     case VXC_SNAPSHOT_THROTTLE_SPILL:
         if (!range->is_spilling) {
-            (void)vxc_spool_spill(s->spool, s->all->folder, &ignored); /* it can still wait */
+            /* on failure, keep waiting */
+            (void)vxc_spool_spill(s->spool, s->all->folder, &ignored);
         }
         break;
     case VXC_SNAPSHOT_THROTTLE_ABORT:
@@ -488,7 +491,8 @@ static void pace(struct snapshot *s, uint64_t log_bytes)
     }
 }
 
-/* A save reports its outcome only after its thread has ended, which may still complete the file. */
+/* Aborts a snapshot whose pinned pages are needed for writes. A save reports its outcome only after
+ * its thread has exited, because that may still complete the file. */
 static void yield_space(struct snapshot *s)
 {
     if (s->target == NULL) {

@@ -1,19 +1,20 @@
 /* The snapshots that a running node is making for its clients or its peers.
  *
- * A snapshot waits for its turn and for a commit of everything that was applied when it was
+ * A snapshot waits in a queue and for a commit of everything that was applied when it was
  * requested. A thread then writes it into a spool (storage/snapshot/spool.h), from which its owner
  * reads. A streamed snapshot needs no disk space, but its commit stays pinned for as long as the
- * writer waits for the reader; throttle.h limits that cost. A staged snapshot is spilled from its first
- * byte, because released clients and peers may wait for the end before they read.
+ * writer waits for the reader; throttle.h limits that cost. A staged snapshot is spilled from its
+ * first byte, because older clients and peers may wait for the end before they read.
  *
  * One snapshot is made at a time. After its reader has been behind for VXC_SNAPSHOT_EXCLUSIVE_MS,
- * the next one starts beside it. A snapshot ends with its owner, or after VXC_SNAPSHOT_IDLE_MS
+ * the next one starts concurrently. A snapshot ends with its owner, or after VXC_SNAPSHOT_IDLE_MS
  * without a request.
  *
  * A save writes a file for a program that embeds the node, and has no reader.
  *
- * Loop thread only. With NULL for the snapshots, a begin fails with VXC_EUNSUPPORTED and nothing is
- * found. */
+ * Loop thread only. If `jobs` is NULL, vxc_snapshot_jobs_begin() fails with VXC_EUNSUPPORTED and
+ * lookups find nothing.
+ */
 #ifndef VXC_CLUSTER_SNAPSHOT_JOBS_H
 #define VXC_CLUSTER_SNAPSHOT_JOBS_H
 
@@ -31,7 +32,7 @@
 struct vxc_snapshot_jobs;
 
 struct vxc_snapshot_jobs_options {
-    const char *folder; /* for spilled snapshots; created when it is needed; copied */
+    const char *folder; /* for spilled snapshots; created on demand; copied */
     const struct vxc_clock *clock;
     const struct vxc_logger *logger;
     uint64_t node_id;
@@ -40,14 +41,14 @@ struct vxc_snapshot_jobs_options {
     uint32_t origin;                /* for the header of each snapshot */
 };
 
-/* Removes the folder. VXC_ENOMEM. */
+/* Also removes the spill directory. VXC_ENOMEM. */
 int vxc_snapshot_jobs_create(const struct vxc_snapshot_jobs_options *options,
                              struct vxc_snapshot_jobs **out, struct vxc_error *err);
-/* Call it before the store is closed. */
+/* Call before closing the store. */
 void vxc_snapshot_jobs_free(struct vxc_snapshot_jobs *snapshots);
 
-/* Ends all snapshots and waits for their threads; a save reports VXC_ECANCELED. The arguments are
- * borrowed, and all NULL while the node has no state. */
+/* Switches to a new state. First cancels all snapshots and waits for their threads; a save reports
+ * VXC_ECANCELED. The arguments are borrowed, and all NULL while the node has no state. */
 void vxc_snapshot_jobs_attach(struct vxc_snapshot_jobs *snapshots, struct vxc_replica *replica,
                               struct vxc_fsm *fsm, struct vxc_store *store);
 
@@ -56,10 +57,10 @@ typedef void (*vxc_snapshot_jobs_done_cb)(void *data, int code,
                                           const struct vxc_error *err);
 
 struct vxc_snapshot_request {
-    const void *owner; /* only compared; it can have one snapshot. NULL for a save */
+    const void *owner; /* opaque key, with at most one snapshot; NULL for a save */
     uint8_t compression;
     bool is_streamed;
-    /* For a save. If the begin succeeds, on_done is called exactly once. */
+    /* Only for a save. If vxc_snapshot_jobs_begin() succeeds, on_done is called exactly once. */
     const char *path;
     vxc_snapshot_jobs_done_cb on_done;
     void *data;
@@ -70,37 +71,39 @@ struct vxc_snapshot_request {
 int vxc_snapshot_jobs_begin(struct vxc_snapshot_jobs *snapshots,
                             const struct vxc_snapshot_request *request, uint64_t *id,
                             struct vxc_error *err);
-/* Ends a save that is in progress, and waits for its thread. */
+/* Cancels a save that is in progress, and waits for its thread. */
 void vxc_snapshot_jobs_cancel(struct vxc_snapshot_jobs *snapshots);
 /* Returns ms until the next turn. `log_bytes` is the Raft log that is held for the snapshots. */
 uint64_t vxc_snapshot_jobs_turn(struct vxc_snapshot_jobs *snapshots, uint64_t log_bytes);
-/* The existing snapshots are no longer paced. */
+/* Stops throttling the existing snapshots. */
 void vxc_snapshot_jobs_hurry(struct vxc_snapshot_jobs *snapshots);
 
 struct vxc_snapshot_view {
     uint64_t id;
     uint8_t step;  /* enum vxc_snapshot_step */
-    bool is_paced; /* at present; a reader should be slow too */
+    bool is_paced; /* currently; the reader should slow down too */
     bool is_ready; /* it is completely written */
     uint64_t done, total;
     uint64_t first_offset, file_bytes; /* the range that can be read */
     /* NULL while file_bytes is 0. Until it is ready, only the header and `databases` are valid. */
     const struct vxc_snapshot_metadata *image;
 };
-/* VXC_ENOTFOUND: the owner has no such snapshot. Any other error is why it failed, and ends it. */
+/* Reports a snapshot's progress. VXC_ENOTFOUND: the owner has no such snapshot. Any other error is
+ * the snapshot's own failure, and drops it. */
 int vxc_snapshot_jobs_look(struct vxc_snapshot_jobs *snapshots, const void *owner, uint64_t id,
                            struct vxc_snapshot_view *view, struct vxc_error *err);
 /* Replaces the contents of `out` with at most `size` bytes from `offset`. VXC_EBUSY: they are not
- * written yet. VXC_EINVAL: they were released. Otherwise fails like a look. */
+ * written yet. VXC_EINVAL: they were released. Other errors are those of
+ * vxc_snapshot_jobs_poll(). */
 int vxc_snapshot_jobs_read(struct vxc_snapshot_jobs *snapshots, const void *owner, uint64_t id,
                            uint64_t offset, uint32_t size, struct vxc_buffer *out,
                            struct vxc_error *err);
 /* Discards the bytes before `offset`, if the owner's snapshot is streamed. */
 void vxc_snapshot_jobs_release(struct vxc_snapshot_jobs *snapshots, const void *owner,
                                uint64_t offset);
-/* True if the owner had it. */
+/* Drops the snapshot. Returns false if the owner has none with this id. */
 bool vxc_snapshot_jobs_end(struct vxc_snapshot_jobs *snapshots, const void *owner, uint64_t id);
-/* The owner is gone. */
+/* Drops the owner's snapshot, if any. */
 void vxc_snapshot_jobs_forget(struct vxc_snapshot_jobs *snapshots, const void *owner);
 
 #endif

@@ -13,10 +13,11 @@
 
 enum {
     LOOK_MS = 50,    /* between checks of a transfer */
-    OFFER_MS = 1000, /* between two offers to a peer, and two attempts after a failure */
+    OFFER_MS = 1000, /* between offers to a peer, and between retries after a failure */
     PEERS_MAX = VXC_CONFIGURATION_MEMBERS_MAX,
     QUESTIONS_MAX = 2 * VXC_PEER_SNAPSHOT_INFLIGHT,
-    REPLAY_BYTES_MAX = 16 * 1024 * 1024, /* that a peer receives before a compaction overtakes it */
+    /* remaining log that a peer can receive before compaction overtakes it */
+    REPLAY_BYTES_MAX = 16 * 1024 * 1024,
 };
 
 #define TEXT_LOW_ON_SPACE "the primary is low on disk space"
@@ -32,22 +33,22 @@ struct consumer {
     uint64_t heard_ms;
     uint64_t held_index; /* the log after this entry is held for it; 0 = none */
 
-    /* The engine's side. */
+    /* The offer to the peer's Raft engine. */
     bool needs_offer;
     uint64_t offered_ms;
-    uint64_t match_index;      /* when it was last checked */
+    uint64_t match_index;      /* the peer's, at the last check */
     struct vxc_log_base offer; /* index 0 = none yet */
     struct vxc_buffer configuration;
 
-    /* The peer's side. */
-    bool is_waiting; /* for the name of a snapshot, which `want` has requested */
+    /* The transfer. */
+    bool is_waiting; /* `want` has not been answered with a snapshot id yet */
     struct vxc_msg_peer_image_want want;
-    uint64_t id; /* of its snapshot; 0 = none */
+    uint64_t id; /* of its snapshot job; 0 = none */
     bool is_streamed;
-    uint64_t state_bytes;          /* in use when that was begun */
-    struct vxc_snapshot_view view; /* `image` is valid only within a turn */
-    uint64_t image_index;          /* where it ends; 0 = not known yet */
-    uint64_t sent_ms;              /* the last piece */
+    uint64_t state_bytes;          /* size of the state when the job began */
+    struct vxc_snapshot_view view; /* `metadata` is valid only within a turn */
+    uint64_t image_index;          /* the snapshot's last entry; 0 = not known yet */
+    uint64_t sent_ms;              /* when the last piece was sent */
     uint32_t questions_count;
     struct question questions[QUESTIONS_MAX]; /* oldest first */
 };
@@ -55,20 +56,20 @@ struct consumer {
 struct vxc_snapshot_sender {
     struct vxc_snapshot_sender_options options;
     struct vxc_snapshot_jobs *snapshots;
-    struct vxc_replica *replica; /* all four or none */
+    struct vxc_replica *replica; /* replica, fsm, store and log are all set or all NULL */
     struct vxc_fsm *fsm;
     struct vxc_store *store;
     struct vxc_log *log;
 
-    uint64_t names;           /* random, so that a name is not repeated after a restart */
+    uint64_t names;           /* random, so that wire ids do not repeat after a restart */
     bool is_active;           /* there may be consumers */
     bool has_failed;          /* a transfer was abandoned, and no peer has caught up since */
-    uint64_t held_index;      /* the lowest of the consumers; UINT64_MAX = none */
-    uint64_t retry_ms;        /* no snapshot is begun before, because the last one failed */
-    uint64_t remote_retry_ms; /* nor offered to a remote standby */
-    uint64_t remote_delay_ms; /* the pause before that; 0 = the last transfer succeeded */
+    uint64_t held_index;      /* the minimum over all consumers; UINT64_MAX = none */
+    uint64_t retry_ms;        /* earliest start of a snapshot, after a failure */
+    uint64_t remote_retry_ms; /* earliest offer or snapshot for a remote standby */
+    uint64_t remote_delay_ms; /* backoff for remote_retry_ms; 0 = the last transfer succeeded */
     struct consumer consumers[PEERS_MAX];
-    uint32_t first; /* the consumer that is answered first in the next turn */
+    uint32_t first; /* the consumer that is served first in the next turn */
     struct vxc_buffer piece;
 };
 
@@ -77,7 +78,7 @@ static uint64_t now_ms(const struct vxc_snapshot_sender *s)
     return vxc_clock_ms(s->options.clock);
 }
 
-/* Never 0, which on the wire means none. */
+/* The snapshot's id in messages. Never 0, which means none. */
 static uint64_t name_of(const struct vxc_snapshot_sender *s, const struct consumer *c)
 {
     return (s->names << 16 ^ c->id) | 1ull << 63;
@@ -96,12 +97,13 @@ static void send_code(struct vxc_snapshot_sender *s, uint64_t peer, uint64_t ima
     m.peer_image_bytes.image = image;
     m.peer_image_bytes.offset = offset;
     m.peer_image_bytes.code = code;
-    (void)s->options.send(s->options.data, peer, &m); /* if it is lost, the peer asks again */
+    (void)s->options.send(s->options.data, peer, &m); /* if it is lost, the peer retries */
 }
 
 /* ---- consumers ---- */
 
-/* Adds the peer if necessary. NULL if there is no state or no slot. */
+/* Finds or adds the peer, and records its activity. Returns NULL if there is no state or no free
+ * slot. */
 static struct consumer *find(struct vxc_snapshot_sender *s, uint64_t peer)
 {
     struct consumer *found = NULL;
@@ -132,7 +134,7 @@ static void drop_snapshot(struct vxc_snapshot_sender *s, struct consumer *c, con
     c->view = (struct vxc_snapshot_view){0};
 }
 
-/* Also releases its log. */
+/* Drops the consumer's snapshot and releases its held log. */
 static void remove_consumer(struct vxc_snapshot_sender *s, struct consumer *c, const char *why)
 {
     drop_snapshot(s, c, why);
@@ -149,11 +151,11 @@ static void postpone_remote(struct vxc_snapshot_sender *s, const char *why)
                      "retry_ms=%" PRIu64 " why=\"%s\"", s->remote_delay_ms, why);
 }
 
-/* The transfer has failed, and the next one may fail for the same reason. */
+/* Gives up a transfer whose failure may repeat, and backs off if the peer is remote. */
 static void abandon(struct vxc_snapshot_sender *s, struct consumer *c, const char *why)
 {
     if (c->is_waiting && c->offer.index == 0) {
-        send_code(s, c->peer, 0, 0, VXC_ENOTFOUND); /* it can ask another member */
+        send_code(s, c->peer, 0, 0, VXC_ENOTFOUND); /* so that it tries another member */
     }
     if (is_remote(s, c) && now_ms(s) >= s->remote_retry_ms) {
         postpone_remote(s, why);
@@ -175,7 +177,7 @@ static bool is_postponed(struct vxc_snapshot_sender *s, const struct consumer *c
 
 /* ---- the held log ---- */
 
-/* 0 unless this node is the primary. */
+/* The peer's match index; 0 unless this node is the primary. */
 static uint64_t match_index(const struct vxc_snapshot_sender *s, uint64_t peer)
 {
     struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
@@ -189,7 +191,8 @@ static uint64_t match_index(const struct vxc_snapshot_sender *s, uint64_t peer)
     return 0;
 }
 
-/* On a full disk the log needs its segments back for deletes. */
+/* The limit on the log held for a consumer. On a full disk it is small, because deletes need the
+ * segments. */
 static uint64_t held_bytes_max(const struct vxc_snapshot_sender *s, const struct consumer *c)
 {
     struct vxc_log_stats log;
@@ -205,10 +208,10 @@ static uint64_t held_bytes_max(const struct vxc_snapshot_sender *s, const struct
                        is_remote(s, c) ? log.segment_size : VXC_LOG_HELD_BYTES_MAX);
 }
 
-/* Returns whether the peer no longer needs the held log. Installing the snapshot is not enough: the
+/* Returns whether the peer is done with the held log. Installing the snapshot is not enough: the
  * log could be compacted up to the last or the next commit of the state, and the peer would need
- * another one. For a remote standby, log retention prevents that. With little disk space, writes
- * need it more. */
+ * another one. For a remote standby, log retention prevents that. When disk space is low, writes
+ * take priority. */
 static bool track_replay(struct vxc_snapshot_sender *s, struct consumer *c)
 {
     const uint64_t match = match_index(s, c->peer);
@@ -221,7 +224,7 @@ static bool track_replay(struct vxc_snapshot_sender *s, struct consumer *c)
     if (has_advanced) {
         c->heard_ms = now_ms(s);
         c->needs_offer = false;
-    } else if (c->needs_offer) { /* it has this one, and needs a newer one */
+    } else if (c->needs_offer) { /* it installed the offer, but is behind again */
         drop_snapshot(s, c, "the peer needs a newer snapshot");
         c->offer.index = c->held_index = 0;
         return false;
@@ -253,7 +256,8 @@ static void judge(struct vxc_snapshot_sender *s, struct consumer *c)
     }
 }
 
-/* Pacing must not prolong a loss of redundancy, nor be the reason that a transfer fails. */
+/* Whether to stop throttling, which must neither prolong a loss of redundancy nor make a transfer
+ * fail. */
 static bool is_urgent(const struct vxc_snapshot_sender *s, const struct consumer *c)
 {
     return is_remote(s, c) || !vxc_replica_can_do_without(s->replica, c->peer) || s->has_failed ||
@@ -263,8 +267,8 @@ static bool is_urgent(const struct vxc_snapshot_sender *s, const struct consumer
 
 /* ---- the offer ---- */
 
-/* It names the last commit. The snapshot is only made when the peer requests it, possibly from
- * another member, and ends there or later. */
+/* Offers the last commit to the peer's engine. The snapshot is made only when the peer requests it,
+ * possibly from another member, and ends at that commit or later. */
 static void offer(struct vxc_snapshot_sender *s, struct consumer *c)
 {
     const struct vxc_store_meta *meta = vxc_store_meta(s->store);
@@ -297,7 +301,7 @@ static void begin(struct vxc_snapshot_sender *s, struct consumer *c)
     struct vxc_error err = {0};
 
     if (c->want.index > applied) {
-        send_code(s, c->peer, 0, 0, VXC_ENOTFOUND); /* another member may be further */
+        send_code(s, c->peer, 0, 0, VXC_ENOTFOUND); /* another member may be further ahead */
         c->is_waiting = false;
     } else if (now_ms(s) >= s->retry_ms && !is_postponed(s, c) &&
                vxc_snapshot_jobs_begin(s->snapshots, &request, &c->id, &err) == 0) {
@@ -322,7 +326,8 @@ static void look(struct vxc_snapshot_sender *s, struct consumer *c)
     }
 }
 
-/* A released peer needs the size first. */
+/* Whether peer_image can be sent. A staged snapshot must be complete, because older peers need its
+ * size first. */
 static bool can_name(const struct consumer *c)
 {
     return c->is_streamed ? c->image_index != 0 : c->view.is_ready;
@@ -340,7 +345,7 @@ static void name_snapshot(struct vxc_snapshot_sender *s, struct consumer *c)
     m.peer_image.configuration_index = info->configuration_index;
     m.peer_image.configuration = vxc_slice(info->configuration, info->configuration_size);
     m.peer_image.state_bytes = c->state_bytes;
-    (void)s->options.send(s->options.data, c->peer, &m); /* if it is lost, the peer asks again */
+    (void)s->options.send(s->options.data, c->peer, &m); /* if it is lost, the peer retries */
     c->is_waiting = false;
 }
 
@@ -361,7 +366,7 @@ static bool can_reuse(struct vxc_snapshot_sender *s, const struct consumer *c)
 /* ---- pieces ---- */
 
 /* Sends the next piece of the oldest request, and returns its size. Longer turns send larger
- * pieces, so a paced rate does not depend on the load. */
+ * pieces, so the throttled rate does not depend on the load. */
 static uint64_t answer_some(struct vxc_snapshot_sender *s, struct consumer *c)
 {
     const uint64_t elapsed_ms = now_ms(s) - c->sent_ms;
@@ -398,7 +403,8 @@ static uint64_t answer_some(struct vxc_snapshot_sender *s, struct consumer *c)
     return piece->bytes.size;
 }
 
-/* One piece for each peer in turn, until the turn has sent enough. True if requests remain. */
+/* Sends one piece to each peer, round-robin, up to the limit per turn. Returns true if requests
+ * remain. */
 static bool answer_all(struct vxc_snapshot_sender *s)
 {
     uint64_t sent = 0;
@@ -441,7 +447,7 @@ static void on_want(struct vxc_snapshot_sender *s, uint64_t peer,
     c->is_waiting = true;
     c->want = *want;
     c->questions_count = 0;
-    if (!can_name(c)) { /* the offset changes with any progress, also that of the commit */
+    if (!can_name(c)) { /* `offset` reports progress, including that of the commit */
         send_code(s, peer, 0,
                   c->view.step + c->view.done +
                       (c->view.file_bytes != 0 ? c->view.file_bytes : vxc_store_progress(s->store)),
@@ -460,7 +466,7 @@ static void on_read(struct vxc_snapshot_sender *s, uint64_t peer,
     }
     vxc_snapshot_jobs_release(s->snapshots, c, read->stored);
     if (c->questions_count != 0 && read->offset <= c->questions[c->questions_count - 1].offset) {
-        c->questions_count = 0; /* it repeats its requests, and must not take this for silence */
+        c->questions_count = 0; /* The peer is retrying. Respond, so that it does not time out. */
         send_code(s, peer, read->image, read->offset, VXC_EBUSY);
     }
     if (c->questions_count < QUESTIONS_MAX) {

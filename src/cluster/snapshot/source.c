@@ -5,7 +5,7 @@ void vxc_source_init(struct vxc_source *source, uint64_t self, uint64_t primary)
     *source = (struct vxc_source){.self = self, .primary = primary};
 }
 
-/* Its position in `asked`, or asked_count. */
+/* The position of `id` in `tried`, or tried_count if absent. */
 static uint32_t find_asked(const struct vxc_source *source, uint64_t id)
 {
     uint32_t i = 0;

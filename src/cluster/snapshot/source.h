@@ -1,13 +1,14 @@
 /* Chooses the member from which a snapshot is fetched, so that a site fetches only one over the
  * WAN.
  *
- * A member that the primary of another site has offered a snapshot first asks the other members of
- * its own site, one at a time, and the primary last. A member that needs a snapshot itself tells
- * the asker to wait if it is fetching from the primary or has the lower id, and otherwise refuses.
- * Having refused a lower id, it asks that member again before it turns to the primary. So of two
+ * A member that the primary of another site has offered a snapshot first tries the other members of
+ * its own site, one at a time, and the primary last. A member that needs a snapshot itself makes
+ * the requester wait if it is fetching from the primary or has the lower id, and otherwise refuses.
+ * After refusing a lower id, it tries that member again before it turns to the primary. So of two
  * members that reach each other, the second always waits for the first, and waiting forms no cycle.
  *
- * No I/O; node/lifecycle/install.c sends the messages. */
+ * No I/O; node/lifecycle/install.c sends the messages.
+ */
 #ifndef VXC_CLUSTER_SNAPSHOT_SOURCE_H
 #define VXC_CLUSTER_SNAPSHOT_SOURCE_H
 
@@ -18,19 +19,21 @@
 
 struct vxc_source {
     uint64_t self, primary;
-    uint64_t current; /* the member being asked; 0 = none */
+    uint64_t current; /* the member being tried; 0 = none */
     uint64_t asked[VXC_CONFIGURATION_MEMBERS_MAX];
     uint32_t asked_count;
 };
 
 void vxc_source_init(struct vxc_source *source, uint64_t self, uint64_t primary);
 
-/* The next member to ask: the lowest of `neighbors` (the reachable members of this site) that has
- * not been asked, or else the primary. Without `may_use_primary` that is 0: try again later. */
+/* Returns the next member to try: the lowest untried one of `neighbors` (the reachable members of
+ * this site), or else the primary. Without `may_use_primary`, returns 0 instead: try again
+ * later. */
 uint64_t vxc_source_next(struct vxc_source *source, const uint64_t *neighbors, uint32_t count,
                          bool may_use_primary);
 
-/* A member of this site wants a snapshot too. True: it should wait for this node's. */
+/* Called when a member of this site also wants a snapshot. Returns true if it should wait for this
+ * node's. */
 bool vxc_source_on_request(struct vxc_source *source, uint64_t neighbor);
 
 #endif

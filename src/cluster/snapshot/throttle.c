@@ -10,9 +10,9 @@
 enum {
     PAUSE_NS_MIN = 200 * 1000, /* a shorter one would mostly be timer slack */
     POLL_NS = 10 * 1000 * 1000,
-    POLLS_MAX = 200,             /* for one chunk, so that the receiver sees progress */
-    UNUSED_STALLS_MAX = 2000,    /* those of VXC_SNAPSHOT_THROTTLE_LOOK_MS on a fast disk */
-    STALLED_US_PER_MS_MIN = 333, /* from this, the disk limits the requests */
+    POLLS_MAX = 200,             /* per chunk, so that the receiver still sees progress */
+    UNUSED_STALLS_MAX = 2000,    /* about one update interval's stalls on a fast disk */
+    STALLED_US_PER_MS_MIN = 333, /* from here on, requests count as disk-bound */
 };
 
 void vxc_snapshot_throttle_init(struct vxc_snapshot_throttle *pace)
@@ -87,7 +87,8 @@ vxc_snapshot_throttle_judge_reader(const struct vxc_snapshot_throttle *pace,
                : VXC_SNAPSHOT_THROTTLE_WAIT;
 }
 
-/* By count: a disk with an IOPS limit lets a short burst take all reads of a period. */
+/* Waits until the event loop has had its share of the disk reads. Reads are counted rather than
+ * timed, because on a disk with an IOPS limit a short burst can use a whole period's quota. */
 static void share_reads(struct vxc_snapshot_throttle *pace)
 {
     const uint64_t faults = vxc_stall_faults();
@@ -97,7 +98,8 @@ static void share_reads(struct vxc_snapshot_throttle *pace)
     for (int i = 0; i < POLLS_MAX && atomic_load(&pace->pauses) &&
                     atomic_load(&pace->shares_reads) && atomic_load(&pace->stalls) < due;
          i++) {
-        (void)nanosleep(&(struct timespec){.tv_nsec = POLL_NS}, NULL); /* may be shorter */
+        /* waking early is harmless */
+        (void)nanosleep(&(struct timespec){.tv_nsec = POLL_NS}, NULL);
     }
     const uint64_t stalls = atomic_load(&pace->stalls);
 

@@ -8,11 +8,12 @@
  *
  * LMDB cannot reuse pages while a snapshot is written. The rest is therefore written at full speed
  * once the state file has grown by half of the state, or by twice the state if the thread shares
- * the reads. The Raft log is held until the member has the snapshot, so all pacing ends when it
+ * the reads. The Raft log is held until the member has the snapshot, so all throttling ends when it
  * reaches twice the state. Each limit is at most a quarter of the free disk space.
  *
  * Past the limit on growth, the writer also stops waiting for a slow reader, if the rest of the
- * snapshot fits on the disk. A snapshot whose reader would fill the disk is aborted. */
+ * snapshot fits on the disk. A snapshot whose reader would fill the disk is aborted.
+ */
 #ifndef VXC_CLUSTER_SNAPSHOT_THROTTLE_H
 #define VXC_CLUSTER_SNAPSHOT_THROTTLE_H
 
@@ -27,7 +28,7 @@ enum {
     VXC_SNAPSHOT_THROTTLE_BUSY_WORK_PER_S = 200,   /* row operations; an idle node does far fewer */
     VXC_SNAPSHOT_THROTTLE_FULL_WORK_PER_S = 10000, /* below this, the pauses shrink in proportion */
     VXC_SNAPSHOT_THROTTLE_STALLS_PER_READ =
-        4, /* of the event loop, for each disk read of the thread */
+        4, /* Event loop stalls required for each disk read of the thread. */
     VXC_SNAPSHOT_THROTTLE_SEND_BYTES_PER_MS =
         32 * 1024,                     /* to each member: a quarter of a 1 Gbit/s link */
     VXC_SNAPSHOT_THROTTLE_SEND_MS = 2, /* between two pieces */
@@ -43,26 +44,26 @@ struct vxc_snapshot_throttle {
     bool is_overgrown; /* the state file has grown by more than growth_bytes_max */
     uint64_t looked_ms;
     struct vxc_snapshot_throttle_load load;
-    uint64_t first_file_bytes; /* 0 = not looked yet */
+    uint64_t first_file_bytes; /* state file size at the first update; 0 = none yet */
     uint64_t growth_bytes_max, log_bytes_max;
     atomic_bool pauses, shares_reads;
     _Atomic uint64_t stalls;
     _Atomic uint64_t work_per_s; /* at most VXC_SNAPSHOT_THROTTLE_FULL_WORK_PER_S */
     /* Only the snapshot's thread uses these. */
-    uint64_t cpu_ns, faults; /* at its last pause */
-    uint64_t used_stalls;    /* that have earned it its reads so far */
+    uint64_t cpu_ns, faults; /* the thread's CPU time and page faults at its last pause */
+    uint64_t used_stalls;    /* loop stalls already spent on the thread's reads */
 };
 
-/* Loop thread. `log_bytes` is the held log. */
+/* For the loop thread. `log_bytes` is the size of the held Raft log. */
 void vxc_snapshot_throttle_init(struct vxc_snapshot_throttle *pace);
 bool vxc_snapshot_throttle_is_due(const struct vxc_snapshot_throttle *pace, uint64_t now_ms);
 void vxc_snapshot_throttle_look(struct vxc_snapshot_throttle *pace, uint64_t now_ms,
                                 struct vxc_snapshot_throttle_load load,
                                 const struct vxc_store_stats *store, uint64_t log_bytes,
                                 uint64_t disk_free_bytes);
-/* The file is complete, so the snapshot no longer makes the state file grow. */
+/* Records that the snapshot is fully written, so it cannot make the state file grow further. */
 void vxc_snapshot_throttle_note_written(struct vxc_snapshot_throttle *pace);
-/* The rest of the snapshot runs at full speed. */
+/* Lets the rest of the snapshot run at full speed. */
 void vxc_snapshot_throttle_end(struct vxc_snapshot_throttle *pace);
 
 /* The disk space of a streamed snapshot whose reader is behind. */
@@ -71,7 +72,7 @@ struct vxc_snapshot_throttle_cost {
     uint64_t spilled_bytes;
     uint64_t remaining_bytes; /* of the snapshot; an estimate */
     uint64_t headroom_bytes;  /* that writes can still use */
-    uint64_t reserve_bytes;   /* that deletes can use after that */
+    uint64_t reserve_bytes;   /* that only deletes can use, beyond the headroom */
 };
 
 enum vxc_snapshot_throttle_verdict {
@@ -84,7 +85,7 @@ enum vxc_snapshot_throttle_verdict
 vxc_snapshot_throttle_judge_reader(const struct vxc_snapshot_throttle *pace,
                                    const struct vxc_snapshot_throttle_cost *cost);
 
-/* The snapshot's thread, after each chunk. */
+/* Sleeps as needed. The snapshot's thread calls it after each chunk. */
 void vxc_snapshot_throttle_pause(struct vxc_snapshot_throttle *pace);
 
 #endif

@@ -10,24 +10,24 @@
 #include <stdint.h>
 
 struct vxc_delay {
-    uint64_t index;      /* of the entry that is timed; 0 = none waits */
-    uint64_t age_ms;     /* of that entry */
-    uint64_t next_index; /* of the entry that is timed after it, if this is higher */
+    uint64_t index;      /* the entry being timed; 0 = none is waiting */
+    uint64_t age_ms;     /* how long that entry has waited */
+    uint64_t next_index; /* the entry to time next, if higher than `index` */
     uint64_t next_age_ms;
-    uint64_t last_ms;     /* that the previous one took */
-    struct vxc_peak peak; /* of `age_ms` */
-    uint64_t clock_ms;    /* the sum of all steps */
-    uint64_t fast_ms;     /* for which all entries have been much faster than the peak */
+    uint64_t last_ms;     /* how long the previous timed entry took */
+    struct vxc_peak peak; /* recent maximum of `age_ms` */
+    uint64_t clock_ms;    /* the sum of all time steps */
+    uint64_t fast_ms;     /* how long all entries have been much faster than the peak */
 };
 
-/* `step_ms` have passed. The stage has received the entries up to `entered`, and completed those up
- * to `completed`. */
+/* Advances the clock by `step_ms`. The stage has received the entries up to `entered`, and
+ * completed those up to `completed`. */
 void vxc_delay_update(struct vxc_delay *delay, uint64_t step_ms, uint64_t entered,
                       uint64_t completed);
 /* After an update: drops the peak if entries have been much faster for a second. */
 void vxc_delay_note_recovery(struct vxc_delay *delay, uint64_t step_ms);
 
-/* What a new entry can expect; 0 if none waits. */
+/* The delay that a new entry can expect; 0 if none is waiting. */
 uint64_t vxc_delay_current_ms(const struct vxc_delay *delay);
 /* The highest delay of the last one to two VXC_DELAY_PEAK_MS, or since a noted recovery. */
 uint64_t vxc_delay_peak_ms(const struct vxc_delay *delay);

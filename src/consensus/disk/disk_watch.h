@@ -1,16 +1,14 @@
-/* The disk watch: does the disk under the log still answer?
+/* The disk watch: detects that the disk of the Raft log hangs.
  *
- * A disk that hangs fails nothing: its writes simply do not end. Heartbeats need no disk, so its
- * node would stay the primary of a cluster in which nothing can be written. The watch measures how
- * long the oldest write of the log has been under way without any progress, and how much of that
- * time a majority had stored what this log had not: only then is anybody better off with another
- * primary. Disks that are all slow in the same way are slow with every primary.
+ * A hung disk returns no errors: its writes never complete. Heartbeats need no disk, so the node
+ * would stay primary while nothing can be written. The watch measures how long the oldest log write
+ * has made no progress, and for how much of that time a majority had stored entries that this log
+ * lacks. Only then would another primary help.
  *
  * A second watch applies the same rule to commits to the state file. Its durable index is the
  * store's progress counter.
  *
- * Time in which this process itself stood still counts as one step of VXC_DISK_WATCH_STEP_MS_MAX at
- * most.
+ * A pause of this process counts as at most VXC_DISK_WATCH_STEP_MS_MAX.
  */
 #ifndef VXC_CONSENSUS_DISK_DISK_WATCH_H
 #define VXC_CONSENSUS_DISK_DISK_WATCH_H
@@ -21,23 +19,23 @@
 #include <stdint.h>
 
 struct vxc_disk_watch {
-    uint64_t patience_ms;   /* a write that takes so long hangs */
-    uint64_t looked_ms;     /* clock, at the last look */
-    uint64_t durable_index; /* then */
-    uint64_t waiting_ms;    /* for the oldest write; 0 = nothing is under way, or it moves */
-    uint64_t behind_ms;     /* of that, with a majority ahead */
+    uint64_t patience_ms;   /* a write that takes this long counts as hung */
+    uint64_t looked_ms;     /* time of the last update */
+    uint64_t durable_index; /* at the last update */
+    uint64_t waiting_ms;    /* how long the oldest write has made no progress; 0 = none is stuck */
+    uint64_t behind_ms;     /* the part of `waiting_ms` during which a majority was ahead */
     bool hangs;
-    uint64_t clock_ms;          /* the sum of all steps, which excludes pauses of the process */
-    struct vxc_episode episode; /* of hangs in close succession */
-    uint64_t first_wait_ms;     /* of the write with which the episode began */
+    uint64_t clock_ms;          /* the sum of all time steps, which excludes process pauses */
+    struct vxc_episode episode; /* a series of hangs in close succession */
+    uint64_t first_wait_ms;     /* how long the write that began the episode had waited */
 };
 
-/* What the watch looks at. */
+/* The input of one update. */
 struct vxc_disk_view {
     uint64_t now_ms;
-    bool is_waiting;        /* something is on its way to the disk */
-    uint64_t durable_index; /* of the log */
-    uint64_t commit_index;  /* as the cluster has it */
+    bool is_waiting; /* a write is in flight */
+    uint64_t durable_index;
+    uint64_t commit_index; /* the cluster's commit index */
 };
 
 void vxc_disk_watch_init(struct vxc_disk_watch *watch, uint64_t patience_ms);

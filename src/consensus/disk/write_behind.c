@@ -8,16 +8,16 @@
 #include <poll.h>
 #include <string.h>
 
-enum { COMMITTED, SYNCING, SYNCED, FROZEN }; /* places in configurations[] and logged_at[] */
+enum { COMMITTED, SYNCING, SYNCED, FROZEN }; /* indexes into configurations[] and logged_at[] */
 
 enum {
-    WAIT_STEP_MS = 20,        /* between looks while waiting for a commit */
-    SORT_BYTES_PER_ROW = 56,  /* the lists in which a commit sorts its rows */
-    MERGE_MS = 1000,          /* between merges of a commit without space: each visits all rows */
-    EACH_WAIT_MS_MAX = 30000, /* the reference mode has no place to keep rows meanwhile */
+    WAIT_STEP_MS = 20,       /* poll interval while waiting for a commit */
+    SORT_BYTES_PER_ROW = 56, /* memory for the lists in which a commit sorts its rows */
+    MERGE_MS = 1000, /* between merges of a commit that lacks space; each merge visits all rows */
+    EACH_WAIT_MS_MAX = 30000, /* how long `--apply each` waits for disk space */
 };
 
-/* Copies a base with its configuration, which lives in the buffer `place`. */
+/* Copies a base, and stores its configuration in the buffer `slot`. */
 static void keep_base(struct vxc_write_behind *freeze, int place, struct vxc_log_base *to,
                       const struct vxc_log_base *from)
 {
@@ -31,7 +31,7 @@ static void keep_base(struct vxc_write_behind *freeze, int place, struct vxc_log
     to->configuration = vxc_buffer_slice(buffer);
 }
 
-/* The store's last commit becomes the committed base. */
+/* Records the store's last commit as the committed base. */
 static void note_committed(struct vxc_write_behind *freeze)
 {
     const struct vxc_store_meta *meta = vxc_store_meta(freeze->store);
@@ -75,7 +75,8 @@ int vxc_write_behind_init(struct vxc_write_behind *freeze, struct vxc_table *tab
     freeze->configuration_index = meta->configuration_index;
     freeze->replaying = true;
     note_committed(freeze);
-    /* How much log a former life wrote since its last sync is not known: the first one is due. */
+    /* The log bytes that the previous run left unsynced are unknown, so the first sync is due
+     * immediately. */
     freeze->logged_bytes = freeze->sync_log_bytes;
     freeze->logged_at[FROZEN] = freeze->logged_at[COMMITTED] = freeze->logged_bytes;
     return 0;
@@ -89,7 +90,7 @@ void vxc_write_behind_deinit(struct vxc_write_behind *freeze)
     }
 }
 
-/* ---- what happens to the state ---- */
+/* ---- notifications ---- */
 
 void vxc_write_behind_configure(struct vxc_write_behind *freeze, uint64_t index,
                                 struct vxc_slice configuration)
@@ -139,7 +140,7 @@ static void freeze_applied(struct vxc_write_behind *freeze, bool is_checkpoint)
     struct vxc_store_meta meta = {0};
 
     vxc_check(place < VXC_TABLE_FROZEN_MAX);
-    vxc_fsm_flush(freeze->fsm, &meta); /* index, term, position and time are its own */
+    vxc_fsm_flush(freeze->fsm, &meta); /* fills in the index, term, position and time */
     meta.configuration_index = freeze->configuration_index;
     meta.configuration = vxc_buffer_slice(&freeze->configuration);
     freeze->batches[place] = (struct vxc_write_behind_batch){
@@ -153,7 +154,7 @@ static void freeze_applied(struct vxc_write_behind *freeze, bool is_checkpoint)
     vxc_store_expect_large_commit(freeze->store, false);
     freeze->wanted = freeze->wanted <= meta.applied_index ? 0 : freeze->wanted;
     vxc_table_freeze(freeze->table, &meta);
-    vxc_write_behind_collect(freeze); /* a synchronous store is done already */
+    vxc_write_behind_collect(freeze); /* a synchronous store has already finished */
 }
 
 static void start_commit(struct vxc_write_behind *freeze)
@@ -181,7 +182,7 @@ static void look_at_store(struct vxc_write_behind *freeze, struct vxc_store_stat
     }
 }
 
-/* The oldest frozen batch is in the store. */
+/* Called when the store has committed the oldest frozen batch. */
 static void finish_commit(struct vxc_write_behind *freeze)
 {
     const struct vxc_write_behind_batch batch = freeze->batches[0];
@@ -218,7 +219,7 @@ static uint64_t changed_bytes(const struct vxc_write_behind *freeze,
                        freeze->state_bytes + 2 * stats->frozen_bytes);
 }
 
-/* Whether a commit of the dirty rows may need all the memory or all the disk space that one has.
+/* Whether a commit of the dirty rows may need all the memory or all the disk space available to it.
  * LMDB copies each page that a row changes, and builds new pages for the values, which may stay
  * half empty. */
 static bool fills_commit(const struct vxc_write_behind *freeze, const struct vxc_table_stats *stats)
@@ -233,7 +234,7 @@ static bool fills_commit(const struct vxc_write_behind *freeze, const struct vxc
 
 bool vxc_write_behind_deletes_fill_commit(const struct vxc_write_behind *freeze, uint64_t rows)
 {
-    enum { DELETED_ROW_BYTES = 128 }; /* in the table, with a typical key */
+    enum { DELETED_ROW_BYTES = 128 }; /* table memory per row, with a typical key */
 
     return fills_commit(freeze, &(struct vxc_table_stats){.dirty_rows = rows,
                                                           .dirty_bytes = rows * DELETED_ROW_BYTES});
@@ -264,7 +265,7 @@ void vxc_write_behind_by_size(struct vxc_write_behind *freeze)
     }
 }
 
-/* The rows behind the running commit. Checkpoints split them, and add no space. */
+/* The rows that wait for the running commit, including those of queued checkpoints. */
 static struct vxc_table_stats waiting_rows(const struct vxc_write_behind *freeze)
 {
     struct vxc_table_stats stats;
@@ -305,11 +306,11 @@ static void start_sync(struct vxc_write_behind *freeze)
     keep_base(freeze, SYNCING, &freeze->syncing, &freeze->committed);
     freeze->logged_at[SYNCING] = freeze->logged_at[COMMITTED];
     vxc_store_sync(freeze->store);
-    vxc_write_behind_collect(freeze); /* a synchronous store is done already */
+    vxc_write_behind_collect(freeze); /* a synchronous store has already finished */
 }
 
-/* Starts a sync when it covers enough log that the last one does not. It must not wait for a pause
- * between commits: there may be none, and a commit without space needs the log truncated. */
+/* Starts a sync once it would cover enough additional log. It must not wait for a pause between
+ * commits: there may be none, and a commit that lacks space needs the log truncated. */
 static void maybe_sync(struct vxc_write_behind *freeze)
 {
     const uint64_t covered = freeze->logged_at[COMMITTED] - freeze->logged_at[SYNCED];
@@ -320,7 +321,7 @@ static void maybe_sync(struct vxc_write_behind *freeze)
     }
 }
 
-/* When what is applied becomes due by age, if nothing more is applied. */
+/* When the age trigger fires, if nothing more is applied. */
 static uint64_t due_ms(const struct vxc_write_behind *freeze, const struct vxc_table_stats *stats)
 {
     const uint64_t loaded_ms =
@@ -351,8 +352,8 @@ static void set_paced(struct vxc_write_behind *freeze, bool paced)
     vxc_store_pace(freeze->store, paced);
 }
 
-/* A commit without space would be retried unchanged for ever, even when all its rows have been
- * deleted since. So it is merged with what was applied after it. */
+/* A commit that lacks space would be retried unchanged forever, even if all its rows have since
+ * been deleted. So it is merged with the later changes. */
 static void merge_failed_commit(struct vxc_write_behind *freeze, uint64_t now_ms)
 {
     if (freeze->no_space && now_ms - freeze->merged_ms >= MERGE_MS &&
@@ -372,7 +373,7 @@ uint64_t vxc_write_behind_turn(struct vxc_write_behind *freeze, uint64_t now_ms)
             struct vxc_store_stats store;
 
             freeze->looked_ms = now_ms;
-            vxc_write_behind_collect(freeze); /* a synchronous store tries again only when asked */
+            vxc_write_behind_collect(freeze); /* a synchronous store retries only in this call */
             look_at_store(freeze, &store);
             merge_failed_commit(freeze, now_ms);
         }
@@ -404,7 +405,8 @@ uint64_t vxc_write_behind_turn(struct vxc_write_behind *freeze, uint64_t now_ms)
 
 /* ---- waiting ---- */
 
-/* Waits until no commit runs; false when it lacks space or another process blocks it. */
+/* Waits until no commit is running. Returns false if the commit lacks space or another process
+ * blocks it. */
 static bool await_commit(struct vxc_write_behind *freeze)
 {
     struct vxc_store_stats stats;
@@ -414,7 +416,7 @@ static bool await_commit(struct vxc_write_behind *freeze)
     while (vxc_table_freezing(freeze->table)) {
         struct pollfd ready = {.fd = vxc_store_fd(freeze->store), .events = POLLIN};
 
-        (void)poll(&ready, 1, WAIT_STEP_MS); /* the loop looks at the state itself */
+        (void)poll(&ready, 1, WAIT_STEP_MS); /* the result is unused: the loop rechecks the table */
         vxc_write_behind_collect(freeze);
         if (!vxc_table_freezing(freeze->table)) {
             break;
@@ -443,7 +445,7 @@ static void await_sync(struct vxc_write_behind *freeze)
 {
     struct vxc_store_stats stats;
 
-    vxc_store_wait(freeze->store); /* no commit runs: only the sync is waited for */
+    vxc_store_wait(freeze->store); /* no commit is running, so this waits only for the sync */
     vxc_write_behind_collect(freeze);
     look_at_store(freeze, &stats);
     vxc_check(freeze->syncing.index == 0);
@@ -454,7 +456,7 @@ bool vxc_write_behind_sync(struct vxc_write_behind *freeze)
     if (!vxc_write_behind_settle(freeze)) {
         return false;
     }
-    await_sync(freeze); /* one may be under way, for an older state */
+    await_sync(freeze); /* a sync of an older state may be in progress */
     if (freeze->committed.index > freeze->synced.index) {
         start_sync(freeze);
         await_sync(freeze);
@@ -473,7 +475,7 @@ void vxc_write_behind_each(struct vxc_write_behind *freeze)
                       "; --apply each cannot continue without the commit",
                       vxc_fsm_applied_index(freeze->fsm));
         }
-        (void)poll(NULL, 0, WAIT_STEP_MS); /* room may come back */
+        (void)poll(NULL, 0, WAIT_STEP_MS); /* space may become available */
         waited_ms += WAIT_STEP_MS;
     }
 }
@@ -497,7 +499,7 @@ uint64_t vxc_write_behind_unsynced_log_bytes(const struct vxc_write_behind *free
     return freeze->logged_bytes - freeze->logged_at[SYNCED];
 }
 
-/* 100 up to half of the bound, then less and less. */
+/* 100 while at most half of `max` is used, then falling linearly to 0. */
 static int percent_of(uint64_t used, uint64_t max)
 {
     if (used <= max / 2) {

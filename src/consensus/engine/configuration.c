@@ -69,7 +69,7 @@ int vxc_configuration_encode(const struct vxc_configuration *configuration, stru
     if (rv != 0) {
         return rv;
     }
-    /* Room is reserved: the appends below cannot fail. */
+    /* The capacity is reserved, so the appends below cannot fail. */
     (void)vxc_buffer_put_u8(out, FORMAT);
     (void)vxc_buffer_put_u64(out, configuration->count);
     for (uint32_t i = 0; i < configuration->count; i++) {

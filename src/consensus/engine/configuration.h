@@ -1,4 +1,4 @@
-/* A configuration: who is in the cluster and in which role, in the engine's own encoding.
+/* A Raft configuration: the members and their roles, in libraft's encoding.
  *
  *   format u8 (1) | count u64 | count × (id u64 | address, NUL-terminated | role u8) |
  *   zeros up to a multiple of 8 bytes
@@ -16,14 +16,14 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-enum { VXC_CONFIGURATION_MEMBERS_MAX = 16 }; /* 5 voters and as many in transit fit three times */
+enum { VXC_CONFIGURATION_MEMBERS_MAX = 16 }; /* 5 voters, their 5 replacements, and a margin */
 
 enum vxc_member_role { VXC_MEMBER_STANDBY = 0, VXC_MEMBER_VOTER = 1, VXC_MEMBER_SPARE = 2 };
 
 struct vxc_configuration {
     uint32_t count;
     struct {
-        uint64_t id; /* node id, ≥ 1, each once */
+        uint64_t id; /* node id; at least 1, and unique */
         enum vxc_member_role role;
     } members[VXC_CONFIGURATION_MEMBERS_MAX];
 };
@@ -31,15 +31,15 @@ struct vxc_configuration {
 /* VXC_ECORRUPT on anything that encode() would not have written. */
 int vxc_configuration_decode(struct vxc_slice bytes, struct vxc_configuration *configuration);
 
-/* Appends; VXC_ENOMEM leaves `out` unchanged. */
+/* Appends to `out`, which is unchanged on VXC_ENOMEM. */
 int vxc_configuration_encode(const struct vxc_configuration *configuration, struct vxc_buffer *out);
 
-/* Where `id` stands among the members; -1 = it is none. */
+/* The position of `id` among the members, or -1. */
 int vxc_configuration_find(const struct vxc_configuration *configuration, uint64_t id);
 
 uint32_t vxc_configuration_voters(const struct vxc_configuration *configuration);
 
-/* Is `id` a voter, and the only one? Such a node elects itself. */
+/* Whether `id` is the only voter. Such a node elects itself. */
 bool vxc_configuration_sole_voter(const struct vxc_configuration *configuration, uint64_t id);
 
 #endif

@@ -23,7 +23,7 @@ static const char *const event_names[] = {
 
 static struct vxc_engine *mutable_engine(const struct vxc_engine *engine)
 {
-    /* Some of the engine's getters take a non-const struct though they only read it. */
+    /* Some libraft getters take a non-const struct although they only read it. */
     return (struct vxc_engine *)(uintptr_t)engine;
 }
 
@@ -32,7 +32,7 @@ static bool flagged(const struct raft_update *update, unsigned flag)
     return (update->flags & flag) != 0;
 }
 
-/* ---- updates: what the engine wants done ---- */
+/* ---- carrying out libraft's updates ---- */
 
 static struct vxc_engine_entry view_entry(const struct raft_entry *entry)
 {
@@ -125,7 +125,7 @@ int vxc_engine_step(struct vxc_engine *engine, uint64_t now_ms, struct raft_even
     return 0;
 }
 
-/* The same for events that bring no image. */
+/* vxc_engine_step() for an event without a snapshot. */
 static int step(struct vxc_engine *engine, uint64_t now_ms, struct raft_event *event)
 {
     return vxc_engine_step(engine, now_ms, event, vxc_slice(NULL, 0));
@@ -164,7 +164,7 @@ bool vxc_engine_would_elect_itself(const struct vxc_engine *engine)
            sole_voter_of(&raft->configuration, engine->options.node_id);
 }
 
-/* ---- birth and death ---- */
+/* ---- creation and teardown ---- */
 
 static void *heap_malloc(void *data, size_t size)
 {
@@ -205,7 +205,7 @@ static void heap_aligned_free(void *data, size_t alignment, void *memory)
 
 static pthread_once_t heap_shared = PTHREAD_ONCE_INIT;
 
-/* The engine's heap is one for the process: it is ours, told once. */
+/* Makes libraft use our allocator. The setting is process-wide, so this runs once. */
 static void share_heap(void)
 {
     static struct raft_heap heap = {.malloc = heap_malloc,
@@ -233,7 +233,7 @@ int vxc_engine_create(const struct vxc_engine_options *options, struct vxc_engin
         vxc_free(created);
         return vxc_error_set(err, VXC_ENOMEM, "out of memory for the Raft engine");
     }
-    created->raft.tracer = NULL; /* the default one formats into a static buffer on every step */
+    created->raft.tracer = NULL; /* the default tracer formats into a static buffer on every step */
     raft_seed(&created->raft, options->seed);
     raft_set_election_timeout(&created->raft, options->election_timeout_ms);
     raft_set_heartbeat_timeout(&created->raft, options->heartbeat_ms);
@@ -256,8 +256,8 @@ void vxc_engine_free(struct vxc_engine *engine)
     vxc_free(engine);
 }
 
-/* Collects terms and types; the payloads of configurations are copied, for a log may lend only one
- * at a time. *newest is the last of them behind the base. */
+/* Collects the terms and types of the entries. Configuration payloads are copied, because the log
+ * may lend only one at a time. *newest receives the last configuration after the base. */
 static int load_entries(const struct vxc_engine_start *start, struct raft_entry *entries,
                         uint64_t count, struct vxc_configuration *newest, struct vxc_error *err)
 {
@@ -305,8 +305,8 @@ static void free_entries(struct raft_entry *entries, uint64_t count)
     vxc_free(entries);
 }
 
-/* G3: a sole voter elects itself without raising the term, so after a restart two histories would
- * carry one term. The term is raised here, durably, before the event that elects. */
+/* G3: a sole voter elects itself without incrementing the term, so after a restart two histories
+ * could share a term. This increments it durably, before the event that elects the node. */
 static int raise_term(const struct vxc_engine *engine, uint64_t *term, uint64_t *voted_for)
 {
     *term += 1;
@@ -426,7 +426,8 @@ int vxc_engine_submit(struct vxc_engine *engine, uint64_t now_ms,
             !VXC_PLANTED(input_proposed_configuration)) {
             return VXC_ECORRUPT;
         }
-        /* G4: a change before an own entry is applied may build on one that will be rolled back. */
+        /* G4: until an entry of this term is applied, a change could build on a configuration that
+         * will be rolled back. */
         if (vxc_engine_can_submit(engine) && engine->confirmed_term != vxc_engine_term(engine) &&
             !VXC_PLANTED(g4_early_change)) {
             return VXC_EBUSY;
@@ -500,10 +501,10 @@ void vxc_engine_trimmed(struct vxc_engine *engine, uint64_t now_ms, const struct
     (void)step(engine, now_ms, &event);
 }
 
-/* When this voter stands for election after the leader's end. All others notice it as well, and two
- * that stand at once take the votes from each other and lose a whole election timeout. So each has
- * a turn of its own within one heartbeat, in the order of the ids that follow the leader's; the
- * first tenth is for the others to notice. */
+/* The delay before this voter campaigns after the leader has exited. All followers notice the exit,
+ * and two simultaneous candidates would split the vote and lose a whole election timeout. So each
+ * gets its own slot within one heartbeat, in the order of the ids after the leader's. The first
+ * tenth of the heartbeat lets the others notice. */
 static uint64_t turn_ms(const struct vxc_engine *engine, uint64_t leader)
 {
     const struct raft_configuration *members = &engine->raft.configuration;
@@ -515,13 +516,15 @@ static uint64_t turn_ms(const struct vxc_engine *engine, uint64_t leader)
 
         if (members->servers[i].role == RAFT_VOTER && id != leader && id != own) {
             others++;
-            before += id - leader < own - leader; /* unsigned: lower ids come behind the highest */
+            /* unsigned wraparound sorts lower ids after the highest */
+            before += id - leader < own - leader;
         }
     }
     return 1 + heartbeat_ms / 10 + before * (heartbeat_ms - heartbeat_ms / 10) / others;
 }
 
-/* The timer is moved by its start, which the next message of a leader sets again. */
+/* Makes the election timer expire after `delay_ms` by moving its start, which the next message from
+ * a leader resets. */
 static void time_out_in(struct vxc_engine *engine, uint64_t now_ms, uint64_t delay_ms)
 {
     const uint64_t timeout_ms = engine->raft.follower_state.randomized_election_timeout;
@@ -566,8 +569,8 @@ bool vxc_engine_is_past_pre_vote(const struct vxc_engine *engine)
     return vxc_engine_role(engine) == VXC_ENGINE_CANDIDATE && engine->requested_votes;
 }
 
-/* A follower stands for election only with all its entries durable; asked before, the engine would
- * begin its whole timeout anew. */
+/* A follower campaigns only when all its entries are durable. An earlier timeout event would make
+ * libraft restart the whole timeout. */
 static bool waits_for_disk(const struct vxc_engine *engine)
 {
     const struct raft *raft = &engine->raft;
@@ -586,16 +589,15 @@ void vxc_engine_timeout(struct vxc_engine *engine, uint64_t now_ms)
         engine->now_ms = now_ms > engine->now_ms ? now_ms : engine->now_ms;
         return;
     }
-    /* G8, the other half: whoever has a leader refuses votes. A voter forgets a silent one when it
-     * stands for election; one that believes that it has no vote never does, and would believe in
-     * it for ever. */
+    /* G8: a node that has a leader rejects vote requests. A voter forgets a silent leader when it
+     * campaigns, but a node that does not know it is a voter would never do so. */
     if (raft->state == RAFT_FOLLOWER && !vxc_engine_is_voter(engine) && !engine->installing &&
         now_ms >= raft_timeout(raft) && !VXC_PLANTED(g8_leader_not_forgotten)) {
         forget_leader(raft);
     }
 
-    /* G3, the other door: a follower that became the only voter elects itself at its timeout.
-     * Raising the term is what an election proper would do; the engine forgets it. */
+    /* G3: a follower that has become the only voter elects itself at its timeout, and libraft does
+     * not increment the term. */
     if (vxc_engine_would_elect_itself(engine) && !engine->installing &&
         now_ms >= raft_timeout(raft) && raft->last_stored == raft_last_index(raft) &&
         !VXC_PLANTED(g3_timeout_keeps_term)) {
@@ -635,9 +637,9 @@ static bool is_other_voter(const struct vxc_engine *engine, uint64_t id)
     return false;
 }
 
-/* G7: the engine takes any answer of a follower that it wants to hand over to for the last one it
- * waits for, orders it to take over too early, once, and the follower ignores that. So it gets to
- * know of the transfer when the follower has all of the log. */
+/* G7: libraft takes any response from the transferee to mean that it has caught up. It then sends
+ * its only TimeoutNow too early, and the follower ignores it. So the transfer is passed to libraft
+ * only once the follower has the whole log. */
 int vxc_engine_transfer(struct vxc_engine *engine, uint64_t now_ms, uint64_t id)
 {
     if (VXC_PLANTED(g7_early_transfer) || !vxc_engine_can_submit(engine) ||
@@ -663,7 +665,7 @@ void vxc_engine_check_transferee(struct vxc_engine *engine, uint64_t now_ms)
     } else if (vxc_engine_match_index(engine, id) == vxc_engine_last_index(engine) &&
                vxc_engine_commit_index(engine) == vxc_engine_last_index(engine)) {
         engine->heir_id = 0;
-        (void)hand_over(engine, now_ms, id); /* refused when it is no voter any more */
+        (void)hand_over(engine, now_ms, id); /* fails if the target is no longer a voter */
     }
 }
 
@@ -681,9 +683,9 @@ bool vxc_engine_has_handed_over(const struct vxc_engine *engine)
            engine->raft.leader_state.transferring;
 }
 
-/* The engine has no event for it. But it steps down when it has heard of no majority since its
- * timer began, an election timeout ago: with the timer set behind now both are true, for it takes
- * the unsigned difference. */
+/* libraft has no event for this. But it steps down if an election timeout has passed since its
+ * timer started, without contact with a majority. Setting the start in the future makes both true,
+ * because libraft takes the unsigned difference. */
 void vxc_engine_step_down(struct vxc_engine *engine, uint64_t now_ms)
 {
     struct raft *raft = &engine->raft;
@@ -762,7 +764,7 @@ uint64_t vxc_engine_timeout_ms(const struct vxc_engine *engine)
 {
     const uint64_t timeout_ms = raft_timeout(&engine->raft);
 
-    /* The disk wakes its node; there is no use in asking it all the time. */
+    /* A completed disk write wakes the loop, so there is no need to poll. */
     return waits_for_disk(engine) && timeout_ms <= engine->now_ms
                ? engine->now_ms + engine->options.heartbeat_ms
                : timeout_ms;

@@ -1,25 +1,26 @@
-/* The engine: elections, commit and membership, decided by libraft 0.22.1's raft_step.
+/* The Raft engine: a wrapper around raft_step of libraft 0.22.1, which decides elections, commits
+ * and membership.
  *
- * raft_step is a pure state machine: events go in, updates come out. This module is the only one
- * that sees raft.h. It gives every event a time that never goes back, carries the updates out
- * through the hooks below, and keeps the guards G1–G16 against bugs of that version (README.md).
+ * raft_step is a pure state machine that turns events into updates. Only this module includes
+ * raft.h. It gives every event a monotonic time, carries out the updates through the hooks below,
+ * and implements the guards G1-G16 against bugs of that version (README.md).
  *
- * After each event the hooks run in the one order that is safe:
+ * After each event, the hooks run in the only safe order:
  *
- *   store_vote  term and vote, durable on return: nothing may leave the node before. Who cannot
- *               store them begins another engine, and takes nothing more from this one
- *   append      entries of a peer, or of the engine itself (its barrier)
- *   install     an image is to be installed; that ends this engine, and another one begins with it
+ *   store_vote  makes the term and vote durable before anything is sent. If that fails, the
+ *               caller must ignore all further output and start a new engine
+ *   append      entries from a peer, or the engine's own barrier
+ *   install     a snapshot must be installed; a new engine then starts from it
  *   send        messages
  *
- * Afterwards the caller looks at vxc_engine_commit_index() and applies, at most up to what is
- * durable, and never while installing. For each applied configuration entry it calls
- * vxc_engine_configured(). No hook may call back into the engine.
+ * The caller then applies entries up to vxc_engine_commit_index(), but only durable ones, and never
+ * while installing. It calls vxc_engine_on_configuration_applied() for each configuration entry. No
+ * hook may call back into the engine.
  *
- * An event other than a refused submit that fails may have left the engine half changed, so the
- * process ends (vxc_fatal). So it does when a committed entry conflicts with ours.
+ * A failed event, other than a rejected submit, may leave the engine inconsistent, so the process
+ * exits (vxc_fatal). It also exits if a committed entry conflicts with the local log.
  *
- * One thread uses an engine. The engine holds runs of {index, term}, never the payloads of entries.
+ * An engine is used by one thread. It holds runs of {index, term}, never payloads.
  */
 #ifndef VXC_CONSENSUS_ENGINE_ENGINE_H
 #define VXC_CONSENSUS_ENGINE_ENGINE_H
@@ -58,18 +59,18 @@ enum vxc_engine_message_type {
 /* A message between two engines. Slices and arrays are borrowed during the call. */
 struct vxc_engine_message {
     enum vxc_engine_message_type type;
-    uint64_t peer; /* going out: to whom; coming in: from whom */
+    uint64_t peer; /* the recipient of an outgoing message, or the sender of an incoming one */
     uint64_t term;
     union {
         struct {
             uint64_t prev_index, prev_term, commit_index;
             uint32_t count;
-            /* Going out: NULL, the sender fills in `count` entries behind prev_index from
-             * its log. */
+            /* NULL in an outgoing message: the sender reads the `count` entries after prev_index
+             * from its log. */
             const struct vxc_engine_entry *entries;
         } append;
         struct {
-            uint64_t rejected; /* 0 = success, else the index refused */
+            uint64_t rejected; /* the rejected index; 0 = success */
             uint64_t last_index;
         } append_result;
         struct {
@@ -79,7 +80,7 @@ struct vxc_engine_message {
         struct {
             bool granted, pre_vote;
         } vote_result;
-        /* Going out: empty, the sender fills in what describes its newest image. */
+        /* Empty in an outgoing message: the sender describes its newest snapshot here. */
         struct vxc_log_base image;
         struct {
             uint64_t last_index, last_term;
@@ -88,15 +89,15 @@ struct vxc_engine_message {
 };
 
 struct vxc_engine_options {
-    uint64_t node_id; /* ≥ 1; also the engine's address */
+    uint64_t node_id; /* at least 1; also the address in libraft */
     uint32_t election_timeout_ms;
     uint32_t heartbeat_ms;
-    uint32_t seed; /* of the election jitter */
+    uint32_t seed; /* for the election jitter */
 
-    void *data;                                                       /* for the hooks */
-    int (*store_vote)(void *data, uint64_t term, uint64_t voted_for); /* VXC_ENOSPC */
-    /* The log is cut before `index`, then gets these entries; borrowed during the call. Own
-     * submitted entries are not announced here: their caller has appended them already. */
+    void *data;                                                       /* passed to the hooks */
+    int (*store_vote)(void *data, uint64_t term, uint64_t voted_for); /* can fail with VXC_ENOSPC */
+    /* Removes the log's entries from `index` on, then appends `entries`, which are borrowed during
+     * the call. Not called for submitted entries, which the caller has already appended. */
     void (*append)(void *data, uint64_t index, const struct vxc_engine_entry *entries,
                    uint32_t count);
     void (*install)(void *data, const struct vxc_log_base *base);
@@ -104,14 +105,14 @@ struct vxc_engine_options {
                  const struct vxc_engine_message *message); /* NULL: there are no peers */
 };
 
-/* What a node knows when it starts. */
+/* The persistent state from which an engine starts. */
 struct vxc_engine_start {
     uint64_t term, voted_for;
-    /* The state: what the log below it may lack. NULL when there is none; then the log begins with
-     * entry 1, a configuration. */
+    /* The position of the state, below which the log may lack entries. NULL if there is no state;
+     * the log then begins with entry 1, a configuration. */
     const struct vxc_log_base *base;
-    uint64_t first_index, last_index; /* of the log; last < first when it is empty */
-    /* Gives term and type of an entry; the payload only of configurations. */
+    uint64_t first_index, last_index; /* the log's range; last < first if it is empty */
+    /* Returns the term and type of an entry, and the payload if it is a configuration. */
     int (*entry)(void *data, uint64_t index, struct vxc_engine_entry *entry, struct vxc_error *err);
     /* Optional: the log also has the entries from retained_index to first_index, which is at most
      * the base's index. Only their terms are needed. */
@@ -120,38 +121,40 @@ struct vxc_engine_start {
     void *data;
 };
 
-/* ---- birth and death ---- */
+/* ---- creation and teardown ---- */
 
-/* Of the engine that is linked: 2201 is libraft 0.22.1. Any thread. */
+/* The version of the linked libraft: 2201 is 0.22.1. Thread-safe. */
 unsigned vxc_engine_version(void);
 
 int vxc_engine_create(const struct vxc_engine_options *options, struct vxc_engine **engine,
                       struct vxc_error *err);
-void vxc_engine_free(struct vxc_engine *engine); /* NULL is fine */
+void vxc_engine_free(struct vxc_engine *engine); /* accepts NULL */
 
-/* First event, once. A sole voter raises its term (G3), durably, and is leader on return.
- * VXC_ECORRUPT, VXC_ENOMEM, VXC_ENOSPC: the engine was not started. */
+/* Must be the first event. A sole voter durably increments its term (G3), and is leader on return.
+ * On VXC_ECORRUPT, VXC_ENOMEM or VXC_ENOSPC, the engine is not started. */
 int vxc_engine_start(struct vxc_engine *engine, uint64_t now_ms,
                      const struct vxc_engine_start *start, struct vxc_error *err);
 
 /* ---- events ---- */
 
-/* Proposes one entry, which the caller has already appended to its log behind the engine's last
- * index under the current term (so it can never be accepted and then find no space). Refusals leave
- * the engine untouched and the caller takes the entry back: VXC_ENOTPRIMARY, VXC_EBUSY (a
- * configuration change while one is pending, or before an own entry is applied: G4), VXC_ENOSPC,
- * VXC_ECORRUPT (not a configuration). */
+/* Proposes one entry, which the caller has already appended to its log, after the engine's last
+ * index and in the current term. An accepted entry therefore never lacks space. On error, the
+ * engine is unchanged and the caller removes the entry: VXC_ENOTPRIMARY, VXC_EBUSY (a configuration
+ * change while one is pending, or before an entry of this term is applied: G4), VXC_ENOSPC,
+ * VXC_ECORRUPT (an invalid configuration). */
 int vxc_engine_submit(struct vxc_engine *engine, uint64_t now_ms,
                       const struct vxc_engine_entry *entry);
 
-/* Everything up to `index` is durable and still what the engine knows. Ignored when not news. */
+/* Reports that the entries up to `index` are durable and still match the engine's. Ignored if
+ * already reported. */
 void vxc_engine_persisted(struct vxc_engine *engine, uint64_t now_ms, uint64_t index);
 
-/* The configuration entry `index` was committed and applied. */
+/* Reports that the configuration entry `index` has been applied. */
 void vxc_engine_configured(struct vxc_engine *engine, uint64_t now_ms, uint64_t index,
                            struct vxc_slice configuration);
 
-/* An entry of our own term was applied: configuration changes are allowed from now on (G4). */
+/* Reports that an entry of the current term has been applied, which allows configuration changes
+ * (G4). */
 void vxc_engine_confirmed(struct vxc_engine *engine);
 
 /* The log was trimmed: the synced state covers `base`, the log begins at `first_index`. */
@@ -160,43 +163,44 @@ void vxc_engine_trimmed(struct vxc_engine *engine, uint64_t now_ms, const struct
 /* The log has dropped entries below its base, and now begins at `first_index`. */
 void vxc_engine_dropped(struct vxc_engine *engine, uint64_t first_index);
 
-/* `peer` has ended, as far as its connections tell. A follower whose leader it was does not wait
- * for its election timer. It forgets the leader, so that it grants votes, and stands for election
- * itself within a heartbeat, each follower in its turn. If the leader is alive after all, its next
- * message makes up for it. */
+/* Reports that the connections to `peer` have closed. If it was the leader, a follower does not
+ * wait for its election timer: it forgets the leader, so that it grants votes, and campaigns within
+ * one heartbeat, staggered by id. If the leader is alive, its next message cancels this. */
 void vxc_engine_peer_gone(struct vxc_engine *engine, uint64_t now_ms, uint64_t peer);
 
 /* To be called at vxc_engine_timeout_ms(). */
 void vxc_engine_timeout(struct vxc_engine *engine, uint64_t now_ms);
 
-/* A message arrived; first in, first out per peer, and none of an older connection. VXC_EPROTO: no
- * engine sends such a thing, and it was not looked at further. */
+/* Processes a message. Each peer's messages must arrive in order, with none from an older
+ * connection. VXC_EPROTO: the message is invalid and was ignored. */
 int vxc_engine_receive(struct vxc_engine *engine, uint64_t now_ms,
                        const struct vxc_engine_message *message);
 
 /* A leader counts `peer` as responsive, although it has acknowledged nothing new. */
 void vxc_engine_note_contact(struct vxc_engine *engine, uint64_t now_ms, uint64_t peer);
 
-/* Hands the primaryship to `id` (0: to the best voter there is). Until that succeeds, or an
- * election timeout has passed, nothing can be submitted. VXC_ENOTPRIMARY, VXC_EINVAL: no other
- * voter, or not this one. */
+/* Transfers leadership to `id` (0 = the best voter). Nothing can be submitted until that succeeds
+ * or an election timeout passes. Fails with VXC_ENOTPRIMARY, or VXC_EINVAL if the target is not
+ * another voter. */
 int vxc_engine_transfer(struct vxc_engine *engine, uint64_t now_ms, uint64_t id);
 
 /* The target of the transfer in progress; 0 = none. */
 uint64_t vxc_engine_transferee(const struct vxc_engine *engine);
 
-/* True when the heir has been told to take over. */
+/* Whether the transferee has been sent the request to take over. */
 bool vxc_engine_has_handed_over(const struct vxc_engine *engine);
 
-/* Makes a leader a follower, in the same term and without storing anything. Its followers elect
- * another one when they miss it. Nothing happens to a node that is no leader, or the only voter. */
+/* Turns a leader into a follower of the same term, without storing anything. The others elect a new
+ * leader after their timeout. No effect on a non-leader or a sole voter. */
 void vxc_engine_step_down(struct vxc_engine *engine, uint64_t now_ms);
 
-/* In place of vxc_engine_timeout(): a follower forgets its leader, so that it grants votes, but
- * does not stand for election until its next timeout. False, and no effect, in any other role. */
+/* Replaces one call of vxc_engine_timeout(): a follower forgets its leader, so that it grants
+ * votes, but does not campaign until its next timeout. Returns false, without effect, in any other
+ * role. */
 bool vxc_engine_abstain(struct vxc_engine *engine, uint64_t now_ms);
 
-/* A follower starts an election at its next timeout event, which is due at once. */
+/* Makes a follower's election timeout expire now, so that it campaigns at the next timeout
+ * event. */
 void vxc_engine_campaign(struct vxc_engine *engine, uint64_t now_ms);
 
 /* Replaces the election timeout, also for a timer that is running. A value below the configured
@@ -206,7 +210,7 @@ void vxc_engine_extend_election_timeout(struct vxc_engine *engine, uint64_t time
 /* Whether this is a candidate that has passed or skipped the pre-vote. */
 bool vxc_engine_is_past_pre_vote(const struct vxc_engine *engine);
 
-/* A follower's election timer begins anew. */
+/* Restarts a follower's election timer. */
 void vxc_engine_wait_anew(struct vxc_engine *engine, uint64_t now_ms);
 
 /* ---- inspection ---- */
@@ -217,15 +221,15 @@ uint64_t vxc_engine_voted_for(const struct vxc_engine *engine);
 uint64_t vxc_engine_leader(const struct vxc_engine *engine); /* node id; 0 = unknown */
 uint64_t vxc_engine_commit_index(const struct vxc_engine *engine);
 uint64_t vxc_engine_last_index(const struct vxc_engine *engine);
-/* monotonic, when to call timeout */
+/* When vxc_engine_timeout() is due, on the monotonic clock. */
 uint64_t vxc_engine_timeout_ms(const struct vxc_engine *engine);
 bool vxc_engine_installing(const struct vxc_engine *engine);
-/* Where the state ends that stands before the engine's log: as it was started or last trimmed. */
+/* The index of the state on which the engine's log builds, as of the start or the last trim. */
 uint64_t vxc_engine_base_index(const struct vxc_engine *engine);
-/* Leader, and not about to hand over: submit of a command will not be refused. */
+/* Whether this is a leader with no transfer in progress, which accepts any command. */
 bool vxc_engine_can_submit(const struct vxc_engine *engine);
-/* The place that the next submitted entry gets. VXC_ENOTPRIMARY: this is no leader; VXC_EBUSY: it
- * is about to hand over. */
+/* The position of the next submitted entry. VXC_ENOTPRIMARY: not the leader; VXC_EBUSY: a transfer
+ * is in progress. */
 struct vxc_engine_next {
     uint64_t index, term;
 };
@@ -233,13 +237,14 @@ int vxc_engine_next(const struct vxc_engine *engine, struct vxc_engine_next *nex
 /* The newest configuration, committed or not. */
 void vxc_engine_configuration(const struct vxc_engine *engine,
                               struct vxc_configuration *configuration);
-/* How far `id` is known to have our log, durably; 0 when unknown or when this is no leader. */
+/* The last index that `id` is known to have stored; 0 if unknown or if this node is not the
+ * leader. */
 uint64_t vxc_engine_match_index(const struct vxc_engine *engine, uint64_t id);
 /* True for a voter of the newest configuration. */
 bool vxc_engine_is_voter(const struct vxc_engine *engine);
-/* True when this node is alone in the committed and in the newest configuration. */
+/* Whether this node is the only voter in both the committed and the newest configuration. */
 bool vxc_engine_is_alone(const struct vxc_engine *engine);
-/* Index of the newest configuration known to be committed; of one still pending, 0 = none. */
+/* The indexes of the newest committed configuration and of the pending one (0 = none). */
 uint64_t vxc_engine_committed_configuration(const struct vxc_engine *engine);
 uint64_t vxc_engine_pending_configuration(const struct vxc_engine *engine);
 

@@ -1,9 +1,9 @@
-/* Messages of the engine, out and in, and the guards that stand in the way of those coming in:
- * G1 (a configuration is the first of its batch), G2 (stale terms are answered here), G3 (no
- * election by surprise), G5 (appends from below the compaction), G6 (overtaken refusals), G8 (votes
- * of a node that believes that it has none), G9 (a stale pre-vote is told the term), G10 (a standby
- * may be silent for longer than a heartbeat), G12 (long conflicting tails), G13 (the commit index
- * never decreases). */
+/* Outgoing and incoming messages of the Raft engine, and the guards on incoming ones (README.md):
+ * G1 (a configuration starts its batch), G2 (stale terms), G3 (no election without a new term), G5
+ * (appends below the compaction point), G6 (overtaken rejections), G8 (votes of a node that is
+ * unaware of its promotion), G9 (stale pre-votes), G10 (silent standbys), G12 (long conflicting
+ * tails) and G13 (the commit index never decreases).
+ */
 #include "consensus/engine/internal.h"
 
 #include "base/check.h"
@@ -14,7 +14,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-/* ---- going out ---- */
+/* ---- outgoing messages ---- */
 
 static struct vxc_engine_message view_message(const struct raft_message *from)
 {
@@ -87,7 +87,7 @@ void vxc_engine_send(struct vxc_engine *engine, const struct raft_update *update
     }
 }
 
-/* ---- coming in ---- */
+/* ---- incoming messages ---- */
 
 static void receive(struct vxc_engine *engine, uint64_t now_ms, struct raft_message *message,
                     uint64_t peer, struct vxc_slice configuration)
@@ -102,7 +102,7 @@ static void receive(struct vxc_engine *engine, uint64_t now_ms, struct raft_mess
         configuration);
 }
 
-/* Could an engine have sent these entries? */
+/* Whether a correct peer could have sent this append. */
 static bool append_is_sane(const struct vxc_engine_message *message)
 {
     uint64_t term = message->append.prev_term;
@@ -128,7 +128,7 @@ static bool append_is_sane(const struct vxc_engine_message *message)
     return term <= message->term || VXC_PLANTED(input_future_term);
 }
 
-/* Hands `count` entries behind (prev_index, prev_term) to the engine. */
+/* Passes the `count` entries after (prev_index, prev_term) to libraft. */
 static void deliver_append(struct vxc_engine *engine, uint64_t now_ms,
                            const struct vxc_engine_message *message, uint64_t prev_index,
                            uint64_t prev_term, const struct vxc_engine_entry *entries,
@@ -153,7 +153,7 @@ static void deliver_append(struct vxc_engine *engine, uint64_t now_ms,
     out.append_entries.term = message->term;
     out.append_entries.prev_log_index = prev_index;
     out.append_entries.prev_log_term = prev_term;
-    /* G13: the engine would lower its commit index to the end of an append that it has already. */
+    /* G13: libraft would lower its commit index to the end of an append that it already has. */
     out.append_entries.leader_commit =
         VXC_PLANTED(g13_commit_decreases)
             ? message->append.commit_index
@@ -164,8 +164,8 @@ static void deliver_append(struct vxc_engine *engine, uint64_t now_ms,
     vxc_free(received);
 }
 
-/* G2: the engine's own answer to a stale term carries an uninitialised last index that reads as
- * success if the sender leads our term meanwhile. This one can only be read as a refusal. */
+/* G2: libraft's response to a stale term has an uninitialized last index, which looks like success
+ * if the sender has since become leader of our term. This response is always a rejection. */
 static void answer_stale_append(struct vxc_engine *engine, const struct vxc_engine_message *message)
 {
     uint64_t prev = message->append.prev_index;
@@ -194,8 +194,8 @@ static void receive_append(struct vxc_engine *engine, uint64_t now_ms,
         answer_stale_append(engine, message);
         return;
     }
-    /* G5: entries below our compaction are committed and ours already, yet the engine refuses an
-     * append that begins there, and the leader would walk back one index per round trip. */
+    /* G5: compacted entries are committed and already present, but libraft rejects an append that
+     * begins among them, and the leader would step back one index per round trip. */
     if (!engine->installing && prev_index < trail->snapshot.index && prev_index <= trail->offset &&
         !VXC_PLANTED(g5_append_below_compaction)) {
         uint64_t known = trail->snapshot.index - prev_index;
@@ -204,8 +204,8 @@ static void receive_append(struct vxc_engine *engine, uint64_t now_ms,
         prev_index = trail->snapshot.index;
         prev_term = trail->snapshot.term;
     }
-    /* G1: the engine files a configuration under the index of the batch's first entry, so every
-     * configuration is made to be the first of its batch. */
+    /* G1: libraft records a configuration under the index of its batch's first entry, so the batch
+     * is split before each configuration. */
     do {
         const struct vxc_engine_entry *entries = total == 0 ? NULL : message->append.entries + done;
         uint32_t count = total - done;
@@ -230,8 +230,8 @@ static void receive_append_result(struct vxc_engine *engine, uint64_t now_ms,
     struct raft_message out = {.type = RAFT_APPEND_ENTRIES_RESULT};
     raft_index match;
 
-    /* G6: a refusal that was overtaken by a success would move the follower's next index below what
-     * it is known to have. */
+    /* G6: a rejection that was overtaken by a success would move the follower's next index below
+     * its match index. */
     if (message->append_result.rejected > 0 && engine->raft.state == RAFT_LEADER &&
         message->term == vxc_engine_term(engine) &&
         raft_match_index(&engine->raft, message->peer, &match) == 0 &&
@@ -265,7 +265,7 @@ static uint64_t skip_conflicts(const struct vxc_engine *engine,
     if (rejected == 0 || last_index != rejected - 1 || VXC_PLANTED(g12_single_steps)) {
         return last_index;
     }
-    /* A step below the log would cost a snapshot. */
+    /* Stepping below the start of the log would require a snapshot. */
     const uint64_t lowest =
         vxc_max_u64(vxc_engine_match_index(engine, message->peer), engine->raft.trail.offset + 1);
     if (last_index <= lowest) {
@@ -303,7 +303,7 @@ void vxc_engine_note_contact(struct vxc_engine *engine, uint64_t now_ms, uint64_
     receive_append_result(engine, now_ms, &repeated);
 }
 
-/* G10: at each timeout, a leader takes a member for unreachable if it was silent since the last
+/* G10: at each timeout, a leader considers a member unreachable if it was silent since the last
  * one. That is only a heartbeat ago when the cluster is idle or some member is down. The leader
  * then pauses and resends all that is in flight, although on a long link one lost packet causes
  * such a silence. So a standby's last response is repeated for an election timeout. A voter's must
@@ -323,9 +323,9 @@ void vxc_engine_keep_standbys_pipelined(struct vxc_engine *engine, uint64_t now_
     }
 }
 
-/* G9: the engine answers a stale pre-vote in the term that was asked for. Whoever asks never learns
- * that it is behind, and is refused for ever; and when its log is the newest, it refuses everybody
- * else. Told the term, the engine that asks takes it over and is heard the next time. */
+/* G9: libraft rejects a stale pre-vote in the requested term. The candidate never learns that its
+ * term is behind, so it is rejected forever, and if its log is the newest, it rejects all others.
+ * This response has the current term, which the candidate adopts. */
 static void answer_stale_pre_vote(struct vxc_engine *engine,
                                   const struct vxc_engine_message *message)
 {
@@ -341,12 +341,11 @@ static void answer_stale_pre_vote(struct vxc_engine *engine,
     }
 }
 
-/* G8: the engine refuses every vote while its own newest configuration does not call it a voter.
- * Who counts the votes may know a newer one that does, and may need this one: a node that was
- * promoted and did not get to know it yet. Whether a vote counts is for the candidate to judge, by
- * its own configuration; a vote is safe by its rules alone (term, log, one in each term, stored
- * before it is told). So for this one step the engine finds itself a voter, and applies all of
- * them. */
+/* G8: libraft rejects every vote request unless its newest configuration makes it a voter. But the
+ * node may not have learned of its promotion yet, and the candidate may need its vote. The
+ * candidate's configuration decides whether a vote counts, and the voting rules alone make it safe
+ * (term, log, one vote per term, stored before it is sent). So for this one step, libraft sees
+ * itself as a voter. */
 static void receive_vote(struct vxc_engine *engine, uint64_t now_ms,
                          const struct vxc_engine_message *message)
 {
@@ -374,7 +373,7 @@ static void receive_vote(struct vxc_engine *engine, uint64_t now_ms,
     }
     receive(engine, now_ms, &out, message->peer, vxc_slice(NULL, 0));
     if (is_outside) {
-        engine->raft.configuration = own; /* a vote request changes none */
+        engine->raft.configuration = own; /* a vote request never changes the configuration */
     }
 }
 
@@ -384,7 +383,7 @@ static void receive_vote_result(struct vxc_engine *engine, uint64_t now_ms,
     struct raft_message out = {.type = RAFT_REQUEST_VOTE_RESULT};
 
     if (engine->raft.state != RAFT_CANDIDATE && !VXC_PLANTED(input_late_vote_result)) {
-        return; /* the engine would read the candidate's arm of a union that is not one */
+        return; /* libraft would read the candidate's fields of a union that holds another role's */
     }
     if (engine->yielded && message->vote_result.pre_vote && message->vote_result.granted) {
         return;
@@ -411,7 +410,8 @@ static int receive_image(struct vxc_engine *engine, uint64_t now_ms,
          !VXC_PLANTED(input_snapshot_configuration))) {
         return VXC_EPROTO;
     }
-    /* G2 again for a stale term; while installing the engine would ignore and leak a second one. */
+    /* G2: drop a stale term. During an installation, libraft would ignore and leak a second
+     * snapshot. */
     if ((message->term < vxc_engine_term(engine) && !VXC_PLANTED(g2_stale_snapshot)) ||
         (engine->installing && !VXC_PLANTED(input_second_snapshot))) {
         return 0;
@@ -421,7 +421,7 @@ static int receive_image(struct vxc_engine *engine, uint64_t now_ms,
     out.install_snapshot.last_term = message->image.term;
     out.install_snapshot.conf_index = message->image.configuration_index;
     vxc_engine_decode_configuration(message->image.configuration, &out.install_snapshot.conf);
-    out.install_snapshot.data.base = raft_malloc(1); /* the bytes travel beside the engine */
+    out.install_snapshot.data.base = raft_malloc(1); /* placeholder: the data bypasses libraft */
     out.install_snapshot.data.len = 1;
     vxc_need_memory(out.install_snapshot.data.base != NULL, "a snapshot offered by a peer");
     receive(engine, now_ms, &out, message->peer, message->image.configuration);
@@ -434,7 +434,7 @@ static void receive_timeout_now(struct vxc_engine *engine, uint64_t now_ms,
     struct raft_message out = {.type = RAFT_TIMEOUT_NOW};
 
     if (vxc_engine_would_elect_itself(engine) && !VXC_PLANTED(g3_transfer_keeps_term)) {
-        return; /* G3: its own timeout will do, with the term raised */
+        return; /* G3: the node's own timeout elects it, in a new term */
     }
     out.timeout_now.term = message->term;
     out.timeout_now.last_log_index = message->timeout_now.last_index;
@@ -447,7 +447,7 @@ int vxc_engine_receive(struct vxc_engine *engine, uint64_t now_ms,
 {
     bool from_leader = message->type == VXC_ENGINE_APPEND || message->type == VXC_ENGINE_SNAPSHOT;
 
-    /* Two leaders of one term cannot be, so nobody may tell us that there are. */
+    /* A term has only one leader, so a leader rejects a message from another leader of its term. */
     if (message->peer == 0 || message->peer == engine->options.node_id ||
         (message->term == 0 && !VXC_PLANTED(input_zero_term)) ||
         (from_leader && !VXC_PLANTED(input_second_leader) && engine->raft.state == RAFT_LEADER &&

@@ -1,9 +1,10 @@
-/* The engine's record of the terms of old entries (libraft's trail), for a log that retains much
- * below its base.
+/* The engine's record of the terms of old entries (libraft's trail), for a log that retains many
+ * entries below its base.
  *
  * libraft sends an entry only if the trail has it. Its own events cannot maintain a long one: a
  * start takes a struct for every entry, and only a new snapshot index shortens it. The trail is a
- * ring with one record per term, which holds the term's last index. */
+ * ring with one record per term, which holds the term's last index.
+ */
 #include "consensus/engine/internal.h"
 
 #include "base/check.h"

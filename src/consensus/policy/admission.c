@@ -127,7 +127,8 @@ static enum vxc_admission decide_session(const struct vxc_admission_facts *facts
     if (facts->commit_failed) {
         return VXC_REJECT_DISK_FULL;
     }
-    /* Beyond its allowance it is ordinary growth, for which pending work may still free space. */
+    /* Beyond its allowance, session state is ordinary growth, for which pending work may still free
+     * space. */
     return disk == VXC_SPACE_WAIT ? VXC_WAIT_STATE_COMMIT : decide_growth(facts, request);
 }
 
@@ -149,7 +150,7 @@ enum vxc_admission vxc_admission_decide(const struct vxc_admission_facts *facts,
     const enum vxc_write_class write_class = request->write_class;
     enum vxc_admission decision;
 
-    /* These come first, because every wait needs a quorum and a commit. */
+    /* These checks come first, because every wait needs a quorum and a commit. */
     if (facts->commit_failed &&
         (write_class == VXC_WRITE_GROWTH || write_class == VXC_WRITE_CHECKPOINT)) {
         return VXC_REJECT_DISK_FULL;

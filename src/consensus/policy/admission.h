@@ -36,7 +36,7 @@ enum vxc_admission {
 struct vxc_admission_info {
     int code;           /* 0, VXC_EBUSY for a wait, or the error of a rejection */
     const char *reason; /* metric label */
-    const char *text;   /* for the client */
+    const char *text;   /* error message for the client */
 };
 
 extern const struct vxc_admission_info vxc_admissions[VXC_ADMISSION_COUNT];
@@ -49,16 +49,17 @@ static inline bool vxc_admission_waits(enum vxc_admission decision)
 /* What a member lacks, in order of severity. */
 enum vxc_shortage {
     VXC_SHORTAGE_NONE,
-    VXC_SHORTAGE_HEADROOM, /* it can store only entries that do not grow the state */
-    VXC_SHORTAGE_MEMORY,   /* it cannot store entries */
-    VXC_SHORTAGE_LOG,      /* likewise, for lack of disk space */
+    VXC_SHORTAGE_HEADROOM, /* the member can store only entries that do not grow the state */
+    VXC_SHORTAGE_MEMORY,   /* the member cannot store entries, for lack of memory */
+    VXC_SHORTAGE_LOG,      /* the member cannot store entries, for lack of disk space */
 };
 
 struct vxc_admission_facts {
     struct vxc_log_space log;
     bool truncation_frees_log; /* the next commit and sync will yield a free segment */
-    int log_error;             /* of a recent failed write: VXC_ENOSPC, VXC_ENOMEM or 0 */
-    bool log_takes_removals;   /* despite that error, because a smaller entry may fit */
+    int log_error;             /* error of a recent failed log write: VXC_ENOSPC, VXC_ENOMEM or 0 */
+    /* removals are accepted despite log_error, because a smaller entry may fit */
+    bool log_takes_removals;
 
     const struct vxc_space *disk;     /* NULL if it is unknown or has ample space */
     struct vxc_space_backlog backlog; /* valid with `disk` */
@@ -66,33 +67,34 @@ struct vxc_admission_facts {
     bool backlog_full;                /* uncommitted changes are at their memory or replay limit */
     bool reclaim_pending;             /* earlier writes may still free space */
 
-    enum vxc_shortage quorum; /* of the least affected majority of the voters */
-    uint64_t quorum_growth;   /* bytes that the state has grown since it has a shortage */
+    enum vxc_shortage quorum; /* the shortage of the least affected majority of the voters */
+    uint64_t quorum_growth;   /* bytes that the state has grown since that shortage began */
 
     uint64_t quota_left;        /* bytes; UINT64_MAX without a quota */
-    uint64_t quota_allowance;   /* bytes beyond that which are left for session state */
+    uint64_t quota_allowance;   /* bytes beyond the quota that are left for session state */
     uint64_t quota_reclaimable; /* bytes that expired and marked rows may still free */
     uint64_t quota_in_flight;   /* bytes that accepted writes may still add */
 };
 
 struct vxc_admission_request {
     enum vxc_write_class write_class;
-    uint64_t entry_bytes; /* of the log entry that would contain the write */
-    uint64_t state_bytes; /* that it adds to the state, at most */
-    uint64_t quota_bytes; /* that it adds to the quota's usage, at most */
-    uint64_t alone_bytes; /* of a log entry with only this write, at most */
+    uint64_t entry_bytes; /* size of the log entry that would contain the write */
+    uint64_t state_bytes; /* upper bound on the growth of the state */
+    uint64_t quota_bytes; /* upper bound on the growth of the quota's usage */
+    uint64_t alone_bytes; /* upper bound on the size of a log entry with only this write */
 };
 
 enum vxc_admission vxc_admission_decide(const struct vxc_admission_facts *facts,
                                         const struct vxc_admission_request *request);
 
-/* The part of that decision which concerns the log, for an entry whose writes are accepted. */
+/* The part of vxc_admission_decide() that concerns the log, for an entry whose writes are
+ * accepted. */
 enum vxc_admission vxc_admission_decide_entry(const struct vxc_admission_facts *facts,
                                               enum vxc_write_class write_class,
                                               uint64_t entry_bytes);
 
 /* The least severe shortage that a majority of `voters` does not exceed. `reports` has the shortage
- * of each reachable voter. If those are no majority, it is the most severe one. */
+ * of each reachable voter. If those are not a majority, returns the most severe report. */
 enum vxc_shortage vxc_admission_quorum(const enum vxc_shortage *reports, uint32_t reachable,
                                        uint32_t voters);
 

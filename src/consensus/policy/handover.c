@@ -28,7 +28,8 @@ static bool precedes(const struct vxc_handover_facts *facts, const struct vxc_ha
     if (a->match_index != b->match_index && !VXC_PLANTED(handover_ignores_log_length)) {
         return a->match_index > b->match_index;
     }
-    /* Slow commits are no impairment yet, but become one when changes accumulate behind them. */
+    /* Slow commits are not an impairment yet, but become one when changes accumulate behind
+     * them. */
     return b->report.commit_ms >= facts->slow_ms && a->report.commit_ms < b->report.commit_ms &&
            !VXC_PLANTED(handover_ignores_slow_commits);
 }

@@ -25,13 +25,14 @@
 struct vxc_handover_follower {
     uint64_t id;
     struct vxc_peer_report report;
-    /* It has sent none in this term, as before release 0.4.0. `report` is then zero, except for
-     * an impairment that the primary knows from other messages. */
+    /* The follower has sent no report in this term, as before release 0.4.0. `report` is then zero,
+     * except for an impairment that the primary knows from other messages. */
     bool lacks_report;
-    bool is_ahead;             /* it has stored entries that the primary has not */
-    bool is_far_behind;        /* it would not catch up before a transfer times out */
-    bool had_slow_log;         /* it has reported a slow log within the last `slow_ms` */
-    bool has_stranded_clients; /* more than the primary serves */
+    bool is_ahead;      /* it has stored entries that the primary has not */
+    bool is_far_behind; /* it would not catch up before a transfer times out */
+    bool had_slow_log;  /* it has reported a slow log within the last `slow_ms` */
+    /* more clients are stranded at this follower than the primary serves */
+    bool has_stranded_clients;
     uint64_t match_index;
 };
 
@@ -40,20 +41,20 @@ struct vxc_handover_attempt {
     enum vxc_impairment reason;
     bool is_in_this_term;
     uint64_t age_ms;
-    uint64_t hold_ms; /* for which the member reports the reason */
+    uint64_t hold_ms; /* how long the member reports the reason */
 };
 
 struct vxc_handover_facts {
     uint64_t election_timeout_ms;
-    uint64_t slow_ms; /* the delay of one stage from which a member is impaired */
-    uint64_t hang_ms; /* the duration from which a log write hangs */
+    uint64_t slow_ms; /* a stage with at least this delay impairs the member */
+    uint64_t hang_ms; /* a log write that takes this long counts as hung */
 
-    /* The primary: */
+    /* the primary's own condition */
     enum vxc_impairment impairment;
     uint64_t impaired_ms;
     uint64_t log_ms, quorum_ms, apply_ms, commit_ms; /* the current delay of each stage */
     bool log_hangs, state_hangs;
-    uint64_t behind_ms; /* for which its log has made no progress while a majority was ahead */
+    uint64_t behind_ms; /* how long its log has made no progress while a majority was ahead */
     struct vxc_handover_attempt previous;
 
     uint32_t voters; /* including the primary and unreachable ones */
@@ -64,16 +65,16 @@ struct vxc_handover_facts {
 /* The follower to which the primary transfers its role now; 0 = it keeps the role. */
 uint64_t vxc_handover_decide(const struct vxc_handover_facts *facts);
 
-/* The hold-off that begins with that transfer. */
+/* The duration of the hold-off that begins with the transfer. */
 uint64_t vxc_handover_hold_ms(const struct vxc_handover_facts *facts);
 
 /* Whether a primary without space will transfer its role if the shortage lasts. */
 bool vxc_handover_can_provide_space(const struct vxc_handover_facts *facts);
 
-/* The best follower for a transfer that names none, as at shutdown; 0 = none is reachable. */
+/* The best follower for a transfer without a target, as at shutdown; 0 = none is reachable. */
 uint64_t vxc_handover_best_follower(const struct vxc_handover_facts *facts);
 
-/* Whether a member with this impairment cannot be part of a quorum either. */
+/* Whether this impairment also makes a member unfit to be part of a quorum. */
 bool vxc_handover_affects_quorum(enum vxc_impairment impairment);
 
 #endif

@@ -28,8 +28,8 @@ int vxc_membership_not_found(const struct vxc_configuration *configuration, uint
                          id, list);
 }
 
-/* A majority of these voters must be up: what they have to decide would else wait for somebody to
- * come back, and until then neither this change could be taken back nor another one made. */
+/* Requires a reachable majority of these voters. Otherwise the change would stay pending until a
+ * voter returns, and could be neither undone nor followed by another. */
 static int need_majority_up(const struct vxc_membership_view *view,
                             const struct vxc_configuration *configuration, const char *tense,
                             struct vxc_error *err)
@@ -57,8 +57,8 @@ static int need_majority_up(const struct vxc_membership_view *view,
                          voters - silent.count, voters, tense, voters / 2 + 1, list);
 }
 
-/* The old voters, who chose this primary and may have to choose another one before the change has
- * reached them, and those of the next configuration, who commit it. */
+/* Requires majorities of the old voters, which may have to elect a primary before the change
+ * reaches them, and of the new voters, which commit it. */
 static int need_majorities_up(const struct vxc_membership_view *view,
                               const struct vxc_configuration *next, struct vxc_error *err)
 {
@@ -118,7 +118,6 @@ static int plan_promote(const struct vxc_membership_view *view, uint64_t id,
     return need_majorities_up(view, next, err);
 }
 
-/* A demotion or a removal. */
 static int plan_leave(const struct vxc_membership_view *view, bool stays, uint64_t id,
                       struct vxc_configuration *next, struct vxc_error *err)
 {

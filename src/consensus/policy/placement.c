@@ -7,7 +7,7 @@
 
 static_assert((int)VXC_INTENDED_MAX == (int)VXC_CONFIGURATION_MEMBERS_MAX, "one for each member");
 
-/* In this site, or in all for NULL. */
+/* The number of voters in `site`, or in all sites if it is NULL. */
 static uint32_t count_voters(const struct vxc_placement *p, const char *site)
 {
     uint32_t count = 0;
@@ -28,7 +28,7 @@ static const struct vxc_placed_member *find_member(const struct vxc_placement *p
     return NULL;
 }
 
-/* 0: no reachable voter has --expect. *agree: all that have it have the same. */
+/* The --expect of the reachable voters; 0 if none has one. *agree: all their values are equal. */
 static uint32_t expected_voters(const struct vxc_placement *p, bool *agree)
 {
     uint32_t expect = 0;
@@ -130,7 +130,7 @@ void vxc_placement_reconcile(const struct vxc_placement *p, struct vxc_intended 
         t->voters = expect;
     }
     if (in_target > 0 && in_target < voters) {
-        return; /* the voters of an incomplete switchover say nothing about the intent */
+        return; /* the voters during an incomplete switchover do not reflect the intent */
     }
     if (in_target > 0) {
         t->site_count = 0;
@@ -193,7 +193,8 @@ void vxc_placement_change(const struct vxc_placement *p, enum vxc_membership_cha
 
 /* ---- vacancies ---- */
 
-/* Whether a voting site with fewer voters than this has a standby that discovery can promote. */
+/* Whether a voting site with fewer than `voters` voters has a standby that discovery can
+ * promote. */
 static bool has_better_standby(const struct vxc_placement *p, const struct vxc_intended *t,
                                uint32_t voters)
 {

@@ -1,4 +1,4 @@
-/* Where the voters belong: the rules of the intended topology (fsm/cluster/intended.h). Pure functions.
+/* Voter placement: the rules of the intended topology (fsm/cluster/intended.h). Pure functions.
  *
  * The number of voters is the --expect on which the reachable voters agree. Without that option it
  * follows the operator: a promotion can raise it, and a demotion lowers it. A removal lowers it
@@ -6,7 +6,8 @@
  * switchover or failover never lowers it.
  *
  * While no voter is missing, the sites are those of the voters. Otherwise the record keeps the
- * vacancies, unless no voter is left in any of its sites, as after a failover. */
+ * vacancies, unless no voter is left in any of its sites, as after a failover.
+ */
 #ifndef VXC_CONSENSUS_POLICY_PLACEMENT_H
 #define VXC_CONSENSUS_POLICY_PLACEMENT_H
 
@@ -27,8 +28,8 @@ struct vxc_placement {
 /* Updates the record for the members of a committed configuration. */
 void vxc_placement_reconcile(const struct vxc_placement *placement, struct vxc_intended *intended);
 
-/* Updates the record for a change that is about to be made to these members. `target` is the site
- * of the switchover that makes it, or "". */
+/* Updates the record for a change that is about to be made to these members. `target` is the target
+ * site if the change is part of a switchover, or "". */
 void vxc_placement_change(const struct vxc_placement *placement, enum vxc_membership_change change,
                           uint64_t id, const char *target, struct vxc_intended *intended);
 

@@ -6,8 +6,9 @@
  *   - another member, while its missing entries are smaller than the state;
  *   - a recovery from the last backup.
  *
- * It takes at most retention_bytes of the options and half of the unused disk space, and the oldest
- * segments are dropped first. Admission counts it as free space. */
+ * Retained log is limited to the option retention_bytes and to half of the unused disk space, and
+ * the oldest segments are dropped first. Admission counts it as free space.
+ */
 #ifndef VXC_CONSENSUS_POLICY_RETENTION_H
 #define VXC_CONSENSUS_POLICY_RETENTION_H
 
@@ -15,16 +16,16 @@
 
 struct vxc_replica;
 
-/* For a replica with has_backups, which keeps all it can until the first call. `index` is the last
- * entry in the newest backup; 0 = none. Retention leaves `space_bytes` of the disk free for the
- * next one. */
+/* Reports the newest backup to a replica with has_backups, which retains as much as it can until
+ * the first call. `index` is the backup's last entry; 0 = none. Retention leaves `space_bytes` of
+ * the disk free for the next backup. */
 void vxc_replica_set_backup(struct vxc_replica *replica, uint64_t index, uint64_t space_bytes);
 
 /* Bytes of retained log, without the trailing segment that is always kept. */
 uint64_t vxc_replica_retained_bytes(const struct vxc_replica *replica);
-/* The part of them that remote standbys need. */
+/* Bytes of retained log that remote standbys need. */
 uint64_t vxc_replica_remote_retained_bytes(const struct vxc_replica *replica);
-/* Bytes of the disk that the log releases when they are needed: retained and dropped segments. */
+/* Disk space that the log releases on demand: retained and dropped segments. */
 uint64_t vxc_replica_reclaimable_log_bytes(const struct vxc_replica *replica);
 
 #endif

@@ -9,7 +9,7 @@ enum {
     LOG_SEGMENTS = 3,
     /* Pages may be half empty. */
     ROW_FACTOR = 2,
-    /* The same, and an entry may add rows of expiry and of events. */
+    /* Pages may be half empty, and an entry may also add expiry and event rows. */
     ENTRY_FACTOR = 3,
     /* The pages that a commit frees are reusable two commits later, and the size of a commit is
      * checked between entries only. */
@@ -19,7 +19,7 @@ enum {
     OVERDRAFT_DIVISOR = 4,
     /* A session value may take this part of the end of the file, so large ones stop first. */
     SESSION_VALUE_DIVISOR = 64,
-    /* The part of the unused space that dropped segments may keep from other programs. */
+    /* The part of the unused space that dropped segments may withhold from other programs. */
     RECYCLE_DIVISOR = 8,
 };
 
@@ -48,7 +48,7 @@ static uint64_t extension(const struct vxc_space *space, uint64_t margin)
                : vxc_min_u64(extension_on_disk(space, margin), space->state.map_free);
 }
 
-/* A primary stops this much earlier than a follower. */
+/* A primary stops accepting growth this many bytes earlier than a follower. */
 static uint64_t primary_margin(const struct vxc_space *space)
 {
     return space->segment / 2;
@@ -59,13 +59,14 @@ static uint64_t available(const struct vxc_space *space, uint64_t margin)
     return space->state.reusable + extension(space, margin);
 }
 
-/* New pages for the backlog, without the copies of changed ones. */
+/* Bytes of new pages for the backlog, without the copies of changed ones. */
 static uint64_t growth_of(const struct vxc_space_backlog *backlog)
 {
     return ROW_FACTOR * backlog->row_bytes + ENTRY_FACTOR * backlog->entry_bytes;
 }
 
-/* A value beyond half a page needs consecutive pages, which scattered free ones do not provide. */
+/* A value larger than half a page needs consecutive pages, which scattered free ones do not
+ * provide. */
 static bool has_pages(const struct vxc_space *space, uint64_t extra, uint64_t pending,
                       uint64_t size)
 {
@@ -75,7 +76,7 @@ static bool has_pages(const struct vxc_space *space, uint64_t extra, uint64_t pe
            consecutive >= pending + size + space->state.reserve / OVERDRAFT_DIVISOR;
 }
 
-/* Whether `size` bytes fit beside `pending` more. */
+/* Whether `size` bytes fit in addition to `pending`, with `extra` more bytes available. */
 static bool fits(const struct vxc_space *space, uint64_t extra, uint64_t pending, uint64_t size)
 {
     return available(space, primary_margin(space)) + extra >=
@@ -97,7 +98,7 @@ static bool session_fits(const struct vxc_space *space, uint64_t pending, uint64
             extension(space, 0) >= pending + SESSION_VALUE_DIVISOR * size);
 }
 
-/* A full disk gains nothing from less, and still needs its backups. */
+/* Freeing less would not help a full disk, and would prevent its backups. */
 uint64_t vxc_space_pinned(const struct vxc_space *space)
 {
     return space->state.pinned > space->state.reserve / OVERDRAFT_DIVISOR ? space->state.pinned : 0;

@@ -15,46 +15,47 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Bytes. */
+/* A measurement of disk space, in bytes. */
 struct vxc_space {
     struct vxc_store_space state;
     uint64_t segment;     /* size of a log segment, once the log has grown */
     uint64_t log;         /* all segments, the spare included */
-    uint64_t log_dropped; /* other segments, whose space becomes free when it is needed */
+    uint64_t log_dropped; /* dropped segments, whose space is freed on demand */
     bool log_can_shrink;  /* the next commit and sync will drop segments */
-    bool log_is_held;     /* but only if a snapshot transfer is abandoned */
-    bool log_is_one_file; /* there was no space for its second segment */
+    bool log_is_held;     /* the log can shrink only if a snapshot transfer is abandoned */
+    bool log_is_one_file; /* there was no space for the log's second segment */
 };
 
-/* What is admitted but not yet in the state file. */
+/* Writes that are accepted but not yet in the state file. */
 struct vxc_space_backlog {
-    uint64_t rows;        /* applied */
-    uint64_t row_bytes;   /* of those rows */
-    uint64_t entry_bytes; /* not yet applied */
+    uint64_t rows;        /* rows changed by applied entries */
+    uint64_t row_bytes;   /* size of those rows */
+    uint64_t entry_bytes; /* size of the entries not yet applied */
 };
 
 enum vxc_space_verdict {
     VXC_SPACE_FITS,
-    VXC_SPACE_WAIT, /* it may fit once the backlog is committed */
-    VXC_SPACE_HELD, /* it may fit once the snapshots in progress release their pages and log */
+    VXC_SPACE_WAIT, /* the write may fit once the backlog is committed */
+    /* the write may fit once the snapshots in progress release their pages and log */
+    VXC_SPACE_HELD,
     VXC_SPACE_FULL,
 };
 
-/* For a write that adds `size` bytes to the state. */
+/* Checks whether a write that adds `size` bytes to the state fits. */
 enum vxc_space_verdict vxc_space_judge(const struct vxc_space *space,
                                        const struct vxc_space_backlog *backlog, uint64_t size);
 
 /* Bytes of pages that aborting the snapshots would free; 0 if they are too few to be worth it. */
 uint64_t vxc_space_pinned(const struct vxc_space *space);
 
-/* vxc_space_judge() for session state, which may use a quarter of the preallocated reserve, and
- * whatever else the deletes of a small state cannot need. */
+/* vxc_space_check() for session state, which may use a quarter of the preallocated reserve, plus
+ * the part that deleting a small state cannot need. */
 enum vxc_space_verdict vxc_space_judge_session(const struct vxc_space *space,
                                                const struct vxc_space_backlog *backlog,
                                                uint64_t size);
 
-/* Whether a follower can store `size` more bytes of entries that grow the state. It goes further
- * than a primary would, so that it accepts what a primary with an equal disk has admitted. */
+/* Whether a follower can store `size` more bytes of entries that grow the state. Its limit is
+ * looser than a primary's, so that it accepts what a primary with an equal disk has admitted. */
 bool vxc_space_can_follow(const struct vxc_space *space, const struct vxc_space_backlog *backlog,
                           uint64_t size);
 
@@ -65,8 +66,8 @@ uint64_t vxc_space_state_bytes(const struct vxc_space *space,
 /* Bytes by which the state can grow before writes are refused. */
 uint64_t vxc_space_headroom(const struct vxc_space *space);
 
-/* Bytes that must be deleted until there is headroom, even if a compaction returns them to the
- * file system, where the log has the first claim. */
+/* Bytes that must be deleted to regain headroom, even if a compaction returns them to the file
+ * system, where the log has the first claim. */
 uint64_t vxc_space_shortfall(const struct vxc_space *space);
 /* Whether LMDB's map, and not the disk, limits the growth of the state. */
 bool vxc_space_is_limited_by_map(const struct vxc_space *space);
@@ -85,7 +86,7 @@ uint64_t vxc_space_retention_max(const struct vxc_space *space, uint64_t trailin
 /* Bytes of dropped segments that may wait to be recycled; 0 long before a write is refused. */
 uint64_t vxc_space_recycle_max(const struct vxc_space *space);
 
-/* So little is left that the log has to be kept as short as possible. */
+/* Whether so little space is left that the log must be kept as short as possible. */
 bool vxc_space_is_tight(const struct vxc_space *space);
 
 #endif

@@ -46,7 +46,6 @@ static bool spans(const struct vxc_time_record *record, const struct vxc_stamped
            entry->stamp_ms <= record->entry.stamp_ms + VXC_TIME_RECORD_SPAN_MS;
 }
 
-/* Whether the record applies to this entry without slack. */
 static bool includes(const struct vxc_time_record *record, const struct vxc_stamped_entry *entry)
 {
     return entry->term == record->primary_term ||

@@ -3,7 +3,7 @@
  * Cluster time is never early: the stamps of two entries of one log never differ by more than the
  * real time between their creation. A node that has the last entry of its log at some moment may
  * therefore continue at that entry's stamp plus the time since that moment. This also holds after
- * the entry is truncated, but says nothing about the age of a later entry.
+ * the entry is truncated, but implies nothing about the age of a later entry.
  *
  * No I/O and no clock: the readings are arguments.
  */
@@ -25,7 +25,8 @@ struct vxc_stamp {
 /* A command entry of the Raft log. */
 struct vxc_stamped_entry {
     uint64_t index, term, stamp_ms;
-    bool compacted; /* it is not in the log; index and term are those of the log's last entry */
+    /* the entry has left the log; index and term are those of the log's last entry */
+    bool compacted;
 };
 
 struct vxc_entry_id {
@@ -54,8 +55,8 @@ struct vxc_time_record {
     struct vxc_clock_reading reading;
     struct vxc_stamped_entry entry;
     uint64_t primary_term; /* 0 = none */
-    /* The last command entry when the newer of those two terms began on this node. A crash leaves
-     * it last until an entry of that term is durable. */
+    /* The last command entry when the newer of primary_term and entry.term began on this node. It
+     * stays last after a crash, until an entry of that term is durable. */
     struct vxc_entry_id preceding;
 };
 

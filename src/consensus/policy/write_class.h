@@ -4,10 +4,10 @@
 
 #include "fsm/command.h"
 
-/* The class of the operation, unless the arguments call for another one. */
+/* The write class of the command's operation, unless its arguments imply another. */
 enum vxc_write_class vxc_write_class_of(const struct vxc_command *command);
 
-/* Whether only admission limits the space that writes of this class take. */
+/* Whether writes of this class grow the state, limited only by admission. */
 static inline bool vxc_write_class_grows(enum vxc_write_class write_class)
 {
     return write_class == VXC_WRITE_GROWTH || write_class == VXC_WRITE_SESSION;

@@ -1,7 +1,8 @@
-/* Collects the input of the admission decision (admission.h), and records its results.
+/* Collects the input of the admission decision (policy/admission.h), and records its results.
  *
- * Only the primary rejects writes. Apply knows nothing of disks or the quota, so members of every
- * release and every configuration reach the same state. */
+ * Only the primary rejects writes. Apply ignores disk space and the quota, so members of every
+ * release and every configuration reach the same state.
+ */
 #include "consensus/replica/internal.h"
 
 #include "base/minmax.h"
@@ -10,13 +11,13 @@
 enum {
     BACKOFF_MS = 100,      /* after a failed write to the log, until the next attempt */
     STALL_POLL_MS = 20,    /* between decisions for a write that waits */
-    COMMAND_OVERHEAD = 64, /* bytes of quota beyond the size of a request, at most */
-    ENTRY_OVERHEAD = 1024, /* bytes of a log entry beyond that size, at most */
+    COMMAND_OVERHEAD = 64, /* upper bound on the quota bytes beyond a request's size */
+    ENTRY_OVERHEAD = 1024, /* upper bound on the log entry bytes beyond a request's size */
     /* Deleted data can take this long after its commit to become free space: the state is compacted
      * after an idle second, and a follower's report of a full disk has to expire. */
     RECLAIM_MS = 2 * VXC_PEER_LACK_MS,
-    /* After an unsuccessful wait for that, writes are rejected for this long. Otherwise a steady
-     * stream of other commits could delay them forever. */
+    /* After an unsuccessful wait for freed space, writes are rejected for this long. Otherwise a
+     * steady stream of other commits could delay them forever. */
     RECLAIM_PAUSE_MS = 100,
 };
 
@@ -101,7 +102,7 @@ static void update_quorum(struct vxc_replica *replica, uint64_t now_ms)
             continue;
         }
         if (id == replica->options.node_id) {
-            reports[reachable++] = VXC_SHORTAGE_NONE; /* its own disk is a separate input */
+            reports[reachable++] = VXC_SHORTAGE_NONE; /* this node's disk is a separate input */
         } else if (vxc_replica_is_up(replica, id)) {
             reports[reachable++] = vxc_replica_peer_shortage(vxc_replica_peer(replica, id), now_ms);
         }
@@ -142,8 +143,8 @@ static bool is_reclaim_pending(const struct vxc_replica *replica)
             has_recently_shrunk(replica, now_ms));
 }
 
-/* Writes wait for the commit of what preceded the first of them, then for as long as the deletion
- * of cleared objects advances or a compaction runs, and RECLAIM_MS more at most. */
+/* A wait lasts until the entries before the first waiting write are in the store, then while
+ * cleared objects are being deleted or a compaction runs, and at most RECLAIM_MS longer. */
 static void limit_reclaim_wait(struct vxc_replica *replica, uint64_t now_ms)
 {
     struct vxc_reclaim_wait *wait = &replica->admission.reclaim;
@@ -263,7 +264,7 @@ enum vxc_admission vxc_replica_admit(struct vxc_replica *replica, const struct v
 
     request.state_bytes -= command->fence.lock.size;
     if (command->op != VXC_OP_TRANSACTION) {
-        request.state_bytes -= command->expect.size; /* it is only compared */
+        request.state_bytes -= command->expect.size; /* the expected value is only compared */
     }
     /* Near the quota the exact growth counts, so that a value can still be replaced. */
     if (request.quota_bytes != 0 &&
@@ -272,7 +273,8 @@ enum vxc_admission vxc_replica_admit(struct vxc_replica *replica, const struct v
     }
     decision = vxc_admission_decide(&facts, &request);
     if (decision != VXC_ACCEPT && vxc_fsm_is_retry(replica->options.fsm, command)) {
-        request = request_of(replica, VXC_WRITE_REMOVAL, size); /* it adds nothing to the state */
+        /* a retry adds nothing to the state */
+        request = request_of(replica, VXC_WRITE_REMOVAL, size);
         decision = vxc_admission_decide(&facts, &request);
     }
     if (decision == VXC_REJECT_DISK_FULL) {
@@ -334,7 +336,8 @@ void vxc_replica_update_admission(struct vxc_replica *replica, uint64_t now_ms)
     struct vxc_replica_admission *a = &replica->admission;
 
     expire_backoff(replica, now_ms);
-    /* Otherwise the wait counts as an unresponsive disk, and the log is not truncated. */
+    /* Otherwise waiting for space would count as an unresponsive disk, and the log would not be
+     * truncated. */
     if (!vxc_replica_log_is_blocked(replica) && vxc_log_is_out_of_space(replica->options.log)) {
         vxc_replica_back_off(replica, VXC_ENOSPC);
     }

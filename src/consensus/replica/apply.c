@@ -1,3 +1,5 @@
+/* Applies committed entries to the state machine, and compares checkpoint digests with the peers.
+ */
 #include "consensus/replica/internal.h"
 
 #include "base/check.h"
@@ -9,7 +11,8 @@
 #include <inttypes.h>
 
 enum {
-    APPLY_BYTES_PER_TURN = 8 * 1024 * 1024, /* of entries: a long replay leaves turns to others */
+    /* limits a turn, so that a long replay does not block the loop */
+    APPLY_BYTES_PER_TURN = 8 * 1024 * 1024,
 };
 
 static void on_fsm_result(void *data, uint32_t position, const struct vxc_result *result)
@@ -37,11 +40,11 @@ static void commit_each(void *data, uint32_t done)
 {
     struct vxc_replica *replica = data;
 
-    (void)done; /* the state machine knows where it stands */
+    (void)done; /* the state machine tracks its own position */
     vxc_write_behind_each(&replica->freeze);
 }
 
-/* Notes that the next entry is applied completely. */
+/* Records that the next entry is fully applied. */
 static void count_applied(struct vxc_replica *replica)
 {
     struct vxc_error err = {0};
@@ -102,7 +105,7 @@ static bool apply_next(struct vxc_replica *replica, size_t *bytes)
         !vxc_fsm_prefetch_entry(replica->options.fsm, entry.payload)) {
         return false;
     }
-    /* The next read from disk overwrites this one, and callbacks may read the log. */
+    /* The log's next read from disk overwrites this payload, and callbacks may read the log. */
     if (entry.index <= replica->disk_only_index && !VXC_PLANTED(applied_without_copy)) {
         vxc_need_memory(vxc_buffer_append(&copy, entry.payload.data, entry.payload.size) == 0,
                         "an entry of the Raft log");
@@ -125,7 +128,7 @@ static bool apply_next(struct vxc_replica *replica, size_t *bytes)
         vxc_fsm_pass(replica->options.fsm, entry.index, entry.term);
         vxc_replica_changed(replica, &entry);
         break;
-    default: /* a barrier only makes sure of what is before it */
+    default: /* a barrier has no effect on the state */
         vxc_fsm_pass(replica->options.fsm, entry.index, entry.term);
         break;
     }
@@ -134,7 +137,7 @@ static bool apply_next(struct vxc_replica *replica, size_t *bytes)
     return true;
 }
 
-/* Between entries: starts the commit that is due by size. True while that has to wait. */
+/* Between entries: starts a commit that is due by size. Returns true if apply must wait. */
 static bool is_held_by_commit(struct vxc_replica *replica)
 {
     vxc_write_behind_by_size(&replica->freeze);
@@ -153,7 +156,7 @@ static uint64_t apply_limit(const struct vxc_replica *replica)
                            : vxc_log_durable_index(replica->options.log);
 
     if (vxc_engine_installing(replica->engine)) {
-        return 0; /* the log on disk is not the one that the commit index speaks of */
+        return 0; /* the commit index does not refer to the log on disk */
     }
     if (VXC_PLANTED(apply_waits_for_commit) && vxc_table_freezing(replica->options.table)) {
         return 0;
@@ -164,8 +167,8 @@ static uint64_t apply_limit(const struct vxc_replica *replica)
     return commit < durable ? commit : durable;
 }
 
-/* If corruption of the last block cuts a tick from the log, a single node loses only that time.
- * Other members would count on the entry. */
+/* A single node omits the marker after a tick: if corruption then cuts the tick from the log, it
+ * loses only that time. In a cluster, other members rely on the entry. */
 static void note_tick(struct vxc_replica *replica, uint64_t time_ms)
 {
     vxc_write_behind_ticked(&replica->freeze, time_ms);
@@ -174,7 +177,7 @@ static void note_tick(struct vxc_replica *replica, uint64_t time_ms)
     }
 }
 
-/* What follows each call of the state machine. False when the next entry cannot begin. */
+/* Runs after each call of the state machine. Returns false if the next entry cannot begin. */
 static bool after_apply(struct vxc_replica *replica, uint64_t time_ms)
 {
     if (vxc_fsm_is_paused(replica->options.fsm)) {
@@ -196,7 +199,7 @@ static bool after_apply(struct vxc_replica *replica, uint64_t time_ms)
     return !is_held_by_commit(replica);
 }
 
-/* Reads that waited for the entry must see the state before any later one. */
+/* Continues a paused entry. Reads that waited for it must see the state before any later entry. */
 static void continue_entry(struct vxc_replica *replica, uint64_t time_ms)
 {
     struct vxc_error err = {0};
@@ -204,7 +207,7 @@ static void continue_entry(struct vxc_replica *replica, uint64_t time_ms)
     if (vxc_fsm_continue(replica->options.fsm, &err) != 0) {
         vxc_replica_end_unread(&err, "applying the Raft log");
     }
-    (void)after_apply(replica, time_ms); /* the turn has done its work in any case */
+    (void)after_apply(replica, time_ms); /* no further entry begins in this turn anyway */
     if (!vxc_fsm_is_paused(replica->options.fsm)) {
         replica->options.on_reads(replica->options.data, 0, 0);
     }
@@ -222,7 +225,8 @@ void vxc_replica_finish_entry(struct vxc_replica *replica)
     }
 }
 
-/* Entries wait for apply in memory within the budget for requests, and on disk beyond it. */
+/* Unapplied entries stay in memory within the budget for requests; beyond it, they are reread from
+ * disk. */
 static void release_log(struct vxc_replica *replica)
 {
     struct vxc_log *log = replica->options.log;
@@ -267,7 +271,7 @@ bool vxc_replica_advance(struct vxc_replica *replica)
 
 /* ---- checkpoints ---- */
 
-/* Voters that said this digest of the checkpoint that we have; we are one of them or not. */
+/* The number of voters, including this node, that have this digest at our last checkpoint. */
 static uint32_t agree(const struct vxc_replica *replica, uint64_t digest)
 {
     const struct vxc_write_behind *freeze = &replica->freeze;

@@ -1,9 +1,11 @@
-/* Contact between the primary and its followers that waits for no data.
+/* Liveness messages between the primary and its followers, which never wait for entries or the
+ * disk.
  *
  * The engine responds to entries only when they are durable, and its heartbeats queue behind them.
  * A follower therefore counts the bytes of an incomplete message as a heartbeat, and responds to
- * whatever arrives with its report, which the primary counts as a response. Overdue probes take a
- * second path that carries no entries. */
+ * any message with its report, which the primary counts as a response. Overdue probes take a second
+ * path that carries no entries.
+ */
 #include "consensus/replica/internal.h"
 
 #include "base/planted.h"

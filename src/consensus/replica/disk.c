@@ -1,7 +1,8 @@
-/* A log or state file that hangs.
+/* Detects and handles a hung log or state file.
  *
  * Storing a term or a vote blocks the loop. While its log hangs or has no space for a vote, a node
- * therefore drops the messages that would need one, and still redirects its clients. */
+ * therefore drops the messages that would need one, and still redirects its clients.
+ */
 #include "consensus/replica/internal.h"
 
 #include "base/minmax.h"
@@ -107,7 +108,7 @@ void vxc_replica_watch_disk(struct vxc_replica *replica, uint64_t time_ms)
         .now_ms = time_ms,
         .durable_index = vxc_log_durable_index(log),
         .commit_index = vxc_engine_commit_index(replica->engine),
-        /* what waits for room is not on its way */
+        /* a write that waits for space is not in flight */
         .is_waiting = vxc_log_durable_index(log) < vxc_log_last_index(log) &&
                       !vxc_replica_log_is_blocked(replica),
     };
@@ -119,7 +120,7 @@ void vxc_replica_watch_disk(struct vxc_replica *replica, uint64_t time_ms)
     }
     if (was_stuck && !is_log_stuck(replica)) {
         replica->later_leader = 0;
-        vxc_engine_wait_anew(replica->engine, time_ms); /* the primary is given time to be heard */
+        vxc_engine_wait_anew(replica->engine, time_ms); /* give the primary time to make contact */
     }
     watch_state(replica, time_ms);
 }
@@ -136,7 +137,8 @@ bool vxc_replica_needs_disk(struct vxc_replica *replica, const struct vxc_peer_m
         return false;
     }
     if (message->type == VXC_PEER_PROBE) {
-        return message->probe.term > term; /* who cannot follow is not to be counted */
+        /* a node that cannot store the term must not count toward the quorum */
+        return message->probe.term > term;
     }
     if (message->type != VXC_PEER_ENGINE) {
         return false;
@@ -148,7 +150,7 @@ bool vxc_replica_needs_disk(struct vxc_replica *replica, const struct vxc_peer_m
         return false;
     }
     if (message->engine.type == VXC_ENGINE_APPEND || message->engine.type == VXC_ENGINE_SNAPSHOT) {
-        replica->later_leader = message->peer; /* its term is stored when that is possible */
+        replica->later_leader = message->peer; /* its term is stored once the disk allows it */
     }
     if (replica->role == VXC_ENGINE_LEADER) {
         vxc_replica_step_down(replica);

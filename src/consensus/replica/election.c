@@ -9,8 +9,9 @@
 #include "base/timing/backoff.h"
 
 enum {
-    STORES_PER_ELECTION = 3, /* the candidate's, a voter's, and a margin */
-    PROMPT_ELECTIONS = 2,    /* without a backoff, because one may fail by a split vote */
+    STORES_PER_ELECTION = 3, /* vote stores: the candidate's, a voter's, and a margin */
+    /* elections before the backoff starts, because one may fail by a split vote */
+    PROMPT_ELECTIONS = 2,
 };
 
 void vxc_replica_on_vote_stored(struct vxc_replica *replica, uint64_t term, uint64_t duration_ms)

@@ -1,7 +1,8 @@
-/* Whether this member could serve as the primary now.
+/* Fitness: whether this member could serve as the primary now.
  *
- * It times each stage that a write passes, so the cause of a delay need not be known. Followers
- * send the result to the primary. Handovers, elections and the status all use it. */
+ * Each stage of a write is timed, so the cause of a delay need not be known. Followers send the
+ * result to the primary. Handovers, elections and the status all use it.
+ */
 #include "consensus/replica/internal.h"
 
 #include "base/minmax.h"
@@ -10,7 +11,7 @@
 
 enum {
     ASSESS_MS = 20,
-    RECOVERY_MS = 250, /* without a symptom end an impairment */
+    RECOVERY_MS = 250, /* an impairment ends after this long without a symptom */
 };
 
 const struct vxc_impairment_info vxc_impairments[VXC_IMPAIRMENT_COUNT] = {
@@ -69,7 +70,8 @@ static void measure(struct vxc_replica *replica, uint64_t step_ms)
     vxc_delay_update(&f->apply, step_ms, vxc_min_u64(committed, durable), replica->applied_index);
     vxc_delay_update(&f->commit, step_ms, freeze->committed.index + is_committing,
                      freeze->committed.index);
-    /* Not for commits: a fast one may merely be small, and a slow one stops no light writer. */
+    /* Commits keep their peak: a fast one may merely be small, and a slow one blocks no light
+     * writer. */
     if (!VXC_PLANTED(fitness_keeps_log_peak)) {
         vxc_delay_note_recovery(&f->log, step_ms);
     }
@@ -102,7 +104,8 @@ bool vxc_replica_lacks_space(const struct vxc_replica *replica)
            vxc_replica_disk_is_full(replica);
 }
 
-/* Admission keeps the delay of an overloaded disk short, so a shorter one counts then. */
+/* Admission keeps the delay of an overloaded disk short, so the threshold is lower while writes are
+ * throttled. */
 static bool has_slow_log(const struct vxc_replica *replica)
 {
     const bool is_throttled = vxc_replica_is_stalled(replica, VXC_WAIT_WRITE_QUEUE) &&

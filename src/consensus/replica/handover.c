@@ -1,6 +1,7 @@
 /* Transfers of the primary role, on request or because the primary is impaired.
  *
- * handover.h has the decision. This file collects its input and performs the transfer. */
+ * policy/handover.h makes the decision. This file collects its input and performs the transfer.
+ */
 #include "consensus/replica/internal.h"
 
 #include "base/planted.h"
@@ -10,7 +11,7 @@
 
 /* ---- the input of the decision ---- */
 
-/* Members before release 0.4.0 send none. */
+/* Members before release 0.4.0 send no report. */
 static bool has_report(const struct vxc_replica *replica, const struct vxc_replica_peer *peer)
 {
     return peer->report.term == replica->term;
@@ -193,7 +194,8 @@ static void begin_handover(struct vxc_replica *replica, uint64_t now_ms)
 }
 
 /* A transfer needs the link to deliver the whole log, and the disk to store a vote. A primary that
- * cannot count on them steps down instead. vxc_replica_next_urgent() then starts the election. */
+ * cannot count on them steps down instead. vxc_replica_next_urgent_message() then starts the
+ * election. */
 static void continue_handover(struct vxc_replica *replica, uint64_t now_ms)
 {
     struct vxc_replica_handover *h = &replica->handover;

@@ -1,10 +1,11 @@
-/* What holds for a replica between any two calls into it.
+/* The invariants of a replica, which hold between any two calls into it.
  *
- *   first − 1 ≤ synced ≤ committed to LMDB ≤ applied ≤ commit index ≤ last
- *                                            applied ≤ durable      ≤ last
+ *   first - 1 <= synced <= committed to LMDB <= applied <= commit index <= last
+ *                                               applied <= durable      <= last
  *
- * The engine agrees with the log and the vote, except from a failed write until its restart in the
- * next turn, and while it waits for a snapshot. */
+ * The engine agrees with the log and the vote, except between a failed write and its restart in the
+ * next turn, and while it waits for a snapshot.
+ */
 #include "consensus/replica/internal.h"
 
 #include "base/check.h"
@@ -27,7 +28,7 @@ static void check_write_behind(const struct vxc_replica *replica)
     vxc_check(freeze->committed.index <= replica->applied_index);
     vxc_check(freeze->configuration_index <= replica->applied_index);
 
-    /* What is applied but not in LMDB is being committed, or a timer runs for it. */
+    /* Applied entries that are not in LMDB are being committed, or their age timer is running. */
     vxc_check(freeze->committed.index == replica->applied_index || freeze->applied_ms != 0 ||
               vxc_table_freezing(replica->options.table));
 }
@@ -60,7 +61,7 @@ static void check_engine(const struct vxc_replica *replica)
     /* A node that has promised an epoch would ask the voters of the previous one. */
     vxc_check(role == VXC_ENGINE_FOLLOWER || !vxc_replica_is_between_epochs(replica));
 
-    /* A primary that has been deposed must not go on serving reads. */
+    /* A deposed primary must stop serving reads. */
     vxc_check(!replica->told || replica->role == role);
     vxc_check(!replica->told || replica->term == replica->vote.term);
 
@@ -103,7 +104,7 @@ static void check_configuration(const struct vxc_replica *replica)
 
 /* ---- roles ---- */
 
-/* Whatever waits for a primary has failed when it stepped down; nothing else would complete it. */
+/* Stepping down has failed all pending requests; nothing else would complete them. */
 static void check_follower(const struct vxc_replica *replica)
 {
     vxc_check(!replica->ready);
@@ -121,7 +122,8 @@ static void check_primary(const struct vxc_replica *replica)
 
     vxc_check(replica->time.primary_term == replica->term);
     if (replica->ready) {
-        /* It has applied an entry of its own term, and with it all acknowledged writes. */
+        /* A ready primary has applied an entry of its own term, and thus all acknowledged
+         * writes. */
         vxc_check(replica->noop_index != 0);
         vxc_check(replica->noop_index <= replica->applied_index);
         vxc_check(vxc_fsm_bootstrapped(replica->options.fsm));
@@ -197,7 +199,7 @@ static void check_peer(const struct vxc_replica *replica, const struct vxc_repli
     vxc_check(bytes == flow->bytes);
 }
 
-/* The times in a result are of one primary's clock. */
+/* All results carry times from the same primary's clock. */
 static void check_lag(const struct vxc_replica *replica)
 {
     vxc_check(replica->lag.term <= replica->vote.term);
@@ -239,7 +241,8 @@ void vxc_replica_invariant(const struct vxc_replica *replica)
 
     check_write_behind(replica);
     check_apply(replica);
-    vxc_check(vxc_replica_last_term(replica) <= replica->vote.term); /* or startup fails */
+    /* otherwise a restart would fail */
+    vxc_check(vxc_replica_last_term(replica) <= replica->vote.term);
     if (!replica->restart_engine) {
         check_engine(replica);
     }

@@ -12,7 +12,7 @@
 
 #include <inttypes.h>
 
-/* ---- who is reachable ---- */
+/* ---- reachability ---- */
 
 bool vxc_replica_is_up(const struct vxc_replica *replica, uint64_t id)
 {
@@ -47,7 +47,7 @@ bool vxc_replica_can_do_without(const struct vxc_replica *replica, uint64_t id)
     return replica->role == VXC_ENGINE_LEADER && voters >= 3;
 }
 
-/* Would it take part in a decision? */
+/* Whether the member is responsive and stores entries, so that it can be part of a quorum. */
 static bool is_well(void *data, uint64_t id)
 {
     const struct vxc_replica *replica = data;
@@ -98,7 +98,7 @@ int vxc_replica_need_quiet_members(const struct vxc_replica *replica, struct vxc
     return 0;
 }
 
-/* The configuration that replica->change leads to, or why it is refused. */
+/* Computes the configuration that replica->change leads to, or returns why it is refused. */
 static int plan(struct vxc_replica *replica, struct vxc_configuration *next, struct vxc_error *err)
 {
     const struct vxc_replica_change *change = &replica->change;
@@ -124,7 +124,8 @@ static int plan(struct vxc_replica *replica, struct vxc_configuration *next, str
     return rv;
 }
 
-/* The intent precedes the configuration in the log, so that no later primary misreads that. */
+/* The intended topology precedes the configuration in the log, so that no later primary
+ * misinterprets the change. */
 static int submit(struct vxc_replica *replica, const struct vxc_configuration *next,
                   struct vxc_error *err)
 {
@@ -162,7 +163,7 @@ static void probe_members(struct vxc_replica *replica)
                                                                        .term = replica->term}});
 }
 
-/* A change of the standbys needs no roll call: it leaves the quorum as it is. */
+/* Adding or removing a standby needs no roll call, because the quorum is unchanged. */
 static int begin_change(struct vxc_replica *replica, struct vxc_error *err)
 {
     struct vxc_replica_change *change = &replica->change;
@@ -214,8 +215,8 @@ static void finish_change(struct vxc_replica *replica, const struct vxc_result *
     }
 }
 
-/* On a lossy link a probe waits behind retransmitted entries, although its member is still heard
- * from. That member gets as much extra time as it may lag for a promotion. */
+/* On a lossy link a probe waits behind retransmitted entries, although its member still sends
+ * messages. That member gets as much extra time as it may lag for a promotion. */
 static uint64_t roll_call_deadline_ms(const struct vxc_replica *replica)
 {
     struct vxc_configuration newest;

@@ -1,3 +1,4 @@
+/* The replica's peers: their records, outgoing and incoming messages, and snapshot offers. */
 #include "consensus/replica/internal.h"
 
 #include "base/check.h"
@@ -5,7 +6,7 @@
 #include "base/minmax.h"
 #include "base/planted.h"
 
-/* ---- who they are ---- */
+/* ---- peer records ---- */
 
 struct vxc_replica_peer *vxc_replica_peer(const struct vxc_replica *replica, uint64_t id)
 {
@@ -23,7 +24,7 @@ static void free_peer(struct vxc_replica_peer *peer)
     vxc_free(peer);
 }
 
-/* Makes room by forgetting whoever is no member any more; there are fewer members than places. */
+/* Frees the records of non-members. There are more slots than members. */
 static void forget_strangers(struct vxc_replica *replica)
 {
     struct vxc_configuration newest;
@@ -40,7 +41,7 @@ static void forget_strangers(struct vxc_replica *replica)
     replica->peers_count = kept;
 }
 
-/* Finds or makes it; NULL: too many strangers have spoken at once. */
+/* NULL if the table is full. */
 static struct vxc_replica_peer *need_peer(struct vxc_replica *replica, uint64_t id)
 {
     struct vxc_replica_peer *peer = vxc_replica_peer(replica, id);
@@ -94,7 +95,7 @@ uint32_t vxc_replica_members(const struct vxc_replica *replica, struct vxc_repli
     return newest.count;
 }
 
-/* ---- going out ---- */
+/* ---- outgoing messages ---- */
 
 void vxc_replica_push(struct vxc_replica *replica, uint64_t id, struct vxc_peer_message message)
 {
@@ -123,7 +124,7 @@ void vxc_replica_lack_snapshot(struct vxc_replica *replica, int lack)
     replica->lacks_total += lack != 0;
 }
 
-/* The primary believes it for a moment only, so it hears it as long as it is so. */
+/* The primary's record of a shortage expires quickly, so the report is repeated while it lasts. */
 static void tell_image_lack(struct vxc_replica *replica, uint64_t peer)
 {
     const uint64_t now_ms = vxc_replica_now_ms(replica);
@@ -173,12 +174,12 @@ void vxc_replica_send(void *data, const struct vxc_engine_message *message)
     struct vxc_engine_message sent = *message;
 
     if (replica->restart_engine) {
-        return; /* it may tell of what is not stored */
+        return; /* the message may refer to something that was not stored */
     }
     if (message->type == VXC_ENGINE_SNAPSHOT) {
         struct vxc_replica_peer *peer = need_peer(replica, message->peer);
         if (peer != NULL) {
-            peer->image_wanted = true; /* the owner is told when the engine's step is over */
+            peer->image_wanted = true; /* the owner is notified after the engine's step */
         }
         return;
     }
@@ -191,7 +192,8 @@ void vxc_replica_send(void *data, const struct vxc_engine_message *message)
                      (struct vxc_peer_message){.type = VXC_PEER_ENGINE, .engine = sent});
 }
 
-/* Is this range still what the engine wants sent? The log may have been trimmed or cut since. */
+/* Whether a queued append is still valid. The term may have changed, or the log been trimmed or
+ * truncated. */
 static bool is_current(const struct vxc_replica *replica, const struct vxc_engine_message *append)
 {
     const struct vxc_log *log = replica->options.log;
@@ -216,9 +218,8 @@ static bool can_send(const struct vxc_replica *replica, uint64_t index, bool may
     return may_block || vxc_log_background_read(replica->options.log, index);
 }
 
-/* Reads entries behind prev_index until bytes_max; how many. What was appended in this life and is
- * not applied yet is in memory and stays there; what is read back from disk lives only until the
- * next read, so it is copied. */
+/* Unapplied entries appended in this run normally stay in memory. An entry read from disk is valid
+ * only until the next read, so it is copied. */
 uint32_t vxc_replica_collect_entries(struct vxc_replica *replica,
                                      const struct vxc_engine_message *append, size_t bytes_max,
                                      bool may_block)
@@ -244,14 +245,14 @@ uint32_t vxc_replica_collect_entries(struct vxc_replica *replica,
             vxc_replica_end_unread(&err, "reading the Raft log");
         }
         if (count > 0 && bytes + entry.payload.size > bytes_max) {
-            break; /* the next message begins with it */
+            break; /* this entry starts the next message */
         }
         if (index <= replica->applied_index ||
             (!VXC_PLANTED(sent_without_copy) && index <= replica->disk_only_index)) {
             vxc_need_memory(
                 vxc_buffer_append(&replica->outgoing, entry.payload.data, entry.payload.size) == 0,
                 "entries to send to a peer");
-            entry.payload.data = NULL; /* the copies move while they grow */
+            entry.payload.data = NULL; /* set below, because the buffer may move as it grows */
         }
         replica->outgoing_entries[count] = (struct vxc_engine_entry){
             .term = entry.term, .type = entry.type, .payload = entry.payload};
@@ -270,8 +271,8 @@ uint32_t vxc_replica_collect_entries(struct vxc_replica *replica,
     return count;
 }
 
-/* Fills in as much of the append at the front of the outbox as one message takes. The rest of the
- * range goes with the next call. */
+/* Fills a message with as much of the outbox's first append as fits. The rest stays for the next
+ * call. */
 static void fill_append(struct vxc_replica *replica, struct vxc_replica_peer *peer,
                         size_t bytes_max, struct vxc_peer_message *message)
 {
@@ -287,7 +288,7 @@ static void fill_append(struct vxc_replica *replica, struct vxc_replica_peer *pe
     message->engine.append.entries = replica->outgoing_entries;
     vxc_flow_sent(&peer->flow, first->append.prev_index + count, bytes);
     if (vxc_flow_is_stalled(&peer->flow, first->term, first->append.prev_index)) {
-        /* Less than a heartbeat, so that the engine's next one is not dropped. */
+        /* Less than a heartbeat, so that the engine's next heartbeat is not dropped. */
         peer->flow.stall.retry_ms = vxc_replica_now_ms(replica) + replica->options.heartbeat_ms / 2;
     }
     if (count == first->append.count) {
@@ -299,9 +300,8 @@ static void fill_append(struct vxc_replica *replica, struct vxc_replica_peer *pe
     first->append.count -= count;
 }
 
-/* The append at the front has to wait until the peer has stored what is on its way. Meanwhile one
- * without entries leaves once per heartbeat. By it the peer hears of its primary, and it stands
- * behind all that was sent: if some of that is lost, the peer refuses it. */
+/* While the first append has to wait, an empty one is sent once per heartbeat. It keeps the peer in
+ * contact, and refers to the last entry sent, so the peer rejects it if entries were lost. */
 static bool fill_heartbeat(const struct vxc_replica *replica, struct vxc_replica_peer *peer,
                            struct vxc_peer_message *message)
 {
@@ -312,14 +312,14 @@ static bool fill_heartbeat(const struct vxc_replica *replica, struct vxc_replica
     message->engine.append.count = 0;
     message->engine.append.prev_index = peer->flow.last_index;
     message->engine.append.prev_term = vxc_log_term(replica->options.log, peer->flow.last_index);
-    if (message->engine.append.prev_term == 0) { /* the log goes on without the peer */
+    if (message->engine.append.prev_term == 0) { /* the log no longer has that entry */
         vxc_flow_clear(&peer->flow);
         return false;
     }
     return true;
 }
 
-/* Takes the front of the outbox, or a part of it; false when that has to wait. */
+/* Takes the outbox's first message, or a part of it. Returns false if it has to wait. */
 static bool take_first(struct vxc_replica *replica, struct vxc_replica_peer *peer, size_t bytes_max,
                        struct vxc_peer_message *message)
 {
@@ -377,18 +377,19 @@ bool vxc_replica_next(struct vxc_replica *replica, uint64_t id, size_t bytes_max
             vxc_replica_shorten_append(replica, peer, &first->engine);
             return take_first(replica, peer, bytes_max, message);
         }
-        vxc_outbox_pop(&peer->outbox); /* it is of no use any more */
+        vxc_outbox_pop(&peer->outbox); /* obsolete, or too early for a retry */
     }
     return false;
 }
 
-/* Nothing of what was sent or waits will arrive, or be of use. */
+/* Discards the queued messages and forgets those in flight. */
 static void begin_anew(struct vxc_replica_peer *peer)
 {
     vxc_outbox_clear(&peer->outbox);
     vxc_flow_clear(&peer->flow);
     peer->probes_unanswered = 0;
-    peer->report = (struct vxc_peer_report){0}; /* it may have restarted with another release */
+    /* the peer may have restarted with another release */
+    peer->report = (struct vxc_peer_report){0};
 }
 
 void vxc_replica_disconnected(struct vxc_replica *replica, uint64_t id)
@@ -407,7 +408,7 @@ void vxc_replica_peer_gone(struct vxc_replica *replica, uint64_t id)
     vxc_replica_observe(replica);
 }
 
-/* ---- coming in ---- */
+/* ---- incoming messages ---- */
 
 static void answer_probe(struct vxc_replica *replica, const struct vxc_peer_message *probe)
 {
@@ -436,8 +437,8 @@ static void take_probe_result(struct vxc_replica *replica, const struct vxc_peer
     }
 }
 
-/* A member may be heard and store nothing, for its disk hangs. One that refuses an append has lost
- * what came before it, which is sent again. */
+/* Tracks what a member has stored, because one with a hung disk still responds. A rejection means
+ * that earlier entries were lost and will be resent. */
 static void note_stored(const struct vxc_replica *replica, const struct vxc_engine_message *message)
 {
     struct vxc_replica_peer *peer = vxc_replica_peer(replica, message->peer);
@@ -460,8 +461,8 @@ static void note_stored(const struct vxc_replica *replica, const struct vxc_engi
     }
 }
 
-/* Such an append is still answered as a heartbeat. Every retry can fail too, and a primary that
- * gets no responses steps down. */
+/* An append that found no space is still answered as a heartbeat. Every retry can fail too, and a
+ * primary that gets no responses steps down. */
 static bool lacked_space_for_entries(const struct vxc_replica *replica,
                                      const struct vxc_engine_message *append)
 {
@@ -479,12 +480,13 @@ static int take_engine_message(struct vxc_replica *replica, const struct vxc_pee
     }
     if (engine.type == VXC_ENGINE_APPEND && engine.append.count > 0 &&
         vxc_replica_log_is_blocked(replica)) {
-        engine.append.count = 0; /* there is no room: it still is a heartbeat, and comes again */
+        engine.append.count = 0; /* no space: treat it as a heartbeat; the entries are resent */
         vxc_replica_report_log_error(replica, message->peer);
     }
     if (engine.type == VXC_ENGINE_APPEND &&
         vxc_log_memory_bytes(replica->options.log) > 2 * replica->options.budget->inflight) {
-        engine.append.count = 0; /* the same for a primary with more memory than this node */
+        /* drop the entries of a primary that has more memory than this node */
+        engine.append.count = 0;
     }
     if (engine.type == VXC_ENGINE_APPEND && engine.append.count > 0) {
         vxc_replica_limit_append(replica, &engine);
@@ -563,11 +565,11 @@ int vxc_replica_receive(struct vxc_replica *replica, const struct vxc_peer_messa
         return VXC_EPROTO;
     }
     if (replica->restart_engine || replica->stopping) {
-        return 0; /* lost: the engine is begun anew in this turn, or nothing is any more */
+        return 0; /* dropped: the engine restarts in this turn, or the replica is stopping */
     }
     rv = message->type == VXC_PEER_ENGINE ? vxc_replica_check_epoch(replica, &message->engine) : 0;
     if (rv == 0 && vxc_replica_needs_disk(replica, message)) {
-        return 0; /* lost, as if this node were not there */
+        return 0; /* dropped, as if this node were down */
     }
     peer = need_peer(replica, message->peer);
     if (peer != NULL) {
@@ -615,7 +617,7 @@ int vxc_replica_receive(struct vxc_replica *replica, const struct vxc_peer_messa
     }
 }
 
-/* ---- images ---- */
+/* ---- snapshots ---- */
 
 void vxc_replica_tell_snapshots(struct vxc_replica *replica)
 {
@@ -646,7 +648,7 @@ void vxc_replica_offer_snapshot(struct vxc_replica *replica, uint64_t id,
         image->index < vxc_replica_base_index(replica)) {
         return;
     }
-    begin_anew(peer); /* nothing before it is of use; and its buffer may be reused */
+    begin_anew(peer); /* queued messages are obsolete, and may refer to the buffer reused below */
     vxc_buffer_clear(&peer->image_offered);
     vxc_need_memory(vxc_buffer_append(&peer->image_offered, image->configuration.data,
                                       image->configuration.size) == 0,

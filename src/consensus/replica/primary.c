@@ -1,3 +1,4 @@
+/* The primary's work: proposals, linearizable reads and checkpoints, and the changes of role. */
 #include "consensus/replica/internal.h"
 
 #include "base/check.h"
@@ -17,7 +18,8 @@ void vxc_replica_fail_proposal(void *data, struct vxc_proposal *proposal, int co
     replica->options.on_result(replica->options.data, proposal, &result);
 }
 
-/* The log takes the entry first, so that the engine never holds one for which there is no space. */
+/* The entry is appended to the log first, so that the engine never holds one for which there is no
+ * space. */
 int vxc_replica_submit_entry(struct vxc_replica *replica, const struct vxc_engine_next *next,
                              uint16_t type, struct vxc_slice payload)
 {
@@ -33,13 +35,13 @@ int vxc_replica_submit_entry(struct vxc_replica *replica, const struct vxc_engin
                   vxc_strerror(rv));
     }
     rv = vxc_engine_submit(replica->engine, vxc_replica_now_ms(replica), &entry);
-    vxc_check(rv == 0); /* vxc_engine_next() said so, and changes were checked */
+    vxc_check(rv == 0); /* vxc_engine_next_entry() succeeded, and configurations were validated */
     replica->unflushed_bytes += payload.size;
     replica->entries_total++;
     return 0;
 }
 
-/* Writes what the open entry holds, be it nothing, as the log's next entry. */
+/* Submits the open entry, even if it is empty. */
 static int submit_open(struct vxc_replica *replica, const struct vxc_engine_next *next)
 {
     const uint8_t flags = vxc_replica_entry_flags(replica);
@@ -61,7 +63,8 @@ static int submit_open(struct vxc_replica *replica, const struct vxc_engine_next
     return rv;
 }
 
-/* The same for what was proposed. The log may have run out of space since that was accepted. */
+/* Submits the open entry if admission still accepts it. The log may have run out of space since its
+ * commands were accepted. */
 static enum vxc_admission submit_proposals(struct vxc_replica *replica,
                                            const struct vxc_engine_next *next)
 {
@@ -71,13 +74,14 @@ static enum vxc_admission submit_proposals(struct vxc_replica *replica,
     enum vxc_admission decision = vxc_replica_admit_entry(replica, write_class, size);
 
     if (decision == VXC_ACCEPT && submit_open(replica, next) != 0) {
-        decision = vxc_replica_admit_entry(replica, write_class, size); /* now with the error */
+        /* decide again, now with the log's error */
+        decision = vxc_replica_admit_entry(replica, write_class, size);
         replica->admission.log_takes_removals = true;
     }
     return decision;
 }
 
-/* May the open entry be submitted now, and as which entry of the log? */
+/* Whether an entry can be submitted now; *next receives its position. */
 static bool can_submit(const struct vxc_replica *replica, struct vxc_engine_next *next)
 {
     return !vxc_replica_log_is_blocked(replica) && vxc_proposals_have_room(&replica->proposals) &&
@@ -126,7 +130,7 @@ int vxc_replica_propose(struct vxc_replica *replica, const struct vxc_command *c
     return vxc_proposals_add(&replica->proposals, command, proposal);
 }
 
-/* Is something in flight in every slot that the log has? Then the open entry goes on collecting. */
+/* Whether all of the log's write slots are in flight. The open entry then keeps collecting. */
 static bool slots_are_busy(const struct vxc_replica *replica)
 {
     return replica->flushes >= VXC_LOG_INFLIGHT_MAX &&
@@ -180,7 +184,7 @@ void vxc_replica_submit_tick(struct vxc_replica *replica)
     if (replica->proposals.open_count == 0 && vxc_proposals_in_flight(&replica->proposals) == 0 &&
         can_submit(replica, &next) &&
         vxc_replica_admit_entry(replica, VXC_WRITE_REMOVAL, 0) == VXC_ACCEPT) {
-        (void)submit_open(replica, &next); /* without space it is tried again */
+        (void)submit_open(replica, &next); /* without space, a later turn retries */
     }
 }
 
@@ -261,13 +265,13 @@ uint64_t vxc_replica_serve_reads(struct vxc_replica *replica)
     return vxc_read_index_wait_ms(&replica->reads, now_ms, retry_ms);
 }
 
-/* ---- what is lost with the primaryship ---- */
+/* ---- losing the primary role ---- */
 
 void vxc_replica_fail_all(struct vxc_replica *replica, int open_code)
 {
     uint64_t round = vxc_read_index_abort(&replica->reads);
 
-    replica->applying_ours = false; /* the rest of a paused entry */
+    replica->applying_ours = false; /* the rest of a paused entry produces no results */
     vxc_proposals_fail(&replica->proposals, open_code, replica, vxc_replica_fail_proposal);
     vxc_replica_abort_change(replica);
     if (round != 0) {
@@ -294,12 +298,13 @@ void vxc_replica_keep_checkpoints(struct vxc_replica *replica, uint64_t now_ms)
         if (vxc_replica_checkpoint(replica, NULL) != 0) {
             return; /* the next turn tries again */
         }
-        replica->checkpoint_seen = vxc_engine_last_index(replica->engine) + 1; /* its own entry */
+        /* the checkpoint's own entry */
+        replica->checkpoint_seen = vxc_engine_last_index(replica->engine) + 1;
     }
     replica->checkpoint_ms = now_ms + VXC_CHECKPOINT_MS;
 }
 
-/* ---- becoming and ceasing to be primary ---- */
+/* ---- role changes ---- */
 
 static void begin_term(struct vxc_replica *replica, uint64_t term)
 {
@@ -316,7 +321,7 @@ void vxc_replica_observe(struct vxc_replica *replica)
     bool was_primary, is_primary;
 
     if (replica->restart_engine) {
-        return; /* the next one is looked at */
+        return; /* the restarted engine is checked instead */
     }
     role = vxc_engine_role(replica->engine);
     term = vxc_engine_term(replica->engine);
@@ -335,7 +340,8 @@ void vxc_replica_observe(struct vxc_replica *replica)
         begin_term(replica, term);
     }
     if (!is_primary && leader != 0) {
-        replica->freeze.replaying = false; /* a backup is never ready: it follows */
+        /* a follower never becomes ready, so its replay ends here */
+        replica->freeze.replaying = false;
     }
     replica->told = true;
     replica->role = role;

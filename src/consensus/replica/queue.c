@@ -46,7 +46,7 @@ uint64_t vxc_replica_queue_bytes(const struct vxc_replica *replica)
 uint64_t vxc_replica_queue_space(const struct vxc_replica *replica,
                                  enum vxc_write_priority priority)
 {
-    /* The highest priority doubles this, and a write of any size may follow. */
+    /* The highest priority gets twice this limit, and one write of any size may follow. */
     const uint64_t most = vxc_min_u64(VXC_LOG_UNCOMMITTED_MAX - VXC_ENTRY_SIZE_MAX - VXC_MIB,
                                       replica->options.budget->inflight) /
                           2;

@@ -14,16 +14,18 @@
 #include "fsm/prefetch.h"
 
 enum {
-    WORK_PER_ROW = 16,     /* units of apply work, so that a batch takes about one turn */
-    BATCHES_MAX = 64,      /* in a window, and in flight; a larger commit saves few page writes */
-    COMMIT_MS_SLOW = 1000, /* the window doubles below this, and halves above */
+    WORK_PER_ROW = 16, /* units of apply work, so that a batch takes about one turn */
+    BATCHES_MAX = 64,  /* per window and in flight; a larger commit saves few page writes */
+    /* the window doubles if a commit is faster than this, and otherwise halves */
+    COMMIT_MS_SLOW = 1000,
     /* A voter that takes longer is not awaited again until it has committed that checkpoint. */
     COMMIT_MS_MAX = 5000,
-    COMMANDS_PER_ROW = 8, /* any load earns this share, because it also slows the checkpoints */
-    CREDIT_MS = 500,      /* what writes have earned is kept for one to two such periods */
+    /* this many commands earn one row, because any load also slows the checkpoints */
+    COMMANDS_PER_ROW = 8,
+    CREDIT_MS = 500, /* budget earned by writes is kept for one to two such periods */
     RETRY_MS = 100,
     STALL_US_MAX =
-        50000, /* that a write may wait behind expired rows that are read from the disk */
+        50000, /* how long a write may wait behind expired rows that are read from disk */
 };
 
 static uint64_t backlog_rows(const struct vxc_replica *replica)
@@ -50,7 +52,7 @@ static uint64_t readable_rows(const struct vxc_replica *replica)
                        VXC_REAP_ROWS_PER_ENTRY / VXC_EXPIRY_SLOW_DIVISOR);
 }
 
-/* The window, as far as memory and disk space permit now. A removal changes two rows. */
+/* The window size, reduced to what memory and disk space permit. A removal changes two rows. */
 static uint64_t window_rows(const struct vxc_replica *replica)
 {
     uint64_t rows = replica->reclaim.window_batches * batch_rows(replica);
@@ -85,7 +87,8 @@ static void update_budget(struct vxc_replica *replica, uint64_t now_ms)
     e->budget_rows -= vxc_min_u64(e->budget_rows, now.removed - e->seen.removed);
     e->earned_rows += earned;
     e->seen_commands += share * COMMANDS_PER_ROW;
-    /* A steady load needs no checkpoints, but a bulk load must not save up for its own expiry. */
+    /* A steady load needs no checkpoints, but a bulk load must not accumulate budget for its own
+     * expiry. */
     if (now_ms - e->period_ms >= CREDIT_MS) {
         const uint64_t periods = vxc_min_u64((now_ms - e->period_ms) / CREDIT_MS, 63);
         const uint64_t recent = periods == 1 ? e->period_rows : 0;
@@ -143,7 +146,7 @@ static void await_checkpoint(struct vxc_replica *replica, uint64_t now_ms)
     e->refill_ms = now_ms + vxc_duty_cycle_pause(&cycle, took_ms);
 }
 
-/* The index of the entry that will contain the command; 0 if it was rejected. */
+/* Returns the index of the entry that will contain the command, or 0 if it was rejected. */
 static uint64_t propose(struct vxc_replica *replica, const struct vxc_command *command)
 {
     if (vxc_replica_propose(replica, command, NULL) != 0) {
@@ -156,7 +159,7 @@ static uint64_t propose(struct vxc_replica *replica, const struct vxc_command *c
 
 static void propose_batch(void *data, const struct vxc_command *command)
 {
-    (void)propose(data, command); /* the next plan selects these rows again */
+    (void)propose(data, command); /* after a failure, the next plan selects these rows again */
 }
 
 static void remove_backlog(struct vxc_replica *replica, uint64_t now_ms)

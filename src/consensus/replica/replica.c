@@ -10,11 +10,12 @@
 #include <string.h>
 
 enum {
-    SEGMENT_RETRY_MS = 2, /* between looks at a segment that is being made */
-    BASE_RETRY_MS = 1000, /* after the base record found no space */
-    VOTE_RETRY_MS = 1000, /* after a vote had none: each try begins the engine anew */
+    SEGMENT_RETRY_MS = 2, /* poll interval while a log segment is being prepared */
+    BASE_RETRY_MS = 1000, /* after the log's base record found no space */
+    VOTE_RETRY_MS = 1000, /* after a vote found no space; each attempt restarts the engine */
     RELEASE_MS = 50,      /* between checks for retained log that can be dropped */
-    TURN_MS_MAX = 500,    /* a gap of VXC_PAUSE_MS_MIN must not be mere idleness */
+    /* short enough that idling is never mistaken for a pause (VXC_PAUSE_MS_MIN) */
+    TURN_MS_MAX = 500,
 };
 
 _Noreturn void vxc_replica_end_unread(const struct vxc_error *err, const char *doing)
@@ -28,10 +29,10 @@ _Noreturn void vxc_replica_end_unread(const struct vxc_error *err, const char *d
     vxc_fatal_corruption("%s: %s", doing, err->text);
 }
 
-/* ---- what the engine wants done ---- */
+/* ---- the engine's hooks ---- */
 
-/* Most file systems need no space for this. On one that does the engine is begun anew with the vote
- * that is stored; nobody has heard of the other one. */
+/* On most file systems this needs no space. If it fails, the engine restarts with the stored vote;
+ * the new vote was never sent. */
 int vxc_replica_store_vote(void *data, uint64_t term, uint64_t voted_for)
 {
     struct vxc_replica *replica = data;
@@ -61,8 +62,8 @@ static bool has_configuration_from(const struct vxc_log *log, uint64_t index)
     return index <= vxc_log_last_index(log);
 }
 
-/* Entries of a peer or of the engine itself. If the log has no space for them, the engine is begun
- * anew from what the log does hold, as after a crash: nothing of them was acknowledged. */
+/* Appends entries from a peer or from the engine itself. If the log has no space, the engine
+ * restarts from the log, as after a crash: the entries were never acknowledged. */
 static void append_entries(void *data, uint64_t index, const struct vxc_engine_entry *entries,
                            uint32_t count)
 {
@@ -70,7 +71,7 @@ static void append_entries(void *data, uint64_t index, const struct vxc_engine_e
     struct vxc_log *log = replica->options.log;
 
     if (replica->restart_engine) {
-        return; /* the same event, of which the vote or an earlier step found no space */
+        return; /* the vote or an earlier step of this event found no space */
     }
     if (index <= vxc_log_last_index(log)) {
         const bool drops_configuration = has_configuration_from(log, index);
@@ -108,7 +109,7 @@ static void append_entries(void *data, uint64_t index, const struct vxc_engine_e
     }
 }
 
-/* The owner hears of it when the engine's step is over. */
+/* The owner is notified after the engine's step. */
 static void install_image(void *data, const struct vxc_log_base *base)
 {
     struct vxc_replica *replica = data;
@@ -149,7 +150,7 @@ static int create_engine(struct vxc_replica *replica, struct vxc_error *err)
     return vxc_engine_create(&options, &replica->engine, err);
 }
 
-/* The engine's first event. What is applied stands for a snapshot in its eyes. */
+/* Starts the engine, with the applied state as its snapshot. */
 static int start_engine(struct vxc_replica *replica, struct vxc_error *err)
 {
     const uint64_t index = vxc_replica_begun_index(replica);
@@ -186,13 +187,14 @@ void vxc_replica_restart_engine(struct vxc_replica *replica)
 
 /* ---- the turn ---- */
 
-/* Tells the engine what is durable, applies what that commits. */
+/* Reports the durable index to the engine and applies committed entries. Returns true if more are
+ * left. */
 static bool progress(struct vxc_replica *replica)
 {
     bool more;
 
     if (replica->restart_engine) {
-        /* first: the engine believes in entries in whose place the log still has others */
+        /* restart first: the engine has entries at positions where the log still has others */
         vxc_replica_restart_engine(replica);
     }
     replica->durable_index = VXC_PLANTED(reply_before_flush)
@@ -208,7 +210,7 @@ static bool progress(struct vxc_replica *replica)
     return more;
 }
 
-/* Has more become durable than the engine knows? A compaction polls the log too. */
+/* Whether the log's durable index differs from the engine's. A compaction also polls the log. */
 static bool has_news(const struct vxc_replica *replica)
 {
     return vxc_log_durable_index(replica->options.log) != replica->durable_index;
@@ -227,7 +229,7 @@ static void flush_log(struct vxc_replica *replica)
     replica->unflushed_bytes = 0;
     vxc_write_behind_logged(&replica->freeze, bytes - bytes % VXC_LOG_BLOCK_SIZE);
     if (vxc_log_flush(log) == VXC_ENOSPC) {
-        /* What is in the log's memory stays there and is written when there is room. */
+        /* The entries stay in the log's memory, and are written when there is space. */
         vxc_replica_back_off(replica, VXC_ENOSPC);
     }
 }
@@ -240,7 +242,8 @@ uint64_t vxc_replica_trailing_bytes(const struct vxc_replica *replica)
     return replica->space.known ? replica->space.disk.segment : VXC_LOG_TRAILING_SIZE;
 }
 
-/* The trailing log for a new base. A small node or a nearly full disk has no usual part. */
+/* Bytes of trailing log for a new base. A small node or a nearly full disk keeps only retained
+ * log. */
 static uint64_t trailing_bytes(const struct vxc_replica *replica, uint64_t base_index)
 {
     return vxc_max_u64(vxc_replica_keeps_log_short(replica) ? 0
@@ -288,10 +291,12 @@ static void compact(struct vxc_replica *replica, const struct vxc_log_base *base
     if (rv != 0) {
         note_compaction(replica, rv, &err, time_ms);
     }
-    (void)finish_compaction(replica, time_ms); /* otherwise a later turn does */
+    /* if it is still running, a later turn finishes it */
+    (void)finish_compaction(replica, time_ms);
 }
 
-/* Trailing log is dropped as soon as it is not needed or the disk is, even if the base stays. */
+/* Drops trailing log as soon as it is unneeded or its disk space is needed, even if the base does
+ * not move. */
 static void release_retained(struct vxc_replica *replica, uint64_t time_ms)
 {
     const struct vxc_log *log = replica->options.log;
@@ -317,7 +322,7 @@ static void release_retained(struct vxc_replica *replica, uint64_t time_ms)
     vxc_replica_check_retention(replica);
 }
 
-/* What the store holds for sure becomes the base of the log; engine and log are trimmed to it. */
+/* Makes the synced state the log's base, and trims the engine and the log to it. */
 static void trim(struct vxc_replica *replica, uint64_t time_ms)
 {
     const struct vxc_log_base *synced = &replica->freeze.synced;
@@ -333,24 +338,23 @@ static void trim(struct vxc_replica *replica, uint64_t time_ms)
         (!vxc_log_space(log).can_recycle || VXC_PLANTED(space_restarted_engine_keeps_log))) {
         return;
     }
-    /* Not only the entries stay while they are held, but the base as well: the engine anchors its
-     * heartbeats at it, and who has installed an older image than that would be sent another
-     * one. */
+    /* A hold also keeps the base in place: the engine's heartbeats refer to the base, so a follower
+     * that installs an older snapshot would be sent another. */
     if (replica->held_index < synced->index && !vxc_replica_needs_held_space(replica) &&
         !vxc_replica_is_stalled(replica, VXC_WAIT_LOG_TRUNCATION)) {
         return;
     }
     if (replica->disk.hangs) {
-        return; /* a shutdown would wait for it */
+        return; /* a shutdown would wait for the hung disk */
     }
     if (replica->space.tight && !replica->stopping &&
         vxc_replica_follower_needs(replica, synced->index)) {
-        return; /* its disk is probably as full, with no space for an image */
+        return; /* the follower's disk is probably as full, with no space for a snapshot */
     }
     compact(replica, synced, trailing_bytes(replica, synced->index), time_ms);
 }
 
-/* A query of this turn may have met damage; it was answered with an error, and this is the end. */
+/* Exits if a query has hit corruption or a read error. Its client has already received an error. */
 static void stop_on_damage(struct vxc_replica *replica)
 {
     struct vxc_error err;
@@ -379,7 +383,8 @@ uint64_t vxc_replica_turn(struct vxc_replica *replica)
     vxc_replica_update_admission(replica, time_ms);
     vxc_replica_keep_checkpoints(replica, time_ms);
     wait_ms = vxc_min_u64(wait_ms, vxc_replica_call_roll(replica, time_ms));
-    vxc_replica_submit_proposed(replica); /* the disk works while what it had before is applied */
+    /* first, so that the disk writes while earlier entries are applied */
+    vxc_replica_submit_proposed(replica);
     flush_log(replica);
     if (progress(replica)) {
         wait_ms = 0;
@@ -393,13 +398,13 @@ uint64_t vxc_replica_turn(struct vxc_replica *replica)
     }
     vxc_replica_keep_topology(replica, time_ms);
     wait_ms = vxc_min_u64(wait_ms, vxc_replica_reclaim(replica, time_ms));
-    vxc_replica_submit_proposed(replica); /* what being applied brought about */
+    vxc_replica_submit_proposed(replica); /* proposals that resulted from apply */
     wait_ms = vxc_min_u64(wait_ms, vxc_replica_tick(replica));
     flush_log(replica);
     if (!replica->options.apply_each) {
         wait_ms = vxc_min_u64(wait_ms, vxc_write_behind_turn(&replica->freeze, time_ms));
     } else {
-        (void)vxc_write_behind_turn(&replica->freeze, time_ms); /* only its syncs */
+        (void)vxc_write_behind_turn(&replica->freeze, time_ms); /* only for its syncs */
     }
     vxc_replica_measure_queue(replica, time_ms);
     vxc_replica_assess(replica, time_ms);
@@ -429,7 +434,7 @@ uint64_t vxc_replica_turn(struct vxc_replica *replica)
 
 void vxc_replica_on_log(struct vxc_replica *replica)
 {
-    /* It is applied in the turn, once what was proposed meanwhile is on its way to the disk. */
+    /* The turn applies these entries, after it has started writing the new proposals. */
     (void)vxc_log_poll(replica->options.log);
 }
 
@@ -438,7 +443,7 @@ void vxc_replica_on_store(struct vxc_replica *replica)
     vxc_write_behind_collect(&replica->freeze);
 }
 
-/* ---- birth and death ---- */
+/* ---- creation and teardown ---- */
 
 static void free_replica(struct vxc_replica *replica)
 {
@@ -548,7 +553,7 @@ void vxc_replica_settle(struct vxc_replica *replica)
 {
     vxc_replica_finish_entry(replica);
     (void)vxc_write_behind_settle(
-        &replica->freeze); /* without space the rows stay in log and memory */
+        &replica->freeze); /* without space, the rows stay in the log and in memory */
 }
 
 void vxc_replica_stop(struct vxc_replica *replica)
@@ -565,7 +570,8 @@ void vxc_replica_stop(struct vxc_replica *replica)
     }
     vxc_replica_fail_all(replica, VXC_EUNKNOWN);
     vxc_replica_abort_failover(replica);
-    (void)finish_compaction(replica, vxc_replica_now_ms(replica)); /* it waits */
+    /* blocks, because the replica is stopping */
+    (void)finish_compaction(replica, vxc_replica_now_ms(replica));
     if (vxc_write_behind_sync(&replica->freeze)) {
         vxc_replica_find_remote(replica, vxc_replica_now_ms(replica));
         trim(replica, vxc_replica_now_ms(replica));
@@ -602,7 +608,7 @@ bool vxc_replica_is_committing(const struct vxc_replica *replica)
 int vxc_replica_admission_percent(const struct vxc_replica *replica)
 {
     if (!vxc_replica_is_primary(replica)) {
-        return 100; /* it takes no writes, and its clients have to learn who the primary is */
+        return 100; /* a follower accepts no writes, and must read requests to redirect clients */
     }
     if (vxc_proposals_bytes(&replica->proposals) >=
         VXC_LOG_UNCOMMITTED_MAX - VXC_ENTRY_SIZE_TARGET) {

@@ -1,8 +1,9 @@
-/* Log retention (retention.h has the rule).
+/* Log retention (policy/retention.h has the rule).
  *
  * The base of the log advances as usual, and the retained segments stay below it as trailing log.
  * Only the primary knows what each member has stored. It sends the oldest entry that they need with
- * its lag results, so that an election loses none. */
+ * its lag results, so that a new primary still has it.
+ */
 #include "consensus/replica/internal.h"
 
 #include "base/minmax.h"
@@ -128,7 +129,7 @@ void vxc_replica_check_retention(struct vxc_replica *replica)
         r->inherited_index = vxc_max_u64(r->members_index, vxc_log_first_index(log));
         return;
     }
-    r->members_index = vxc_replica_retain_index(replica); /* for when it steps down */
+    r->members_index = vxc_replica_retain_index(replica); /* needed once this node steps down */
     for (uint32_t i = 0; i < replica->remote.count; i++) {
         const uint64_t id = replica->remote.standbys[i];
         struct vxc_replica_peer *peer = vxc_replica_peer(replica, id);

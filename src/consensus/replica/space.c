@@ -2,20 +2,22 @@
  *
  * A follower without headroom reports that to the primary. If the others have enough, it stops
  * storing entries that grow the state before it would be unable to commit them. It continues when
- * it has space again, or from an image once most of the data is deleted.
+ * it has space again, or from a snapshot once most of the data is deleted.
  *
  * A node sets aside 3.5 log segments of 1/16 of the disk each, and for deletes 1/32 of the disk
  * plus 0.4% of the state, within the bounds of limits.h. With LMDB pages of 16 or 32 KiB, deletes
  * get the size of the state if that is more, up to 48 or 96 MiB. Two segments and the reserve are
  * preallocated. They grow with use and never shrink. While a single node is small and its log
- * cannot grow, it rejects requests over VXC_LOG_SEGMENT_SIZE_FIRST, even those that only delete. */
+ * cannot grow, it rejects requests over VXC_LOG_SEGMENT_SIZE_FIRST, even those that only delete.
+ */
 #include "consensus/replica/internal.h"
 
 #include "base/minmax.h"
 
 enum {
-    MEASURE_MS = 50,      /* between measurements while nothing is committed */
-    QUORUM_WAIT_MS = 500, /* for the other voters to commit an entry that a full follower refuses */
+    MEASURE_MS = 50, /* between measurements while nothing is committed */
+    /* how long a full follower waits for the other voters to commit an entry that it declines */
+    QUORUM_WAIT_MS = 500,
     /* A rejected write above ORDINARY_WRITE_BYTES marks the disk as full only for this long. */
     LARGE_REFUSAL_MS = 10 * 1000,
     ORDINARY_WRITE_BYTES = VXC_MIB,
@@ -69,7 +71,7 @@ static struct vxc_space_backlog backlog_of(const struct vxc_replica *replica)
                                       .entry_bytes = unapplied_bytes(replica)};
 }
 
-/* Whether any write fits, whatever is admitted until the next measurement. */
+/* Whether every write fits, even if the maximum backlog is admitted before the next measurement. */
 static bool has_ample_space(const struct vxc_replica *replica)
 {
     struct vxc_space_backlog backlog = backlog_of(replica);
@@ -80,7 +82,7 @@ static bool has_ample_space(const struct vxc_replica *replica)
     return vxc_space_judge(&replica->space.disk, &backlog, VXC_ENTRY_SIZE_MAX) == VXC_SPACE_FITS;
 }
 
-/* Deletes that may turn into free space shortly, here or on a follower. */
+/* Tracks deletes that may soon become free space, here or on a follower. */
 static void track_shrinkage(struct vxc_replica *replica, uint64_t now_ms)
 {
     struct vxc_replica_space *s = &replica->space;
@@ -133,7 +135,8 @@ static void measure(struct vxc_replica *replica, uint64_t now_ms)
     s->retention_max =
         vxc_space_retention_max(&s->disk, vxc_log_trailing_bytes(log, 0, s->measured_index),
                                 replica->retention.backup_space_bytes);
-    retained = vxc_replica_retained_bytes(replica); /* dropped before a write is refused */
+    /* counted as dropped, because it is released before a write is refused */
+    retained = vxc_replica_retained_bytes(replica);
     s->disk.log -= retained;
     s->disk.log_dropped += retained;
     s->disk.log_can_shrink =
@@ -192,7 +195,7 @@ bool vxc_replica_is_low_on_space(const struct vxc_replica *replica)
     return replica->space.tight;
 }
 
-/* A follower admits no writes, but would soon decline entries. */
+/* A follower has no waiting writes, so it checks whether it would soon decline entries. */
 bool vxc_replica_needs_held_space(const struct vxc_replica *replica)
 {
     const struct vxc_space_backlog none = {0};
@@ -234,8 +237,8 @@ static void report_to_primary(struct vxc_replica *replica, uint64_t now_ms)
     }
 }
 
-/* A follower that refuses entries for lack of space never reaches the deletes behind them. When
- * those have halved the state, an image takes it past both. */
+/* A follower that declines entries for lack of space never reaches the deletes after them. Once
+ * those have halved the state, a snapshot lets it skip both. */
 static void offer_smaller_state(struct vxc_replica *replica, uint64_t now_ms)
 {
     const uint64_t live = replica->space.disk.state.live;
@@ -332,7 +335,7 @@ static bool entry_grows(const struct vxc_engine_entry *entry)
     return false;
 }
 
-/* The first entry of the append for which there is no space; its count if there is none. */
+/* The position of the append's first entry that does not fit, or the entry count if all fit. */
 static uint32_t first_without_space(const struct vxc_replica *replica,
                                     const struct vxc_engine_message *message)
 {

@@ -1,9 +1,11 @@
-/* Cluster time across idle periods, pauses, failovers and restarts (stamp.h has the arithmetic).
+/* Cluster time across idle periods, pauses, failovers and restarts (policy/stamp.h has the
+ * arithmetic).
  *
  * Every node counts from the moment at which it appended the last command entry of another node,
  * and stamps its own entries from that count. The time record carries the count across a restart.
  * Only the log survives a reboot or is part of a snapshot, so an idle primary also writes empty
- * entries (ticks) while a deadline is pending. */
+ * entries (ticks) while a deadline is pending.
+ */
 #include "consensus/replica/internal.h"
 
 #include "base/minmax.h"
@@ -29,7 +31,7 @@ static struct vxc_clock_reading read_clocks(const struct vxc_replica *replica)
 
 /* ---- the time record ---- */
 
-/* With `wait`, no earlier record remains on return. Without, the next turn may have to retry. */
+/* With `wait`, the new record is stored on return. Otherwise the next turn may have to retry. */
 static void store_record(struct vxc_replica *replica, bool wait)
 {
     const struct vxc_time_options *options = &replica->options.time;
@@ -88,7 +90,7 @@ bool vxc_replica_awaits_record(struct vxc_replica *replica)
     return !stored_record_applies(time);
 }
 
-/* If all command entries are compacted, the last entry of the log stands in. */
+/* The last command entry, or the log's last entry if all command entries are compacted. */
 static struct vxc_entry_id last_command(const struct vxc_log *log)
 {
     uint64_t index = vxc_log_last_index(log);
@@ -174,7 +176,7 @@ void vxc_replica_follow_time(struct vxc_replica *replica, uint64_t index, uint64
 
     if ((term == time->followed.term && index <= time->followed.index) ||
         vxc_entry_read_head(payload, &head, &commands) != 0) {
-        return; /* it was seen earlier, or stops the node when it is applied */
+        return; /* already seen, or invalid, which stops the node when it is applied */
     }
     if (term != time->followed.term || time->primary_term != 0) {
         time->preceding = last_command(replica->options.log);
@@ -296,7 +298,7 @@ uint64_t vxc_replica_tick(struct vxc_replica *replica)
         return due_ms - now_ms;
     }
     vxc_replica_submit_tick(replica);
-    return UINT64_MAX; /* whatever is in flight wakes us when it is applied */
+    return UINT64_MAX; /* applying the entry in flight causes the next turn */
 }
 
 void vxc_replica_save_time(struct vxc_replica *replica)

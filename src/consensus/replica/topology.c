@@ -1,5 +1,6 @@
-/* The primary maintains the intended topology in memory and writes it behind. Before state format
- * 5, it cannot write it, and the next primary starts again from the voters. */
+/* The primary keeps the intended topology in memory and stores it asynchronously. Before state
+ * format 5 it cannot be stored, so the next primary derives it from the voters again.
+ */
 #include "consensus/replica/internal.h"
 
 #include "base/planted.h"
@@ -7,7 +8,7 @@
 
 enum {
     RECONCILE_MS = 100, /* a pass over the members is too expensive for every turn */
-    RETRY_MS = 1000,    /* of a proposal, which can fail for lack of disk space */
+    RETRY_MS = 1000,    /* between attempts of a proposal, which can fail for lack of disk space */
 };
 
 static void gather(const struct vxc_replica *replica, struct vxc_placement *placement)
@@ -70,13 +71,13 @@ static void write_if_changed(struct vxc_replica *replica)
     const struct vxc_replica_topology *t = &replica->topology;
     const struct vxc_intended *stored = vxc_fsm_intended(replica->options.fsm);
     const bool is_in_flight = vxc_replica_now_ms(replica) < t->retry_ms;
-    /* A single node has nothing to remember. */
+    /* A single node has no topology to store. */
     const bool is_single = t->intended.voters == 1 && stored->voters + stored->site_count == 0 &&
                            t->intended.target[0] == '\0';
 
     if (vxc_fsm_format(replica->options.fsm) >= VXC_FORMAT_TOPOLOGY && !is_single &&
         !vxc_intended_equal(&t->intended, is_in_flight ? &t->proposed : stored)) {
-        (void)vxc_replica_write_topology(replica, NULL); /* else after RETRY_MS */
+        (void)vxc_replica_write_topology(replica, NULL); /* a failure is retried after RETRY_MS */
     }
 }
 

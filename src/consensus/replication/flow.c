@@ -31,14 +31,14 @@ void vxc_flow_sent(struct vxc_flow *flow, uint64_t last_index, uint64_t bytes)
     uint32_t last = (flow->head + flow->count + VXC_FLOW_PARTS_MAX - 1) % VXC_FLOW_PARTS_MAX;
 
     if (flow->count == 0 || flow->parts[last].bytes * VXC_FLOW_PARTS_MAX >= flow->bytes_max) {
-        /* all parts are full by now, and so many would have closed the flow */
+        /* all parts are full, and a full ring would have closed the flow */
         vxc_check(flow->count < VXC_FLOW_PARTS_MAX);
         last = (flow->head + flow->count) % VXC_FLOW_PARTS_MAX;
         flow->parts[last].last_index = 0;
         flow->parts[last].bytes = 0;
         flow->count++;
     }
-    if (last_index > flow->parts[last].last_index) { /* else some are sent again */
+    if (last_index > flow->parts[last].last_index) { /* false for a resend */
         flow->parts[last].last_index = last_index;
     }
     if (last_index > flow->last_index) {

@@ -13,8 +13,8 @@ bool vxc_outbox_is_range(const struct vxc_peer_message *message)
            message->engine.append.count > 0;
 }
 
-/* Does an append begin within the newest one, or where that ends? Then one range says it all: in
- * its term a primary only adds to its log, so both have the same entries. */
+/* Merges an append into the newest queued one if their ranges overlap or touch. Within its term a
+ * primary only appends to its log, so both refer to the same entries. */
 static bool join(struct vxc_outbox *outbox, const struct vxc_peer_message *message)
 {
     const struct vxc_engine_message *next = &message->engine;

@@ -1,10 +1,10 @@
-/* The outbox: what waits to be sent to one peer.
+/* The outbox: the messages that wait to be sent to one peer.
  *
- * The engine's messages keep their order. An append is kept as a range of the log, without its
- * entries: ranges that follow one another are joined, so a peer that takes little holds little
- * here, whatever is behind it. It may take long until all of a range has left, so what is not the
- * engine's goes ahead of ranges. At VXC_OUTBOX_MESSAGES_MAX a new message is dropped; the consensus
- * takes that for loss on the way and sends again.
+ * The engine's messages keep their order. An append is stored as a range of the log, without its
+ * entries. Adjacent ranges are merged, so a slow peer needs little memory here, however far behind
+ * it is. A range can take long to send, so non-engine messages overtake ranges. At
+ * VXC_OUTBOX_MESSAGES_MAX, a new message is dropped; the protocol treats that as network loss and
+ * resends.
  */
 #ifndef VXC_CONSENSUS_REPLICATION_OUTBOX_H
 #define VXC_CONSENSUS_REPLICATION_OUTBOX_H
@@ -20,13 +20,13 @@ struct vxc_outbox {
     uint32_t head, count;
 };
 
-/* Is it an append of entries, which are still to be filled in? */
+/* Whether this is an append whose entries have yet to be filled in. */
 bool vxc_outbox_is_range(const struct vxc_peer_message *message);
 
-/* Copies the message; slices in it must outlive it. */
+/* Copies the message, but not the data of its slices, which must stay valid. */
 void vxc_outbox_push(struct vxc_outbox *outbox, const struct vxc_peer_message *message);
 
-/* Whether it has only appends and successful results, which may wait for a batch. */
+/* Whether the outbox has only appends and successful results, which may wait for a batch. */
 bool vxc_outbox_can_wait(struct vxc_outbox *outbox);
 
 /* The oldest message, which may be changed in place; NULL when there is none. */

@@ -1,9 +1,9 @@
-/* What replicas say to each other: the engine's messages and some of our own.
+/* The messages between replicas: the engine's, and some additional ones.
  *
- * The replica gives and takes them one at a time (vxc_replica_next, vxc_replica_receive); who
- * carries them is not its concern: a socket to another node, or the simulator. Towards one peer
- * they keep their order, any of them may be lost, and none of an older connection may arrive after
- * one of a newer.
+ * The replica produces and consumes them one at a time (vxc_replica_next_message,
+ * vxc_replica_receive), independent of the transport: a socket or the simulator. Messages to one
+ * peer keep their order, any may be lost, and none from an older connection may arrive after one
+ * from a newer.
  */
 #ifndef VXC_CONSENSUS_REPLICATION_PEER_H
 #define VXC_CONSENSUS_REPLICATION_PEER_H
@@ -12,22 +12,23 @@
 
 enum vxc_peer_message_type {
     VXC_PEER_ENGINE = 1,
-    VXC_PEER_PROBE = 2,        /* is somebody's term higher than mine? see read_index.h */
-    VXC_PEER_PROBE_RESULT = 3, /* the term that the answerer has stored */
-    VXC_PEER_DIGEST = 4,       /* of the state at a checkpoint */
-    VXC_PEER_LACK = 5,         /* entries were left out: the sender's log has no room for them */
+    VXC_PEER_PROBE = 2,        /* requests the peer's stored term; see read_index.h */
+    VXC_PEER_PROBE_RESULT = 3, /* the responder's stored term */
+    VXC_PEER_DIGEST = 4,       /* the state digest at a checkpoint */
+    VXC_PEER_LACK = 5,         /* the sender lacks disk space or memory for entries */
     VXC_PEER_DISK_FULL = 6,    /* the sender has only its reserve left */
-    VXC_PEER_LAG = 7,          /* sites/lag.c */
+    VXC_PEER_LAG = 7,          /* see replica/sites/lag.c */
     VXC_PEER_LAG_RESULT = 8,
-    VXC_PEER_SURVEY = 9, /* sites/failover.c */
+    VXC_PEER_SURVEY = 9, /* see replica/sites/failover.c */
     VXC_PEER_SURVEY_RESULT = 10,
     VXC_PEER_FAILOVER = 11,
-    VXC_PEER_LOG_WANT = 12, /* sites/adopt.c */
+    VXC_PEER_LOG_WANT = 12, /* see replica/sites/adopt.c */
     VXC_PEER_LOG = 13,      /* `engine` is an append, with the term of the sender's last entry */
-    VXC_PEER_REPORT = 14,   /* replica/fitness.c */
+    VXC_PEER_REPORT = 14,   /* see replica/fitness.c */
 };
 
-/* Why a member could not serve as the primary, in order of severity. The numbers are sent. */
+/* Why a member could not serve as the primary, in order of severity. The values are part of the
+ * peer protocol. */
 enum vxc_impairment {
     VXC_UNIMPAIRED,
     VXC_IMPAIRED_CLIENTS,
@@ -41,7 +42,7 @@ enum vxc_impairment {
 };
 
 extern const struct vxc_impairment_info {
-    const char *name; /* in the status and the server log */
+    const char *name; /* shown in the status and the server log */
     const char *text;
 } vxc_impairments[VXC_IMPAIRMENT_COUNT];
 
@@ -89,11 +90,11 @@ struct vxc_peer_failover {
 
 struct vxc_peer_message {
     enum vxc_peer_message_type type;
-    uint64_t peer; /* going out: to whom; coming in: from whom */
+    uint64_t peer; /* the recipient of an outgoing message, or the sender of an incoming one */
     union {
-        struct vxc_engine_message engine; /* its peer is the same; an append has its entries */
+        struct vxc_engine_message engine; /* has the same `peer`; an append includes its entries */
         struct {
-            uint64_t round; /* of the asker, rising */
+            uint64_t round; /* chosen by the requester; increasing */
             uint64_t term;
         } probe, probe_result;
         struct {
@@ -101,10 +102,10 @@ struct vxc_peer_message {
             uint64_t digest;
         } digest;
         struct {
-            int code; /* of what it has none: VXC_ENOSPC, VXC_ENOMEM */
+            int code; /* the shortage: VXC_ENOSPC or VXC_ENOMEM */
         } lack;
         struct {
-            uint64_t free_bytes; /* of its file system */
+            uint64_t free_bytes; /* on the sender's file system */
         } disk_full;
         struct {
             uint64_t prev_index;

@@ -6,8 +6,9 @@
 #include "base/minmax.h"
 
 enum {
-    COMMAND_HEAD_MOST = 128,                    /* bytes of a command that are not its fields */
-    OPEN_KEPT = 2 * (int)VXC_ENTRY_SIZE_TARGET, /* a larger buffer is given back after use */
+    /* upper bound on a command's bytes other than its variable-length fields */
+    COMMAND_HEAD_MOST = 128,
+    OPEN_KEPT = 2 * (int)VXC_ENTRY_SIZE_TARGET, /* a larger buffer is freed after use */
     WAITING_MASK = (int)VXC_PROPOSALS_MAX - 1,
     ENTRIES_MASK = VXC_PROPOSAL_ENTRIES_MAX - 1,
 };
@@ -20,7 +21,7 @@ _Static_assert(VXC_ENTRY_SIZE_MAX + VXC_PROPOSAL_OVERHEAD < VXC_LOG_UNCOMMITTED_
 int vxc_proposals_init(struct vxc_proposals *proposals)
 {
     *proposals = (struct vxc_proposals){0};
-    /* 8 MiB, of which mostly the first page is used: a slot is written before it is read */
+    /* 8 MiB, but mostly only the first page is touched. A slot is written before it is read. */
     proposals->waiting = vxc_malloc(VXC_PROPOSALS_MAX * sizeof(struct vxc_proposal *));
     proposals->entries = vxc_malloc(VXC_PROPOSAL_ENTRIES_MAX * sizeof *proposals->entries);
     if (proposals->waiting == NULL || proposals->entries == NULL ||
@@ -122,7 +123,7 @@ static void begin_open(struct vxc_proposals *proposals)
         vxc_buffer_free(&proposals->open);
     }
     vxc_need_memory(vxc_entry_begin(&proposals->open) == 0,
-                    "the next Raft log entry"); /* 14 bytes */
+                    "the next Raft log entry"); /* only the 14-byte entry header */
     proposals->open_count = 0;
     proposals->open_ops = 0;
 }
@@ -174,7 +175,7 @@ void vxc_proposals_done(struct vxc_proposals *proposals)
     proposals->done_bytes += proposals->entries[slot].bytes;
     proposals->entries_head++;
     if (proposals->waiting_head == proposals->waiting_tail) {
-        /* Back to the ring's first pages, which are in the cache and in memory already. */
+        /* Restart at the ring's first pages, which are already resident and cached. */
         proposals->waiting_head = 0;
         proposals->waiting_tail = 0;
     }

@@ -62,7 +62,7 @@ uint64_t vxc_read_index_reserve(struct vxc_read_index *reads)
 void vxc_read_index_answer(struct vxc_read_index *reads, uint64_t id, uint64_t round)
 {
     if (round >= reads->next) {
-        return; /* we never asked that */
+        return; /* this round was never sent */
     }
     for (uint32_t i = 0; i < VXC_CONFIGURATION_MEMBERS_MAX; i++) {
         if (reads->answers[i].id == id || reads->answers[i].id == 0) {
@@ -73,7 +73,8 @@ void vxc_read_index_answer(struct vxc_read_index *reads, uint64_t id, uint64_t r
             return;
         }
     }
-    /* Members have come and gone: whoever is still asked will answer again. */
+    /* The table is full after membership changes. Clear it; current voters respond to the next
+     * retry. */
     for (uint32_t i = 0; i < VXC_CONFIGURATION_MEMBERS_MAX; i++) {
         reads->answers[i].id = 0;
         reads->answers[i].round = 0;
@@ -92,8 +93,8 @@ static uint64_t answered(const struct vxc_read_index *reads, uint64_t id)
     return 0;
 }
 
-/* Has a majority of the voters answered this round? A primary that is no voter (any more) does not
- * count itself. */
+/* Whether a majority of the voters has answered this round. The primary counts itself only if it is
+ * a voter. */
 static bool has_majority(const struct vxc_read_index *reads, uint64_t self, uint64_t round,
                          const struct vxc_configuration *configuration)
 {
@@ -136,7 +137,7 @@ uint64_t vxc_read_index_abort(struct vxc_read_index *reads)
 {
     uint64_t round = !vxc_read_index_is_busy(reads) ? 0 : reads->next;
 
-    reads->next++; /* who waited for a round to begin is not taken for one who comes later */
+    reads->next++; /* later reads must not share a round with the aborted ones */
     reads->wanted = false;
     reads->count = 0;
     reads->withheld = 0;

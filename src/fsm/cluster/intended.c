@@ -1,10 +1,11 @@
-/*   TOPOLOGY_SET  value the record
+/* TOPOLOGY_SET has this record in `value`:
  *
- *   record  voters u32 | site count u32 | sites (name bytes, voters u32) | target bytes |
- *           demoted count u32 | ids (u32 each)
+ *   voters u32 | site count u32 | sites (name bytes, voters u32) | target bytes |
+ *   demoted count u32 | ids (u32 each)
  *
  * The row is "topology" in the meta database. Older releases ignore unknown rows there, so a
- * restore can write it into a state of any format. */
+ * restore can write it into a state of any format.
+ */
 #include "fsm/cluster/intended.h"
 
 #include "base/check.h"
@@ -48,7 +49,7 @@ bool vxc_intended_equal(const struct vxc_intended *a, const struct vxc_intended 
     return is_equal;
 }
 
-/* ---- bytes ---- */
+/* ---- encoding ---- */
 
 int vxc_intended_encode(const struct vxc_intended *t, struct vxc_buffer *out)
 {
@@ -118,7 +119,7 @@ int vxc_intended_describe(struct vxc_slice bytes, struct vxc_json *json)
     return json->code;
 }
 
-/* ---- the row ---- */
+/* ---- storage ---- */
 
 int vxc_intended_create(struct vxc_fsm *fsm, struct vxc_error *err)
 {
@@ -178,14 +179,14 @@ void vxc_intended_fail_over(struct vxc_fsm *fsm)
     }
 }
 
-/* Only a distribution over several sites is worth keeping. The number of voters is that of the new
- * member list or of --expect, and the member ids start over. */
+/* Keeps the voting sites only if there are several. The voter count comes from the new member list
+ * or --expect, and member ids start over. */
 void vxc_intended_restore(struct vxc_fsm *fsm, const uint64_t *voters, size_t voter_count)
 {
     struct vxc_intended next = {.site_count = fsm->intended->site_count};
 
     memcpy(next.sites, fsm->intended->sites, sizeof next.sites);
-    /* Unless it has a vacancy, the record may lag behind the last change of the voters. */
+    /* Unless a voter is missing, the record may lag behind the configuration, so rebuild it. */
     if (fsm->format < VXC_FORMAT_TOPOLOGY || next.site_count == 0 ||
         (fsm->intended->voters != 0 && voter_count >= fsm->intended->voters &&
          fsm->intended->target[0] == '\0')) {

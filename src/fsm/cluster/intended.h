@@ -1,35 +1,36 @@
 /* The intended topology: how many members should vote, and in which sites.
  *
- * The Raft configuration says who votes now. This record outlasts the loss of a voter and a
+ * The Raft configuration lists the current voters. This record survives the loss of a voter and a
  * restore, so that the cluster knows what is missing. The primary maintains it by the rules of
- * consensus/policy/placement.h, and writes it from state format 5 on. */
+ * consensus/policy/placement.h, and writes it from state format 5 on.
+ */
 #ifndef VXC_FSM_CLUSTER_INTENDED_H
 #define VXC_FSM_CLUSTER_INTENDED_H
 
 #include "base/site.h"
 #include "fsm/fsm.h"
 
-enum { VXC_INTENDED_MAX = 16 }; /* sites, and demoted members: one for each possible member */
+enum { VXC_INTENDED_MAX = 16 }; /* limit on sites and on demoted members: one per possible member */
 
 struct vxc_voting_site {
     char name[VXC_SITE_TEXT_SIZE];
-    uint32_t voters; /* reserved for this site; any voting site may supply the rest */
+    uint32_t voters; /* voters reserved for this site; any voting site may supply the rest */
 };
 
-/* Zero-initialize. */
+/* The intended topology. Zero-initialize it. */
 struct vxc_intended {
     uint32_t voters; /* 0 = not known yet */
     uint32_t site_count;
     struct vxc_voting_site sites[VXC_INTENDED_MAX];
-    char target[VXC_SITE_TEXT_SIZE]; /* of an incomplete switchover; "" = there is none */
+    char target[VXC_SITE_TEXT_SIZE]; /* target site of an incomplete switchover, or "" */
     uint32_t demoted_count;
     uint32_t demoted[VXC_INTENDED_MAX]; /* standbys that only an operator may promote */
 };
 
-/* Never NULL. Borrowed until the next apply. */
+/* Returns the current topology, borrowed until the next apply. */
 const struct vxc_intended *vxc_fsm_intended(const struct vxc_fsm *fsm);
 
-/* site_count if the site does not vote. */
+/* Returns the site's position, or site_count if it does not vote. */
 uint32_t vxc_intended_find_site(const struct vxc_intended *intended, const char *name);
 /* Counts one more voter in the site. The caller ensures that a new site fits. */
 void vxc_intended_add_voter(struct vxc_intended *intended, const char *site);

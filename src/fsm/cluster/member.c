@@ -1,18 +1,17 @@
-/* Members of the cluster: who they are and where they can be reached.
+/* The identities and addresses of cluster members, which the Raft configuration cannot hold.
  *
- *   MEMBER_SET     a id, b incarnation (0: not known yet), name address (not given: as it was),
- *                  value life u64 (not given: as it was) → found = something of it was news
- *   MEMBER_FORGET  a id → found = it was no more than absent: from now on it is gone for ever
+ *   MEMBER_SET     a = id, b = incarnation (0 = unknown), name = address, value = life u64;
+ *                  omitted fields are unchanged -> found = something changed
+ *   MEMBER_FORGET  a = id -> found = newly removed
  *
- * The engine's configuration says who votes; these rows say what a configuration has no room for.
- * Three rules keep a node out that is not who it was: an id that is gone never comes back
- * (VXC_EEXISTS), an incarnation is set once (VXC_ECONFLICT: another disk), and lives only rise
- * (VXC_ECONFLICT: an old copy of its disk, or an announcement that was overtaken). An address may
- * change at any time. An id can be forgotten before anybody announced it.
+ * Three rules prevent a node from assuming a member's identity: a removed id is never reused
+ * (VXC_EEXISTS), the incarnation is set once (VXC_ECONFLICT: a different disk), and `life`, which
+ * identifies a run, never decreases (VXC_ECONFLICT: an old disk copy or a delayed announcement). An
+ * address may change at any time. An id can be removed before it is announced.
  *
- * All are resident, in the order of ids; a change writes its row at once.
+ * All members are kept in memory, sorted by id; changes are written through.
  *
- * Rows.  'm' id(8)   incarnation u64 | life u64 | flags u8 (1 gone) | address (the rest)
+ * Rows.  'm' id(8)   incarnation u64 | life u64 | flags u8 (1 removed) | address (the rest)
  */
 #include "base/limits.h"
 #include "fsm/inspect/describe.h"
@@ -26,11 +25,11 @@ struct cluster_member {
     uint64_t incarnation;
     uint64_t life;
     bool gone;
-    struct vxc_slice address; /* owned; empty when gone */
+    struct vxc_slice address; /* owned; empty if removed */
 };
 
 struct vxc_cluster_members {
-    struct cluster_member *members; /* by id */
+    struct cluster_member *members; /* sorted by id */
     size_t count;
     size_t capacity;
     size_t gone_count;
@@ -79,9 +78,9 @@ static int row_decode(struct vxc_slice key, struct vxc_slice body, struct cluste
                : VXC_ECORRUPT;
 }
 
-/* ---- the resident rows ---- */
+/* ---- in-memory members ---- */
 
-/* Position of the first member whose id is not below. */
+/* Position of the first member with an id >= `id`. */
 static size_t position_of(const struct vxc_cluster_members *set, uint64_t id)
 {
     size_t low = 0;
@@ -106,7 +105,7 @@ static struct cluster_member *find(const struct vxc_cluster_members *set, uint64
                                                                     : NULL;
 }
 
-/* Takes the member's address over. */
+/* Takes ownership of the member's address. */
 static struct cluster_member *insert(struct vxc_cluster_members *set,
                                      const struct cluster_member *member)
 {
@@ -132,7 +131,7 @@ static void set_address(struct cluster_member *member, struct vxc_slice address)
     vxc_slice_free(&old);
 }
 
-/* ---- birth and death ---- */
+/* ---- creation and teardown ---- */
 
 int vxc_cluster_members_create(struct vxc_fsm *fsm, struct vxc_error *err)
 {
@@ -198,7 +197,7 @@ static bool id_is_valid(const struct vxc_command *command, struct vxc_result *re
     return false;
 }
 
-/* What MEMBER_SET says, as a whole member: what it does not give is as before. */
+/* Returns `before` (may be NULL) updated with the fields of a MEMBER_SET. */
 static struct cluster_member wanted_of(const struct vxc_command *command,
                                        const struct cluster_member *before)
 {
@@ -219,7 +218,7 @@ static struct cluster_member wanted_of(const struct vxc_command *command,
     return wanted;
 }
 
-/* Could the member become what is wanted? */
+/* Whether the update is allowed. If not, *result is the error. */
 static bool may_become(const struct vxc_cluster_members *set, const struct cluster_member *before,
                        const struct cluster_member *wanted, struct vxc_result *result)
 {
@@ -362,7 +361,7 @@ static int describe_sync(struct vxc_slice key, struct vxc_slice body, struct vxc
     return json->code;
 }
 
-/* Incarnations are random words: in hex, for many readers of JSON lose digits of large numbers. */
+/* Incarnations are printed in hex, because many JSON parsers lose digits of large numbers. */
 int vxc_cluster_describe_row(struct vxc_slice key, struct vxc_slice body, struct vxc_json *json)
 {
     struct cluster_member member;
@@ -375,7 +374,7 @@ int vxc_cluster_describe_row(struct vxc_slice key, struct vxc_slice body, struct
         return vxc_limit_describe_row(body, json);
     }
     if (key.size > 0 && key.data[0] == 'v') {
-        return VXC_ENOTFOUND; /* a note for the watches of an absent object */
+        return VXC_ENOTFOUND; /* an internal row of vanished.h */
     }
     if (key.size > 0 && key.data[0] == 'r') {
         return vxc_mark_describe_row(key, body, json);
@@ -384,7 +383,7 @@ int vxc_cluster_describe_row(struct vxc_slice key, struct vxc_slice body, struct
         return vxc_site_describe_row(key, body, json);
     }
     if (key.size == 1 && (key.data[0] == 'd' || key.data[0] == 'x' || key.data[0] == 'y')) {
-        return VXC_ENOTFOUND; /* positions in the deadlines */
+        return VXC_ENOTFOUND; /* sweep and horizon positions */
     }
     if (key.size > 0 && key.data[0] != TAG) {
         return vxc_user_describe_row(key, body, json);

@@ -1,6 +1,8 @@
-/*   SITE_SET  a member id, name site → found = it changed
- *   FAILOVER  value a failover. As the first entry of an epoch, it raises fencing tokens and ids,
- *             forgets the removed members and expires all sessions; anywhere else it has no effect
+/* Commands:
+ *
+ *   SITE_SET  a = member id, name = site -> found = it changed
+ *   FAILOVER  value = a failover. Valid only as the first entry of an epoch. Advances fencing
+ *             tokens and ids, removes the listed members and expires all sessions.
  *
  * Rows.  't' member(8)  site
  *        'f' epoch(8)   a failover
@@ -25,7 +27,7 @@ struct member_site {
 struct vxc_sites {
     struct member_site members[VXC_MEMBERS_MAX];
     uint32_t member_count;
-    struct vxc_failover *failovers; /* by epoch */
+    struct vxc_failover *failovers; /* sorted by epoch */
     size_t failover_count;
 };
 
@@ -75,7 +77,7 @@ static struct vxc_slice row_key(struct vxc_row_key *key, uint8_t tag, uint64_t n
     return vxc_row_key_slice(key);
 }
 
-/* member_count if it has no site. */
+/* Returns member_count if the member has no site. */
 static uint32_t position_of(const struct vxc_sites *sites, uint64_t id)
 {
     uint32_t i = 0;
@@ -226,7 +228,7 @@ static void apply_failover(struct vxc_fsm *fsm, const struct vxc_command *comman
         vxc_result_fail(result, VXC_EINVAL, "a failover must be the first entry of its epoch");
         return;
     }
-    /* An epoch that this state never saw may have served, with a jump of its own. */
+    /* Jump once per epoch: epochs that this state never saw may have issued tokens too. */
     jump = (epoch - vxc_fsm_epoch(fsm)) * VXC_FAILOVER_TOKEN_JUMP;
     fsm->next_token += VXC_PLANTED(sites_tokens_continue) ? 0 : jump;
     fsm->next_id += jump;
@@ -239,7 +241,8 @@ static void apply_failover(struct vxc_fsm *fsm, const struct vxc_command *comman
     vxc_intended_fail_over(fsm);
     for (uint32_t i = 0; i < failover.removed_count; i++) {
         const struct vxc_command forget = {.op = VXC_OP_MEMBER_FORGET, .a = failover.removed[i]};
-        struct vxc_result ignored = {0}; /* at the limit, its epoch still excludes the member */
+        /* if this fails at the limit, the epoch still excludes the member */
+        struct vxc_result ignored = {0};
 
         vxc_cluster_member_apply(fsm, &forget, &ignored);
     }

@@ -8,31 +8,33 @@
 struct vxc_failover {
     uint64_t epoch;
     char site[VXC_SITE_TEXT_SIZE];
-    uint64_t index, term; /* of the last entry kept from the previous epoch */
-    uint64_t unix_ms;     /* on the coordinator's clock */
-    uint64_t lag_ms;      /* writes acknowledged earlier than this before unix_ms are kept */
-    uint64_t silent_ms;   /* of the previous site; like lag_ms, UINT64_MAX = unknown */
-    uint64_t first_id;    /* sessions with a lower id belong to an earlier epoch */
+    uint64_t index, term; /* last entry kept from the previous epoch */
+    uint64_t unix_ms;     /* time of the failover, on the coordinator's clock */
+    uint64_t lag_ms;      /* writes acknowledged before unix_ms - lag_ms were kept */
+    /* how long the old site was unreachable; UINT64_MAX = unknown (also lag_ms) */
+    uint64_t silent_ms;
+    uint64_t first_id; /* sessions with a lower id belong to an earlier epoch */
     uint32_t voters;
     uint32_t removed_count;
     uint32_t removed[VXC_MEMBERS_MAX];
 };
 
-/* VXC_SITE_DEFAULT if none is recorded. Borrowed until the next apply, as are the failovers. */
+/* Returns VXC_SITE_DEFAULT if none is recorded. Sites and failovers are borrowed until the next
+ * apply. */
 const char *vxc_fsm_member_site(const struct vxc_fsm *fsm, uint64_t id);
 
 /* The epoch of the last applied entry. */
 uint64_t vxc_fsm_epoch(const struct vxc_fsm *fsm);
 
-/* NULL if there was none. */
+/* Returns NULL if there was no failover. */
 const struct vxc_failover *vxc_fsm_last_failover(const struct vxc_fsm *fsm);
 const struct vxc_failover *vxc_fsm_failover_that_removed(const struct vxc_fsm *fsm, uint64_t id);
-/* The one that ended the epoch of `term`. */
+/* The failover that ended the epoch of `term`, or NULL. */
 const struct vxc_failover *vxc_fsm_failover_after(const struct vxc_fsm *fsm, uint64_t term);
 
 /* Appends the `value` of VXC_OP_FAILOVER. Apply derives epoch, index, term and first_id. */
 int vxc_failover_encode(const struct vxc_failover *failover, struct vxc_buffer *out);
-/* VXC_ECORRUPT. */
+/* Returns 0 or VXC_ECORRUPT. */
 int vxc_failover_decode(struct vxc_slice bytes, struct vxc_failover *failover);
 
 #endif

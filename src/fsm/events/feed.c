@@ -11,22 +11,22 @@ struct vxc_feed_link {
     struct vxc_event_record *record;
     uint64_t sequence;
     struct vxc_feed_link *next;
-    struct vxc_chain *chain; /* while this is its tail */
-    size_t references;       /* cursors at it, and the link before it */
+    struct vxc_chain *chain; /* set only in the chain's tail */
+    size_t references;       /* from cursors and the previous link */
 };
 
 struct vxc_feed_cursor {
     struct vxc_subscriber *subscriber;
     struct vxc_chain *chain;    /* NULL once closed: it is freed after delivering up to `last` */
     struct vxc_feed_link *link; /* the next to deliver; NULL while idle */
-    struct vxc_replay *replay;  /* owned; in place of chain and link */
+    struct vxc_replay *replay;  /* owned; used instead of chain and link */
     uint64_t sequence;          /* with `watch`, the key in the heap */
     uint64_t watch;
     uint64_t last;
-    uint32_t list_readers;        /* of its chain when it was closed */
-    enum vxc_watch_detail detail; /* of its watch */
-    bool keyed;                   /* its watch selects one key */
-    bool reads_lists;             /* counted in chain->list_readers */
+    uint32_t list_readers; /* the chain's count when the cursor was closed */
+    enum vxc_watch_detail detail;
+    bool keyed;       /* its watch selects one key */
+    bool reads_lists; /* counted in chain->list_readers */
     LIST_ENTRY(vxc_feed_cursor) of_idle;
 };
 
@@ -37,15 +37,15 @@ struct vxc_subscriber {
     bool deltas;
     bool ready;
     TAILQ_ENTRY(vxc_subscriber) of_ready;
-    struct vxc_feed_cursor **heap; /* the oldest event first */
+    struct vxc_feed_cursor **heap; /* min-heap by (sequence, watch) */
     size_t count;
     size_t capacity;
     struct vxc_chain own; /* events to the session itself */
     struct vxc_feed_cursor *own_cursor;
     struct vxc_held_lists lists;
-    bool sending_lists;               /* until none is pending */
-    uint64_t lists_since;             /* sequence of the oldest event behind the pending lists */
-    struct vxc_event_record *current; /* pulled last */
+    bool sending_lists;   /* true until no list is pending */
+    uint64_t lists_since; /* sequence of the oldest event coalesced into the pending lists */
+    struct vxc_event_record *current; /* the event last pulled */
 };
 
 static struct vxc_feed *feed_of(const struct vxc_subscriber *subscriber)
@@ -129,7 +129,7 @@ static void heap_push(struct vxc_subscriber *subscriber, struct vxc_feed_cursor 
     }
 }
 
-/* Puts `cursor` in the place of the first one and restores the order. */
+/* Replaces the root with `cursor` and restores the heap order. */
 static void heap_replace_first(struct vxc_subscriber *subscriber, struct vxc_feed_cursor *cursor)
 {
     struct vxc_feed_cursor **heap = subscriber->heap;
@@ -369,7 +369,7 @@ int vxc_subscriber_replay(struct vxc_subscriber *subscriber, uint64_t last_index
     if (replay != NULL) {
         struct vxc_feed_cursor *cursor = vxc_must_calloc(1, sizeof *cursor);
 
-        /* It sorts after everything queued so far, and before every future event. */
+        /* The replay sorts after all queued events and before all future ones. */
         *cursor = (struct vxc_feed_cursor){.subscriber = subscriber,
                                            .replay = replay,
                                            .sequence = ++feed_of(subscriber)->stats.sequence};
@@ -409,11 +409,11 @@ uint64_t vxc_subscriber_oldest(const struct vxc_subscriber *subscriber)
 
 /* ---- pulling ---- */
 
-/* The event at the first cursor. */
+/* The event at the root of the cursor heap. */
 struct next {
     struct vxc_event_record *record;
     uint64_t watch;
-    uint32_t list_readers; /* 0: it must not be skipped */
+    uint32_t list_readers; /* 0 if the event must not be skipped */
     enum vxc_watch_detail detail;
 };
 

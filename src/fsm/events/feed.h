@@ -22,48 +22,48 @@ struct vxc_subscriber;
 
 struct vxc_feed_stats {
     uint64_t sequence;     /* of the newest event; counts from 1 in each process */
-    uint64_t bytes;        /* memory of the backlog */
-    uint64_t queued_total; /* bytes of events ever added to it */
+    uint64_t bytes;        /* memory used by the backlog */
+    uint64_t queued_total; /* total bytes of events ever queued */
     size_t ready;          /* subscribers that vxc_feed_take_ready() would return */
 };
 const struct vxc_feed_stats *vxc_feed_stats(const struct vxc_fsm *fsm);
-/* An old value that would take the backlog above `bytes` is lost; its watchers get a resync. */
+/* An old value that would grow the backlog beyond `bytes` is dropped; its watchers must resync. */
 void vxc_feed_limit_old_values(struct vxc_fsm *fsm, uint64_t bytes);
 
-/* `owner` is what vxc_feed_take_ready() returns for it. Free it before the state machine. */
+/* vxc_feed_take_ready() returns `owner`. Free the subscriber before the state machine. */
 struct vxc_subscriber *vxc_subscriber_create(struct vxc_fsm *fsm, void *owner);
 void vxc_subscriber_free(struct vxc_subscriber *subscriber); /* accepts NULL */
 void vxc_subscriber_set_deltas(struct vxc_subscriber *subscriber, bool deltas);
 
-/* Queues the future events of a live session that has no subscriber, instead of those of another
- * session. Must not be called while an entry is paused. */
+/* Switches the subscriber to the future events of `session`, which must be live and have no
+ * subscriber. Must not be called while an entry is paused. */
 void vxc_subscriber_start(struct vxc_subscriber *subscriber, uint64_t session);
-/* Right after start: also queues the session's events after `last_index`. VXC_ERESYNC when they are
- * no longer all kept; then none is queued. */
+/* Call right after start, to also queue the session's events after `last_index`. If some are gone,
+ * queues none and returns VXC_ERESYNC. */
 int vxc_subscriber_replay(struct vxc_subscriber *subscriber, uint64_t last_index);
 /* Queues no further events. Those already queued can still be pulled. */
 void vxc_subscriber_stop(struct vxc_subscriber *subscriber);
 
 enum vxc_feed_status {
     VXC_FEED_EVENT,
-    VXC_FEED_AGAIN, /* one step was done without yielding an event */
-    VXC_FEED_EMPTY, /* nothing is queued up to that sequence */
-    VXC_FEED_WAIT,  /* the next list needs the paused entry to proceed */
+    VXC_FEED_AGAIN, /* made progress, but has no event yet */
+    VXC_FEED_EMPTY, /* nothing is queued up to sequence `until` */
+    VXC_FEED_WAIT,  /* the next list must wait for the paused log entry */
     VXC_FEED_LOST,  /* the rest of a replay, or an old value, is gone: resume the session again */
 };
 
-/* What a map watch learns about the previous state of an entry. Stored in its row. */
+/* What a map watch reports about an entry's previous state. Stored in the watch's row. */
 enum vxc_watch_detail {
     VXC_DETAIL_NONE = 0,
     VXC_DETAIL_EXISTED = 1,
-    VXC_DETAIL_OLD_VALUE = 2, /* and whether it existed */
+    VXC_DETAIL_OLD_VALUE = 2, /* implies VXC_DETAIL_EXISTED */
 };
 
 struct vxc_delivery {
     const struct vxc_event *event; /* borrowed until the subscriber's next call */
     uint64_t watch;                /* 0 for an event to the session itself */
-    bool as_list;                  /* to be sent with vxc_fsm_event_view() */
-    enum vxc_watch_detail detail;  /* of the watch */
+    bool as_list;                  /* send the full list, from vxc_fsm_event_view() */
+    enum vxc_watch_detail detail;
 };
 
 /* Takes one step of bounded cost towards the next event whose sequence is at most `until`. */
@@ -72,11 +72,10 @@ enum vxc_feed_status vxc_subscriber_pull(struct vxc_subscriber *subscriber, uint
 /* Sequence of the oldest queued event; UINT64_MAX when there is none. */
 uint64_t vxc_subscriber_oldest(const struct vxc_subscriber *subscriber);
 
-/* A subscriber becomes ready when its first event is queued, and by this call. `urgent` puts it
- * first; so does an event to the session itself. */
+/* Appends the subscriber to the ready queue, as its first queued event also does. `urgent` moves it
+ * to the front, as does an event to the session itself. */
 void vxc_subscriber_set_ready(struct vxc_subscriber *subscriber, bool urgent);
-/* The owner of the first ready subscriber, which is then no longer ready; NULL when there is none.
- */
+/* Pops the ready queue and returns that subscriber's owner; NULL if the queue is empty. */
 void *vxc_feed_take_ready(struct vxc_fsm *fsm);
 
 #endif

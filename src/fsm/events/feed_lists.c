@@ -12,9 +12,9 @@
 #include "fsm/sessions/marked_sessions.h"
 
 struct vxc_held_list {
-    struct vxc_event_record *record; /* of the list that is pending; NULL: none is */
-    uint64_t covered;                /* events up to this sequence are in a list that was sent */
-    bool replayed;                   /* the record: the client may drop it as a duplicate */
+    struct vxc_event_record *record; /* event of the pending list; NULL if none */
+    uint64_t covered;                /* a sent list covers the events up to this sequence */
+    bool replayed; /* `record` was replayed, so the client may drop it as a duplicate */
     TAILQ_ENTRY(vxc_held_list) of_pending;
     UT_hash_handle hh;
     uint8_t key[]; /* watch id u64, address */
@@ -116,7 +116,7 @@ bool vxc_member_list_is_superseded(const struct vxc_fsm *fsm, const struct vxc_e
     }
     const uint64_t behind = nodes->epoch - (uint64_t)event->number;
     const uint64_t count = event->count > nodes->count ? event->count : nodes->count;
-    /* Nodes that have left since then are assumed to have ids as long as that of the event. */
+    /* Assumes that the ids of nodes that have since left are as long as the event's node id. */
     const uint64_t size = nodes->view_size + (count - nodes->count) * (4 + event->key.size);
 
     return readers > 0 && behind > VXC_MEMBER_LIST_BYTES_MAX / readers / size;

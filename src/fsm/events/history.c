@@ -12,7 +12,7 @@
 #include "fsm/events/watch_internal.h"
 
 enum {
-    STEP_EVENTS = 4096,  /* freed in one turn: about a millisecond */
+    STEP_EVENTS = 4096,  /* events freed per turn: about a millisecond */
     PERIOD_TIMEOUTS = 2, /* session timeouts: one to notice a failed connection, one to resume */
 };
 
@@ -26,7 +26,8 @@ uint64_t vxc_history_bytes(const struct vxc_fsm *fsm)
     return fsm->watches->ring.bytes;
 }
 
-/* Whether the index is the newest old one of its topic or session. Otherwise records the loss. */
+/* Whether `index` is the newest old index of its topic or session. If not, records it as
+ * expired. */
 static bool retain(struct vxc_history_marks *marks, uint64_t index)
 {
     if (index < marks->kept_index) {

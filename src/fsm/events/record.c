@@ -2,7 +2,8 @@
 
 #include "fsm/memory.h"
 
-/* Moves *part behind the bytes already taken; one that was not given stays not given. */
+/* Copies *part to `at` and points it there; a NULL slice stays NULL. Returns the end of the
+ * copy. */
 static uint8_t *take_in(struct vxc_slice *part, uint8_t *at)
 {
     if (part->data == NULL) {
@@ -29,7 +30,7 @@ struct vxc_event_record *vxc_event_record_create(const struct vxc_event *event)
     at = take_in(&record->event.name, at);
     at = take_in(&record->event.key, at);
     at = take_in(&record->event.value, at);
-    (void)take_in(&record->event.view, at); /* the last part; also old_value */
+    (void)take_in(&record->event.view, at); /* also copies old_value, which shares this field */
     return record;
 }
 

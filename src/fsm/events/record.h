@@ -5,14 +5,14 @@
 
 #include "fsm/fsm.h"
 
-/* Place in the order of events. */
+/* Position in the order of events. */
 struct vxc_event_place {
     uint64_t index;
     uint32_t ordinal;
 };
 
 struct vxc_event_record {
-    struct vxc_event event; /* its slices point into bytes */
+    struct vxc_event event; /* its slices point into `bytes` */
     size_t size;            /* of the whole record, for the memory limits */
     uint32_t references;
     uint32_t queued; /* references that belong to the backlog (feed.c) */

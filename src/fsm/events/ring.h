@@ -1,7 +1,6 @@
-/* The ring of recent events that are not part of the state: changes of watched data and what
- * sessions were told about themselves. Every node fills its own while applying, so that a client
- * finds its missed events at whichever node is the primary. Bounded by bytes_max; the
- * oldest go first. It is empty after a start, and then knows from which index on it is complete.
+/* A ring buffer of recent events that are not part of the state: changes to watched data, and
+ * events to sessions. Every node fills its own while applying, so any primary can replay missed
+ * events. Above bytes_max, the oldest are dropped. The ring is empty after a restart.
  */
 #ifndef VXC_FSM_EVENTS_RING_H
 #define VXC_FSM_EVENTS_RING_H
@@ -9,10 +8,10 @@
 #include "fsm/events/record.h"
 
 struct vxc_event_ring {
-    uint64_t complete_after; /* every event with a higher log index is here, unless filtered */
+    uint64_t complete_after; /* the ring has all events after this log index, unless filtered */
     uint64_t bytes;
     uint64_t bytes_max;
-    struct vxc_event_record **records; /* in order of (index, ordinal), round the end */
+    struct vxc_event_record **records; /* circular, ordered by (index, ordinal) */
     size_t capacity;                   /* a power of two */
     size_t head;
     size_t count;
@@ -21,10 +20,9 @@ struct vxc_event_ring {
 void vxc_event_ring_init(struct vxc_event_ring *ring, uint64_t complete_after);
 void vxc_event_ring_deinit(struct vxc_event_ring *ring);
 
-/* Takes a reference of its own. */
+/* Takes its own reference to `record`. */
 void vxc_event_ring_add(struct vxc_event_ring *ring, struct vxc_event_record *record);
 
-/* The number of events before `place`. */
 size_t vxc_event_ring_count_before(const struct vxc_event_ring *ring, struct vxc_event_place place);
 
 /* Visits the `count` oldest events, newest first, and removes those that `keep` rejects. The caller

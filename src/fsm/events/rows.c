@@ -17,7 +17,7 @@ enum {
 
 enum { GIVEN_KEY = 1, GIVEN_VALUE = 2, GIVEN_VIEW = 4, GIVEN_ALL = 7 };
 
-/* Where an event stands, and what it weighs: enough to find its row and to judge the bound. */
+/* An event's position and size: enough to find its row and enforce the limits. */
 struct place {
     uint64_t index;
     uint32_t ordinal;
@@ -27,9 +27,9 @@ struct place {
 
 struct vxc_event_space {
     uint64_t namespace_id;
-    uint64_t dropped_index; /* of the newest event no longer kept */
+    uint64_t dropped_index; /* of the newest dropped event */
     uint64_t bytes;
-    struct place *places; /* oldest first, round the end */
+    struct place *places; /* circular, oldest first */
     size_t capacity;      /* a power of two */
     size_t head;
     size_t count;
@@ -38,7 +38,7 @@ struct vxc_event_space {
     UT_hash_handle hh;
 };
 
-/* ---- bodies ---- */
+/* ---- row encoding ---- */
 
 static size_t event_size(const struct vxc_event *event)
 {
@@ -103,7 +103,7 @@ static void event_key(struct vxc_row_key *key, uint64_t namespace_id, const stru
     vxc_row_key_u64(key, place->ordinal);
 }
 
-/* ---- spaces ---- */
+/* ---- namespaces ---- */
 
 static struct vxc_event_space *find(const struct vxc_event_rows *rows, uint64_t namespace_id)
 {
@@ -231,7 +231,7 @@ static void mark_all(struct vxc_fsm *fsm, struct vxc_event_space *space, struct 
     mark->id = place_at(space, space->count - 1)->index;
     mark->version = place_at(space, space->count - 1)->ordinal;
     mark->rows += space->count;
-    space_flush(fsm, space, &body); /* members differ in what they have written so far */
+    space_flush(fsm, space, &body); /* members may have flushed different amounts so far */
     vxc_buffer_free(&body);
 }
 
@@ -240,7 +240,7 @@ bool vxc_events_reclaim(struct vxc_fsm *fsm, struct vxc_mark *mark, uint64_t *it
     VXC_UNINITIALIZED struct vxc_mark_batch batch;
     uint32_t removed = 0;
 
-    if (mark->cursor.size == 0) { /* the row of the namespace itself belongs to later events */
+    if (mark->cursor.size == 0) { /* skip the namespace's own row, which belongs to later events */
         vxc_mark_set_cursor(fsm, mark, mark->subject);
     }
     (void)vxc_mark_next_batch(fsm, mark, VXC_DB_EVENTS, mark->subject, &batch);
@@ -252,7 +252,7 @@ bool vxc_events_reclaim(struct vxc_fsm *fsm, struct vxc_mark *mark, uint64_t *it
     return removed < VXC_MARK_STEP_ITEMS;
 }
 
-/* ---- birth and death ---- */
+/* ---- loading and teardown ---- */
 
 static int load_row(struct vxc_fsm *fsm, struct vxc_event_rows *rows, struct vxc_slice key,
                     struct vxc_slice body)
@@ -306,7 +306,7 @@ void vxc_event_rows_deinit(struct vxc_event_rows *rows)
     }
 }
 
-/* ---- work ---- */
+/* ---- changes ---- */
 
 void vxc_event_rows_add(struct vxc_fsm *fsm, struct vxc_event_rows *rows,
                         struct vxc_event_record *record)

@@ -7,7 +7,6 @@
 
 enum { BUCKETS_FIRST = 64 };
 
-/* What identifies a topic. */
 struct identity {
     const struct vxc_topic *object;
     enum vxc_watch_kind kind;
@@ -110,7 +109,7 @@ static struct vxc_topic *ensure(struct vxc_topics *topics, struct vxc_topic *obj
     if (topic != NULL) {
         return topic;
     }
-    if (2 * topics->count >= topics->bucket_count) { /* most lookups then meet an empty bucket */
+    if (2 * topics->count >= topics->bucket_count) { /* so most lookups hit an empty bucket */
         grow(topics);
     }
     topic = vxc_must_calloc(1, sizeof *topic + id->name.size);

@@ -13,7 +13,7 @@ enum { VXC_WATCH_KINDS = VXC_WATCH_REGISTRATIONS };
 /* The events of one topic that await delivery (feed.c). */
 struct vxc_chain {
     LIST_HEAD(, vxc_feed_cursor) idle; /* cursors that have reached the end */
-    struct vxc_feed_link *tail;        /* NULL when all have */
+    struct vxc_feed_link *tail;        /* NULL if every cursor is idle */
     uint32_t list_readers;             /* cursors of subscribers that need full lists */
 };
 
@@ -21,21 +21,21 @@ struct vxc_chain {
 void vxc_chain_deinit(struct vxc_chain *chain);
 
 struct vxc_topic {
-    struct vxc_topic *object; /* NULL: this is the whole object */
+    struct vxc_topic *object; /* parent of a key's topic; NULL for a whole object */
     enum vxc_watch_kind kind;
     uint64_t namespace_id;
-    struct vxc_slice name; /* of the object, or the key; points into bytes */
+    struct vxc_slice name; /* object name or key; points into `bytes` */
     uint64_t hash;
-    struct vxc_topic *next;          /* in its bucket */
-    size_t references;               /* its watches, muted ones too, and its keys */
-    LIST_HEAD(, vxc_watch) watches;  /* that are not muted */
-    LIST_HEAD(, vxc_topic) keys;     /* of an object */
-    LIST_ENTRY(vxc_topic) of_object; /* of a key */
+    struct vxc_topic *next;          /* next in the hash bucket */
+    size_t references;               /* from its watches (even muted ones) and key topics */
+    LIST_HEAD(, vxc_watch) watches;  /* excludes muted ones */
+    LIST_HEAD(, vxc_topic) keys;     /* an object's key topics */
+    LIST_ENTRY(vxc_topic) of_object; /* link in object->keys */
     struct vxc_chain chain;
     struct vxc_history_marks history;
-    uint64_t since_ms;             /* of a whole map: since when it has had a watch */
-    uint32_t old_value_watches;    /* among `watches` */
-    uint64_t old_value_lost_index; /* of the newest event that lacks the old value for them */
+    uint64_t since_ms;          /* whole maps only: watched continuously since this cluster time */
+    uint32_t old_value_watches; /* watches that want old values */
+    uint64_t old_value_lost_index; /* index of the newest event whose old value was dropped */
     uint8_t bytes[];
 };
 
@@ -46,7 +46,7 @@ struct vxc_topics {
     size_t objects_of_kind[VXC_WATCH_KINDS + 1];
 };
 
-/* NULL when nobody watches it. */
+/* Returns NULL if the object is not watched. */
 struct vxc_topic *vxc_topic_find(const struct vxc_topics *topics, enum vxc_watch_kind kind,
                                  uint64_t namespace_id, struct vxc_slice name);
 struct vxc_topic *vxc_topic_find_key(const struct vxc_topics *topics,
@@ -56,10 +56,10 @@ struct vxc_topic *vxc_topic_acquire(struct vxc_topics *topics, enum vxc_watch_ki
                                     uint64_t namespace_id, struct vxc_slice name,
                                     struct vxc_slice key);
 void vxc_topic_release(struct vxc_topics *topics, struct vxc_topic *topic);
-void vxc_topics_deinit(struct vxc_topics *topics); /* after all were released */
+void vxc_topics_deinit(struct vxc_topics *topics); /* all topics must have been released */
 
-/* Iterates over the topics that an event concerns: start with `after` = NULL. NULL at the end. A
- * whole object being cleared or destroyed concerns every key of it. */
+/* Iterates over the topics that an event concerns: start with `after` = NULL. NULL at the end.
+ * Clearing or destroying an object concerns all its keys. */
 struct vxc_topic *vxc_topic_next(const struct vxc_topics *topics, const struct vxc_event *event,
                                  const struct vxc_topic *after);
 

@@ -1,4 +1,4 @@
-/* Watches: who wants to hear of what.
+/* Watches: subscriptions of sessions to changes.
  *
  *   WATCH_ADD     session, a enum vxc_watch_kind, name, key (optional) → number watch id
  *                   map, set, multimap   name of the object; key: only this key or member
@@ -8,12 +8,12 @@
  *   WATCH_CHANGES session, name, key (optional), flags WANT_OLD → number watch id
  *                   a map watch with an enum vxc_watch_detail
  *   WATCH_REMOVE  session, a watch id → found
- *   WATCH_LIST    session (0 = of all), key cursor, b limits → value a list of watch records
+ *   WATCH_LIST    session (0 = all), key cursor, b limits → value a list of watch records
  *
  *   watch record  watch id u64 | session u64 | namespace u64 | kind u8 | has key u8 |
- *                 name | key (u32 length + bytes each; of an address watch the address is the key)
+ *                 name | key (u32 length + bytes each; an address watch has the address as key)
  *
- * All watches are resident, indexed by what they look at (topic.h). Events: watch_notify.c.
+ * All watches stay in memory, indexed by topic (topic.h). watch_notify.c records events.
  *
  * Rows.  session(8) watch id(8)   added index u64 | added ordinal u32 | namespace u64 | kind u8 |
  *                                 has key u8 | name | key (u32 length + bytes each) |
@@ -30,7 +30,7 @@
 #include "fsm/objects/vanished.h"
 #include "fsm/tenants/usage.h"
 
-/* Names and keys of all watches together: they stay resident, so they need a bound of their own. */
+/* Limit on the total size of watched names and keys, because they stay in memory. */
 #define WATCH_NAME_BYTES_MAX (256ull * VXC_MIB)
 
 enum { WATCH_KEY_SIZE = 8 + 8 };
@@ -45,7 +45,6 @@ struct vxc_watch *vxc_watch_find(const struct vxc_watch_set *set, uint64_t id)
     return watch;
 }
 
-/* What a row says. */
 struct watch_row {
     struct vxc_event_place added;
     uint64_t namespace_id;
@@ -237,7 +236,7 @@ int vxc_watches_create(struct vxc_fsm *fsm, struct vxc_error *err)
     fsm->stats.watches = 0;
     TAILQ_INIT(&fsm->watches->feed.ready);
     fsm->watches->feed.old_value_bytes_max = UINT64_MAX;
-    /* Events of an entry that is in the state by half are gone like those before it. */
+    /* The events of a partially applied entry are lost, like all earlier ones. */
     vxc_event_ring_init(&fsm->watches->ring, fsm->applied_index + (fsm->applied_position != 0));
     scan = vxc_table_scan_open(fsm->table, VXC_DB_WATCHES, all, all, false);
     while (rv == 0 && vxc_table_scan_next(scan, &key, &body)) {
@@ -379,7 +378,7 @@ static void remove_watch(struct vxc_fsm *fsm, struct vxc_watch *watch)
     struct vxc_slice no_name = {NULL, 0};
     struct vxc_row_key key;
 
-    if (watch->topic->references == 1 && object->references == 1) { /* the last of its object */
+    if (watch->topic->references == 1 && object->references == 1) { /* the object's last watch */
         (void)vxc_vanished_remove(fsm, object->kind, namespace_id, object->name);
     }
     row_key(&key, watch->session, watch->id);

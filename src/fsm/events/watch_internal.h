@@ -1,4 +1,4 @@
-/* Inside the watches: what watch*.c and feed*.c share. Nobody else includes this. */
+/* Internal declarations shared by watch*.c, feed*.c and history.c. */
 #ifndef VXC_FSM_EVENTS_WATCH_INTERNAL_H
 #define VXC_FSM_EVENTS_WATCH_INTERNAL_H
 
@@ -21,7 +21,7 @@ struct vxc_watch {
     UT_hash_handle hh; /* by id */
 };
 
-/* What all subscribers share. */
+/* State shared by all subscribers. */
 struct vxc_feed {
     struct vxc_feed_stats stats;
     uint64_t old_value_bytes_max; /* see vxc_feed_limit_old_values() */
@@ -31,16 +31,16 @@ struct vxc_feed {
 /* The current expiry period of the ring (history.c). */
 struct vxc_history_period {
     uint64_t term;
-    uint64_t index; /* events up to it expire at end_ms */
+    uint64_t index; /* events up to this index expire at end_ms */
     uint64_t end_ms;
-    size_t kept; /* events that the last step of the expiry kept */
+    size_t kept; /* events kept by the last expiry step */
 };
 
 struct vxc_watch_set {
     struct vxc_watch *by_id;
     struct vxc_topics topics;
     uint64_t name_bytes;
-    size_t old_value_watches; /* of all topics; while 0, a write needs no lookup for them */
+    size_t old_value_watches; /* total over all topics; if 0, writes skip the lookup */
     struct vxc_event_ring ring;
     struct vxc_history_period period;
     size_t replays; /* in progress; no event expires meanwhile */
@@ -52,16 +52,16 @@ struct vxc_watch *vxc_watch_find(const struct vxc_watch_set *set, uint64_t id);
 
 /* ---- feed.c ---- */
 
-/* Starts and stops queueing the events of a watch. What is queued is still delivered. */
+/* Start and stop queueing a watch's events. Queued events are still delivered. */
 void vxc_feed_attach(struct vxc_subscriber *subscriber, struct vxc_watch *watch);
-void vxc_feed_detach(struct vxc_watch *watch); /* accepts one that is not attached */
-/* Queues the newest event, for which feed.stats.sequence was just incremented. */
+void vxc_feed_detach(struct vxc_watch *watch); /* no-op if not attached */
+/* Queues the newest event. The caller has just incremented feed.stats.sequence. */
 void vxc_feed_publish(struct vxc_fsm *fsm, struct vxc_chain *chain,
                       struct vxc_event_record *record);
 void vxc_feed_publish_to(struct vxc_subscriber *subscriber, struct vxc_event_record *record);
-/* The subscriber's session has been freed. */
+/* Call after the subscriber's session has been freed. */
 void vxc_feed_orphan(struct vxc_subscriber *subscriber);
-/* A reference that counts towards the backlog. */
+/* Take and drop a reference that counts toward the backlog. */
 void vxc_feed_retain(struct vxc_feed *feed, struct vxc_event_record *record);
 void vxc_feed_release(struct vxc_feed *feed, struct vxc_event_record *record);
 
@@ -74,26 +74,27 @@ struct vxc_held_lists {
     TAILQ_HEAD(, vxc_held_list) pending; /* not yet sent, in the order of their events */
 };
 
-/* Records that the list of the event's address is due; `sequence` is that of the event. False when
+/* Schedules sending the list of the event's address; `sequence` is the event's. Returns false if
  * the pending lists must be sent first. */
 bool vxc_held_lists_add(struct vxc_fsm *fsm, struct vxc_held_lists *lists,
                         struct vxc_event_record *record, uint64_t watch, uint64_t sequence,
                         bool replayed);
-/* A new reference to the event of the first pending list. NULL while its address is being changed.
- */
+/* Dequeues the first pending list and returns a new reference to its event; NULL while its address
+ * is being changed. */
 struct vxc_event_record *vxc_held_lists_take(struct vxc_fsm *fsm, struct vxc_held_lists *lists,
                                              uint64_t *watch);
 void vxc_held_lists_clear(struct vxc_fsm *fsm, struct vxc_held_lists *lists);
-/* True when a members event is to be skipped, because `readers` watchers are too far behind for the
- * list of every event to be sent. */
+/* Whether to skip a members event, because it is too far behind to send every list to `readers`
+ * watchers. */
 bool vxc_member_list_is_superseded(const struct vxc_fsm *fsm, const struct vxc_event *event,
                                    uint32_t readers);
 
-/* ---- watch_replay.c: the events that a session missed, read from the history step by step ---- */
+/* ---- watch_replay.c: incremental replay of the events that a session missed ---- */
 
 struct vxc_replay;
 
-/* 0, or VXC_ERESYNC when they are no longer all kept. *replay is NULL when there can be none. */
+/* Returns VXC_ERESYNC if the history lacks some missed events. *replay is NULL if there is nothing
+ * to replay. */
 int vxc_replay_create(struct vxc_fsm *fsm, struct vxc_session *session, uint64_t id,
                       uint64_t last_index, struct vxc_replay **replay);
 void vxc_replay_free(struct vxc_replay *replay);

@@ -1,7 +1,7 @@
-/* Recording events. Every change that somebody watches takes one place (index, ordinal) in the
- * order of events, the same for all who watch it. It is copied once, into a record that the history
- * and the feed share. Events of members and registrations are rows (rows.h); data events and
- * what a session is told about itself stand in memory (ring.h). */
+/* Records events. Every watched change gets one position (index, ordinal), the same for all its
+ * watchers. It is copied once, into a record that the history and the feed share. Member and
+ * registration events are stored as rows (rows.h); data and session events stay in memory (ring.h).
+ */
 #include "fsm/events/watch_internal.h"
 
 bool vxc_is_watched(const struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t namespace_id,
@@ -49,7 +49,7 @@ size_t vxc_watches_each_object(const struct vxc_fsm *fsm, uint64_t namespace_id,
     return count;
 }
 
-/* Gives the event the next place in the order. */
+/* Assigns the event the next position and copies it. */
 static struct vxc_event_record *record_event(struct vxc_fsm *fsm, struct vxc_event *event)
 {
     struct vxc_event_record *record;
@@ -109,7 +109,7 @@ void vxc_watch_notify(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_eve
         limit_old_value(fsm, event);
     }
     if (event->kind == VXC_WATCH_MEMBERS && fsm->format >= VXC_FORMAT_DELTAS) {
-        /* Rebuilding the list of an event needs all later ones, whichever nodes are watched. */
+        /* Rebuilding an event's member list needs all later events, whichever nodes are watched. */
         record = record_event(fsm, event);
     }
     for (struct vxc_topic *topic = vxc_topic_next(&set->topics, event, NULL); topic != NULL;

@@ -1,11 +1,11 @@
-/* Replay: gives a session what it missed or says that it cannot, never less.
+/* Replays all events that a session missed, or reports that it cannot.
  *
- * An event is replayed to a watch only if it stands behind the place where the watch was added.
- * What a session is told about itself leaves its index in the lease, so that after a restart, when
- * the ring is empty, only those resynchronise who may have missed something.
+ * A watch gets only the events after the position at which it was added. The index of the last
+ * event to the session itself is stored in its lease, so after a restart, when the ring is empty,
+ * only sessions that may have missed an event must resync.
  *
  * The history is read one event per step, because thousands of sessions resume together after a
- * failover. It may be trimmed between two steps.
+ * failover. It may be trimmed between steps.
  */
 #include "fsm/events/watch_internal.h"
 
@@ -19,10 +19,10 @@
 struct source {
     bool is_ring;
     uint64_t namespace_id;
-    uint64_t needed_after;         /* the session needs its events with a higher index */
+    uint64_t needed_after;         /* the session needs the events after this index */
     struct vxc_event_place from;   /* where the search for `next` starts */
     struct vxc_event_record *next; /* NULL: not yet searched */
-    uint64_t complete_after;       /* of the source, when it last was known to suffice */
+    uint64_t complete_after;       /* the source's value when the replay started */
 };
 
 struct replay_watch {
@@ -33,15 +33,15 @@ struct replay_watch {
 struct vxc_replay {
     struct vxc_fsm *fsm;
     uint64_t session;
-    uint32_t removals;          /* of the session's watches, at the start */
+    uint32_t removals;          /* the session's count of removed watches at the start */
     struct vxc_event_place end; /* events from here on arrive through the feed */
     struct source *sources;
     size_t source_count;
-    struct replay_watch *watches; /* of the session; sorted once there is an event */
+    struct replay_watch *watches; /* the session's watches; sorted at the first event */
     size_t watch_count;
     bool sorted;
-    struct vxc_event_record *record; /* being replayed … */
-    uint64_t *recipients;            /* … to these watches, by id; 0 is the session itself */
+    struct vxc_event_record *record; /* the event being replayed */
+    uint64_t *recipients;            /* ids of its watches; 0 is the session itself */
     size_t recipient_count;
     size_t recipient_next;
 };
@@ -73,7 +73,7 @@ static void need(struct vxc_replay *replay, bool is_ring, uint64_t namespace_id,
     source->needed_after = vxc_min_u64(source->needed_after, after);
 }
 
-/* False if an event that one of them needs has expired. */
+/* Collects the session's watches. Returns false if an event that one needs has expired. */
 static bool add_watches(struct vxc_replay *replay, struct vxc_session *session, uint64_t last_index)
 {
     const size_t count =
@@ -103,7 +103,7 @@ int vxc_replay_create(struct vxc_fsm *fsm, struct vxc_session *session, uint64_t
                       uint64_t last_index, struct vxc_replay **created)
 {
     struct vxc_replay *replay = vxc_must_calloc(1, sizeof *replay);
-    /* A higher index is of a history that is not ours. */
+    /* A higher index comes from a different history. */
     bool complete = last_index <= fsm->applied_index;
 
     replay->fsm = fsm;
@@ -159,7 +159,7 @@ static int compare_u64(const void *a, const void *b) /* also replay_watch, by it
     return left < right ? -1 : left > right;
 }
 
-/* Adds a watch of the session if it is of that topic, or of a key of it when `keys` is set. */
+/* Adds `watch` if it watches `topic` or, when `keys` is set, one of its keys. */
 static void add_recipient(struct vxc_replay *replay, const struct vxc_watch *watch,
                           const struct vxc_topic *topic, bool keys)
 {
@@ -216,7 +216,7 @@ static void find_recipients(struct vxc_replay *replay)
 
 /* ---- reading ---- */
 
-/* Finds the next event of a source. False when it may have been dropped. */
+/* Finds the next event of a source. Returns false if it may have been dropped. */
 static bool search(struct vxc_replay *replay, struct source *source)
 {
     struct vxc_watch_set *set = replay->fsm->watches;
@@ -240,7 +240,7 @@ static bool search(struct vxc_replay *replay, struct source *source)
     return replay->fsm->damage.code == 0;
 }
 
-/* Merges the sources in the order of their places. */
+/* Reads the next event, merging the sources by position. */
 static enum vxc_feed_status read_next(struct vxc_replay *replay)
 {
     struct source *first = NULL;
@@ -269,7 +269,8 @@ static enum vxc_feed_status read_next(struct vxc_replay *replay)
     return VXC_FEED_AGAIN;
 }
 
-/* Without a removed watch, its missed events could not be told from those of others. */
+/* Whether the session still has all its watches. A removed watch's missed events cannot be
+ * identified. */
 static bool has_all_watches(const struct vxc_replay *replay)
 {
     struct vxc_session *session = vxc_session_find_open(replay->fsm, replay->session);

@@ -1,13 +1,15 @@
-/*   row key  due_ms u64 (big-endian) | kind u8 | row key of the map entry or waiter
+/* Deadline rows:
+ *
+ *   row key  due_ms u64 (big-endian) | kind u8 | row key of the map entry or waiter
  *   body     empty; for a map entry written in format 6, the size of its key and value, u32
  *
  * A log entry first removes at most VXC_REAP_ROWS_PER_ENTRY rows that are due by its stamp. If more
  * remain, effective time stops at the first of them and the next entry continues. From format 6 on
- * this applies only to lock waits, whose keys then start with a further u64 0, so that they never
- * queue behind map entries. Those expire as expiry.h describes.
+ * this applies only to lock waits, whose keys get a u64 0 prefix so that they never queue behind
+ * map entries. For those, see expiry.h.
  *
- *   EXPIRE  value runs, each due_ms u64 | map id u64 | generation u64 | rows u32: removes the first
- *           rows of each, VXC_REAP_ROWS_PER_ENTRY at most; a 1 = the entry is also a checkpoint
+ *   EXPIRE  value = runs (due_ms u64 | map id u64 | generation u64 | rows u32); removes the first
+ *           rows of each, VXC_REAP_ROWS_PER_ENTRY at most. With a = 1, it is also a checkpoint.
  */
 #include "fsm/expiry/deadline.h"
 
@@ -27,7 +29,7 @@ enum {
     RUN_SIZE = 3 * 8 + 4,
     /* Checking this many deadlines costs about as much as removing one. Part of state format 7. */
     SWEEP_ROWS_PER_ITEM = 16,
-    /* The average rate of sweeps that find little, which then take about 1 % of a core. */
+    /* Average rate of sweeps that find little; about 1 % of a core. */
     SWEEP_ROWS_PER_MS = 20,
 };
 
@@ -102,7 +104,7 @@ static void remove_row(struct vxc_fsm *fsm, struct vxc_slice key, uint64_t size)
     fsm->meta_dirty = true;
     if (fsm->deadline_count == 0) {
         fsm->next_due_ms = fsm->next_expiry_ms = fsm->uncounted_ms = UINT64_MAX;
-    } /* else they remain lower bounds: finding the new first one would take a scan */
+    } /* otherwise they stay lower bounds, which avoids a scan */
 }
 
 void vxc_deadline_remove(struct vxc_fsm *fsm, uint64_t due_ms, enum vxc_deadline_kind kind,
@@ -116,7 +118,7 @@ void vxc_deadline_remove(struct vxc_fsm *fsm, uint64_t due_ms, enum vxc_deadline
 
 /* ---- scans ---- */
 
-/* The deadlines that hold effective time back. */
+/* Scans the deadlines that hold back effective time. */
 static struct vxc_table_scan *scan_ordered(struct vxc_fsm *fsm)
 {
     static const uint8_t zero[DUE_SIZE];
@@ -149,7 +151,7 @@ struct vxc_table_scan *vxc_deadlines_scan_run(struct vxc_fsm *fsm, uint64_t due_
                                vxc_row_key_slice(&prefix), false);
 }
 
-/* The deadlines of the next run of an EXPIRE command, and the number of those to remove. */
+/* Opens a scan of an EXPIRE command's next run; *rows is how many to remove. */
 static struct vxc_table_scan *scan_run(struct vxc_fsm *fsm, struct vxc_reader *runs, uint64_t *rows)
 {
     const uint64_t due_ms = vxc_reader_u64(runs);
@@ -162,7 +164,7 @@ static struct vxc_table_scan *scan_run(struct vxc_fsm *fsm, struct vxc_reader *r
 
 static bool has_passed(struct vxc_fsm *fsm, const struct vxc_deadline *deadline)
 {
-    /* From format 7 on, the removal of an entry sends its event if that is still owed. */
+    /* From format 7 on, removing an entry sends its expiry event if still unsent. */
     return deadline->kind == VXC_DEADLINE_MAP_ENTRY && fsm->format < VXC_FORMAT_MARKS
                ? vxc_horizon_covers(fsm, deadline->due_ms, deadline->row)
                : deadline->due_ms <= fsm->stamp_ms;
@@ -247,7 +249,7 @@ static void reap_collected(struct vxc_fsm *fsm)
             vxc_lock_wait_catch_up(fsm, deadline.row);
         }
         if (vxc_table_get(fsm->table, VXC_DB_DEADLINES, key, &body) != 0) {
-            continue; /* withdrawn by a grant, or by what was reaped before it */
+            continue; /* already removed by a grant or an earlier deadline */
         }
         fsm->time_ms = vxc_max_u64(fsm->time_ms, deadline.due_ms);
         if (deadline.kind == VXC_DEADLINE_LOCK_WAIT) {
@@ -312,8 +314,8 @@ void vxc_deadlines_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
 
 /* ---- obsolete deadlines ---- */
 
-/* Checks up to `count` deadlines after *last, which is empty at first and after the end. Returns
- * the number of those that it has removed, and stops after `removals_max`. */
+/* Checks up to `count` deadlines after *last, which is empty at the start and the end. Removes at
+ * most `removals_max` obsolete ones and returns their number. */
 static uint32_t sweep(struct vxc_fsm *fsm, struct vxc_row_key *last, uint32_t count,
                       uint32_t removals_max)
 {
@@ -340,7 +342,7 @@ static uint32_t sweep(struct vxc_fsm *fsm, struct vxc_row_key *last, uint32_t co
     return removed;
 }
 
-/* The row of `cluster` with the key of the last deadline checked; empty = start at the first. */
+/* Key of the `cluster` row that stores the sweep position; an empty body means the start. */
 static struct vxc_slice position_key(void)
 {
     return vxc_slice_of_string("d");
@@ -360,8 +362,8 @@ void vxc_deadlines_sweep(struct vxc_fsm *fsm, uint32_t count)
                   vxc_slice(NULL, 0));
 }
 
-/* Of this mark, `version` is the cluster time since which it waits, and `id` the part of its rows
- * that became obsolete during the running sweep, perhaps before its cursor. */
+/* In this mark, `version` is the cluster time when it began waiting. `id` counts rows that became
+ * obsolete during the running sweep, which may miss them. */
 void vxc_deadlines_mark(struct vxc_fsm *fsm, uint64_t rows)
 {
     struct vxc_mark *mark = vxc_mark_find(fsm, VXC_MARK_DEADLINES, vxc_slice(NULL, 0));
@@ -419,7 +421,7 @@ void vxc_deadlines_enable_marks(struct vxc_fsm *fsm)
 
 /* ---- prefetching ---- */
 
-/* Closes the scan. */
+/* Prefetches up to `rows` deadlines that are due by `stamp_ms`. Closes the scan. */
 static void prefetch_due(struct vxc_prefetch_step *step, struct vxc_table_scan *scan, uint64_t rows,
                          uint64_t stamp_ms)
 {

@@ -1,5 +1,6 @@
-/* Deadlines: the rows of TTLs and lock wait timeouts, in the order of time. The modules of maps and
- * locks use vxc_deadline_add() and _remove() of state.h. */
+/* Deadlines: rows for TTLs and lock wait timeouts, ordered by time. Maps and locks use
+ * vxc_deadline_add() and vxc_deadline_remove() from state.h.
+ */
 #ifndef VXC_FSM_EXPIRY_DEADLINE_H
 #define VXC_FSM_EXPIRY_DEADLINE_H
 
@@ -13,27 +14,27 @@ struct vxc_deadline {
 
 /* False if the key is malformed. */
 bool vxc_deadline_decode(struct vxc_slice key, struct vxc_deadline *deadline);
-/* The same, and reports that as corruption. */
+/* Like vxc_deadline_decode(), but reports a malformed key as corruption. */
 bool vxc_deadline_read(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_deadline *deadline);
 
-/* Format 6: the deadlines of all map entries from a time on. */
+/* Format 6: scans the map entry deadlines from `from_ms` on. */
 struct vxc_table_scan *vxc_deadlines_scan(struct vxc_fsm *fsm, uint64_t from_ms);
 
-/* Those of one generation of a map, in one millisecond. */
+/* Scans a run: the deadlines of one map generation in one millisecond. */
 struct vxc_table_scan *vxc_deadlines_scan_run(struct vxc_fsm *fsm, uint64_t due_ms, uint64_t map,
                                               uint64_t generation);
 
-/* Finds the first deadlines after a start or the migration to format 6. */
+/* Finds the earliest deadlines, at startup or after migrating to format 6. */
 void vxc_deadlines_load(struct vxc_fsm *fsm);
 
-/* One step of that migration: moves the deadline of the next waiter after *waiter, which is empty
- * at first. False if there is none. */
+/* Migrates the deadline of the next waiter after *waiter (initially empty) to format 6. False if
+ * none remains. */
 bool vxc_deadlines_migrate(struct vxc_fsm *fsm, struct vxc_row_key *waiter);
 
 /* Starts a log entry: moves effective time to fsm->stamp_ms, and removes what is due. */
 void vxc_deadlines_reap(struct vxc_fsm *fsm, uint8_t entry_flags);
 
-/* EXPIRE */
+/* Applies an EXPIRE command. */
 void vxc_deadlines_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
                          struct vxc_result *result);
 
@@ -41,13 +42,13 @@ void vxc_deadlines_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
  * whose maps were cleared or destroyed. */
 void vxc_deadlines_sweep(struct vxc_fsm *fsm, uint32_t count);
 
-/* From format 7 on: up to `rows` deadlines have become obsolete. Their mark is removed by a sweep
- * of all deadlines. */
+/* From format 7 on: records that up to `rows` deadlines are obsolete, in a mark that a full sweep
+ * removes. */
 void vxc_deadlines_mark(struct vxc_fsm *fsm, uint64_t rows);
-/* A sweep that can find only a few waits for a time in proportion to its cost. */
+/* A sweep that would find few obsolete deadlines is delayed in proportion to its cost. */
 struct vxc_mark;
 bool vxc_deadlines_sweep_is_due(const struct vxc_fsm *fsm, const struct vxc_mark *mark);
-/* The migration to format 7. */
+/* Migrates the deadlines to format 7. */
 void vxc_deadlines_enable_marks(struct vxc_fsm *fsm);
 
 #endif

@@ -1,6 +1,7 @@
-/* The count covers the deadline rows up to the key `last`, as a tree: the root has a group for each
- * namespace, and these have one for each map. A map lists its runs, which are its deadlines of one
- * millisecond. The rows of a run are adjacent, so they are found without reading other maps'. */
+/* The count covers the deadline rows up to the key `last`. It is a tree of groups: root,
+ * namespaces, maps. A map lists its runs, which are its deadlines of one millisecond. A run's rows
+ * are adjacent, so they are found without reading other maps' rows.
+ */
 #include "fsm/expiry/expired.h"
 
 #include "base/minmax.h"
@@ -11,12 +12,12 @@
 #include "fsm/memory.h"
 #include "fsm/objects/element.h"
 
-/* In place of a namespace, for the deadlines of maps that were cleared or destroyed. */
+/* Pseudo namespace for the deadlines of cleared or destroyed maps. */
 #define OBSOLETE UINT64_MAX
 
 enum {
-    TURN_DIVISOR = 4, /* the count takes this part of the work limit; it may read from disk */
-    /* The entries of a map of this size are read instead, so it never waits for other maps. */
+    TURN_DIVISOR = 4, /* counting may read from disk, so it gets a quarter of the work limit */
+    /* Maps up to this size are scanned directly instead of waiting for the count. */
     SMALL_MAP_ROWS = 64,
 };
 
@@ -34,10 +35,10 @@ struct group {
     struct group_key key;
     struct vxc_expired_sum sum;
     struct group *parent;
-    TAILQ_HEAD(, group) children; /* the one that was served longest ago is first */
+    TAILQ_HEAD(, group) children; /* least recently served first */
     TAILQ_ENTRY(group) of_parent;
     uint64_t child_count;
-    struct run *runs; /* of a map, by time; those before first_run are empty */
+    struct run *runs; /* maps only; sorted by time, and empty before first_run */
     size_t first_run, run_count, run_capacity;
     UT_hash_handle by_key;
 };
@@ -46,8 +47,8 @@ struct vxc_expired {
     struct group root;
     struct group *by_key;
     struct vxc_row_key last;
-    size_t bytes;    /* of the groups and their runs */
-    bool is_awaited; /* by a query */
+    size_t bytes;    /* memory used by groups and runs */
+    bool is_awaited; /* a query waits for the count */
 };
 
 /* ---- groups ---- */
@@ -110,7 +111,7 @@ static void add(struct group *group, struct vxc_expired_sum sum)
     }
 }
 
-/* Frees the groups that become empty. */
+/* Subtracts `sum` from the group and its ancestors, freeing emptied groups. */
 static void subtract(struct vxc_expired *expired, struct group *group, struct vxc_expired_sum sum)
 {
     while (group != NULL) {
@@ -223,7 +224,7 @@ static struct group *ensure_map(struct vxc_fsm *fsm, struct group_key key)
         ensure_namespace(fsm->expired, is_current ? header.namespace_id : OBSOLETE));
 }
 
-/* A deadline from before format 6 has no size. */
+/* Deadlines from before format 6 store no size, so it is read from the map entry. */
 static uint64_t size_of(struct vxc_fsm *fsm, const struct vxc_deadline *deadline,
                         struct vxc_slice body)
 {
@@ -296,8 +297,8 @@ static bool is_large_with_ttls(const struct vxc_fsm *fsm, uint64_t id,
            (header->count > SMALL_MAP_ROWS || VXC_PLANTED(small_map_awaits_count));
 }
 
-/* Whether it needs the number of entries of the map in `name`. The survey of a transaction asks for
- * that of a map that it creates. */
+/* Whether the operation needs the size of the map in `name`. MAP_CREATE does, because a transaction
+ * probes it. */
 static bool op_needs_size(uint16_t op)
 {
     return op == VXC_OP_MAP_SIZE || op == VXC_OP_MAP_CLEAR || op == VXC_OP_MAP_DESTROY ||
@@ -349,7 +350,7 @@ static bool needs_count(struct vxc_fsm *fsm, const struct vxc_command *c)
         return true;
     }
     if (c->op == VXC_OP_NODE_JOIN && fsm->format < VXC_FORMAT_MARKS) {
-        return true; /* it lists and destroys the ephemeral maps */
+        return true; /* NODE_JOIN lists and destroys the ephemeral maps */
     }
     return item_needs_count(fsm, c->namespace_id, c) ||
            (vxc_op_info(c->op)->write_class != VXC_WRITE_REMOVAL &&
@@ -418,8 +419,8 @@ void vxc_expired_discard(struct vxc_fsm *fsm, uint64_t id, uint64_t generation)
 /* ---- plans ---- */
 
 struct plan {
-    struct vxc_buffer runs; /* the value of the next command */
-    uint64_t rows;          /* in it */
+    struct vxc_buffer runs; /* encoded `value` of the next EXPIRE command */
+    uint64_t rows;          /* rows selected in `runs` */
     void *data;
     void (*propose)(void *data, const struct vxc_command *command);
 };
@@ -458,7 +459,7 @@ static void plan_map(struct plan *plan, struct group *map, uint64_t rows)
     }
 }
 
-/* Gives the children equal shares, and what the small ones leave to the first that can use it. */
+/* Divides `rows` equally among the children. Unused shares go to the first that can use them. */
 static void divide(struct plan *plan, struct group *group, uint64_t rows,
                    void (*take)(struct plan *plan, struct group *child, uint64_t rows))
 {
@@ -497,7 +498,7 @@ void vxc_expired_plan(struct vxc_fsm *fsm, uint64_t rows, void *data,
 
 /* ---- inspection ---- */
 
-/* From the entries of the map. */
+/* Sums a map's expired entries by scanning the map. */
 static struct vxc_expired_sum read_expired(struct vxc_fsm *fsm, struct group_key map)
 {
     struct vxc_expired_sum sum = {0};
@@ -522,7 +523,7 @@ static struct vxc_expired_sum read_expired(struct vxc_fsm *fsm, struct group_key
     return sum;
 }
 
-/* The rows of a run that precede the horizon of its map. */
+/* Sums the rows of a run that precede the map's horizon. */
 static struct vxc_expired_sum read_run(struct vxc_fsm *fsm, struct group_key map,
                                        const struct vxc_deadline *horizon)
 {

@@ -7,10 +7,10 @@
 
 struct vxc_expired_sum {
     uint64_t rows;
-    uint64_t bytes; /* of keys and values */
+    uint64_t bytes; /* total size of keys and values */
 };
 
-int vxc_expired_create(struct vxc_fsm *fsm); /* VXC_ENOMEM */
+int vxc_expired_create(struct vxc_fsm *fsm); /* returns 0 or VXC_ENOMEM */
 void vxc_expired_free(struct vxc_fsm *fsm);
 
 static inline bool vxc_expired_is_counted(const struct vxc_fsm *fsm)
@@ -19,28 +19,29 @@ static inline bool vxc_expired_is_counted(const struct vxc_fsm *fsm)
            fsm->is_counted_to_horizon;
 }
 
-/* Continues the count for about `work` units. Changes no row and invalidates no pointer. */
+/* Continues counting for about `work` units. Changes no row and invalidates no pointer. */
 void vxc_expired_count(struct vxc_fsm *fsm, uint64_t work);
-/* Counts within the entry's work limit if the command may need that. False: the entry must pause
- * before the command. */
+/* Continues counting, within the work limit, if the command may need the count. False if the entry
+ * must pause first. */
 bool vxc_expired_prepare(struct vxc_fsm *fsm, const struct vxc_command *command);
 
-/* The deadline row `key` of an entry of `size` bytes was removed. */
+/* Uncounts the removed deadline row `key`, of an entry of `size` bytes. */
 void vxc_expired_remove(struct vxc_fsm *fsm, struct vxc_slice key, uint64_t size);
-/* This generation of a map is about to be cleared or destroyed. */
+/* Call before this generation of a map is cleared or destroyed. */
 void vxc_expired_discard(struct vxc_fsm *fsm, uint64_t id, uint64_t generation);
 
-/* The entries of a map that have expired. For a large map with TTLs, it completes the count. */
+/* vxc_expired_of_map() sums a map's expired entries. For a large map with TTLs, it first completes
+ * the count. */
 struct vxc_object_header;
 struct vxc_expired_sum vxc_expired_of_map(struct vxc_fsm *fsm, uint64_t id,
                                           const struct vxc_object_header *header);
-/* Of the keys and values that are counted. */
+/* Key and value bytes of the expired entries counted so far. */
 uint64_t vxc_expired_bytes(const struct vxc_fsm *fsm);
-/* Selects up to `rows`, in equal shares for the namespaces and for the maps of each, and passes
- * them to `propose` as EXPIRE commands. */
+/* Selects up to `rows` expired entries, in equal shares per namespace and map, and passes them to
+ * `propose` as EXPIRE commands. */
 void vxc_expired_plan(struct vxc_fsm *fsm, uint64_t rows, void *data,
                       void (*propose)(void *data, const struct vxc_command *command));
-/* Their share of the usage of a namespace (usage.h), as far as they are counted. */
+/* Namespace usage (usage.h) of the expired entries counted so far. */
 uint64_t vxc_expired_usage(const struct vxc_fsm *fsm, uint64_t namespace_id);
 
 #endif

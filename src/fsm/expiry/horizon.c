@@ -1,10 +1,10 @@
-/* The horizon is normally the stamp. An entry must not disappear before its event, so if a log
- * entry cannot send all events, the horizon stops at a deadline and the next one continues there.
- * The row 'x' of `cluster` then has the key of that deadline.
+/* The horizon is normally the stamp. A map entry must not disappear before its event, so if a log
+ * entry cannot send all events, the horizon stops at a deadline and the next log entry continues
+ * there. The row 'x' of `cluster` stores that deadline's key.
  *
- * In format 6 that delays all maps. From format 7 on it delays only watched ones, and a map that
- * keeps it busy gets a lane: a horizon of its own, which the common one passes. Lanes share the
- * events equally. The row 'y' has them, in the order of service:
+ * In format 6 this delays all maps. From format 7 on it delays only watched ones, and a busy map
+ * gets a lane: its own horizon, which the common one may overtake. Lanes share the event budget
+ * equally. The row 'y' lists them in service order:
  *
  *   map id u64 | time of its last deadline that the common horizon has passed u64 |
  *   key of the first deadline that the lane has not passed (u32 length + bytes)
@@ -19,13 +19,13 @@
 #include "fsm/objects/marked_names.h"
 #include "fsm/prefetch_step.h"
 
-/* All are part of state format 7. */
+/* These limits are part of state format 7. */
 enum {
     /* Further busy maps share the common horizon. Every entry rewrites the row of the lanes. */
     LANES_MAX = 256,
     /* While events are late, a map with more deadlines than this in one entry gets a lane. */
     DEADLINES_BEFORE_LANE = 4,
-    /* Passing this many rows of one map and millisecond costs as much as seeking past the rest. */
+    /* Scanning this many rows of one map and millisecond costs as much as seeking past the rest. */
     ROWS_BEFORE_SEEK = 16,
 };
 
@@ -132,11 +132,11 @@ static void store_lanes(struct vxc_fsm *fsm, bool existed)
 struct map {
     uint64_t id;
     bool is_watched;
-    uint64_t since_ms; /* what was due by then had expired before the first watch */
+    uint64_t since_ms; /* entries due by then expired before the map was watched */
     struct vxc_object_header header;
 };
 
-/* Keeps *map if it is the same one, because its deadlines are often adjacent. */
+/* Loads *map unless it already holds `id`; a map's deadlines are often adjacent. */
 static void look_up(struct vxc_fsm *fsm, struct map *map, uint64_t id)
 {
     const struct vxc_object_header *header = &map->header;
@@ -158,7 +158,8 @@ static bool is_held(struct vxc_fsm *fsm, struct map *map, const struct vxc_deadl
            map->header.generation == vxc_load_be64(deadline->row.data + VXC_ROW_OBJECT_ID_SIZE);
 }
 
-/* Of an entry that is held. Only its row has the whole of a long key. */
+/* Whether the entry's expiry sends an event. Assumed for a long key, which the row key
+ * truncates. */
 static bool has_event(const struct vxc_fsm *fsm, const struct map *map, struct vxc_slice row)
 {
     const struct vxc_slice key =
@@ -231,7 +232,7 @@ bool vxc_fsm_query_is_late(struct vxc_fsm *fsm, const struct vxc_command *query,
            vxc_horizon_of_map(fsm, place.object->id, &horizon) && horizon.due_ms <= time_ms;
 }
 
-/* ---- one pass, which changes nothing outside its struct and fsm->work ---- */
+/* ---- one pass, which changes only its struct and fsm->work ---- */
 
 struct budget {
     uint32_t rows, events;
@@ -239,20 +240,20 @@ struct budget {
 
 struct pass {
     struct vxc_fsm *fsm;
-    struct vxc_prefetch_step *step; /* NULL: the rows of the events are collected in fsm->work */
+    struct vxc_prefetch_step *step; /* prefetch step, or NULL to collect event rows in fsm->work */
     uint64_t stamp_ms;
     struct vxc_row_key horizon;
-    uint64_t next_ms; /* of the first deadline that the common horizon has not passed */
+    uint64_t next_ms; /* time of the first deadline after the common horizon */
     struct vxc_buffer lanes;
 
     struct vxc_table_scan *scan;
-    struct vxc_slice key; /* of the current deadline */
+    struct vxc_slice key; /* key of the current deadline */
     struct vxc_deadline deadline;
     struct map map;
     struct {
         uint64_t due_ms, map;
         uint32_t rows;
-    } ignored; /* the latest run of such deadlines */
+    } ignored; /* the latest run of skipped deadlines */
 };
 
 static void open_scan(struct pass *p, const struct vxc_row_key *from)
@@ -271,7 +272,7 @@ static bool read_next(struct pass *p)
            vxc_deadline_read(p->fsm, p->key, &p->deadline);
 }
 
-/* Passes the current deadline, which is held. */
+/* Advances past the current deadline of a watched map, collecting its event if it has one. */
 static void take(struct pass *p, struct budget *budget)
 {
     const bool sends = has_event(p->fsm, &p->map, p->deadline.row);
@@ -284,8 +285,8 @@ static void take(struct pass *p, struct budget *budget)
     }
 }
 
-/* Passes the current deadline without an event. If the same holds for the rest of its generation in
- * this millisecond, a long run is passed as a whole. */
+/* Advances past the current deadline without an event. After enough of one map and millisecond,
+ * seeks past the rest of that generation. */
 static void ignore(struct pass *p)
 {
     const uint64_t map = vxc_load_be64(p->deadline.row.data);
@@ -310,7 +311,7 @@ static void ignore(struct pass *p)
     }
 }
 
-/* `seen` has the id of each held deadline that this pass has taken. */
+/* `seen` lists the map id of each watched deadline that this pass has expired. */
 static bool is_busy(const struct vxc_buffer *seen, uint64_t map)
 {
     unsigned count = 0;
@@ -321,7 +322,8 @@ static bool is_busy(const struct vxc_buffer *seen, uint64_t map)
     return count >= DEADLINES_BEFORE_LANE;
 }
 
-/* Leaves the current deadline, which is held, to the lane of its map. False if it has none. */
+/* Leaves the current deadline to its map's lane, creating one for a busy map. False if there is no
+ * lane. */
 static bool defer(struct pass *p, struct vxc_buffer *seen)
 {
     struct lane *lane = find_lane(&p->lanes, p->map.id);
@@ -337,7 +339,8 @@ static bool defer(struct pass *p, struct vxc_buffer *seen)
         vxc_must(vxc_buffer_append(&p->lanes, &added, sizeof added));
         return true;
     }
-    if (seen->size < VXC_REAP_ROWS_PER_ENTRY * sizeof(uint64_t)) { /* bounds is_busy() */
+    if (seen->size < VXC_REAP_ROWS_PER_ENTRY * sizeof(uint64_t)) {
+        /* limits the cost of is_busy_map() */
         vxc_must(vxc_buffer_put_u64(seen, p->map.id));
     }
     return false;
@@ -367,7 +370,7 @@ static void advance_common(struct pass *p, struct budget *budget, bool has_lanes
     vxc_buffer_free(&seen);
 }
 
-/* False when the lane has caught up with the common horizon, and is no longer needed. */
+/* Returns false once the lane has caught up with the common horizon and can be dropped. */
 static bool advance_lane(struct pass *p, struct lane *lane, struct budget *budget)
 {
     bool lags = false;
@@ -395,7 +398,7 @@ static bool advance_lane(struct pass *p, struct lane *lane, struct budget *budge
     return lags;
 }
 
-/* Gives the lanes equal shares while the budget lasts. Those that got one go last. */
+/* Gives the lanes equal shares while the budget lasts. Served lanes move to the back. */
 static void advance_lanes(struct pass *p, struct budget left)
 {
     const size_t count = lane_count(&p->lanes);
@@ -429,7 +432,8 @@ static uint32_t share_of(uint32_t limit, uint8_t entry_flags)
     return (entry_flags & VXC_ENTRY_SLOWS_EXPIRY) != 0 ? limit / VXC_EXPIRY_SLOW_DIVISOR : limit;
 }
 
-/* The caller frees p->lanes. */
+/* Advances the common horizon, then the lanes, within the entry's budget. The caller frees
+ * p->lanes. */
 static void run(struct pass *p, uint8_t entry_flags)
 {
     struct vxc_fsm *fsm = p->fsm;
@@ -458,7 +462,7 @@ static void run(struct pass *p, uint8_t entry_flags)
 
 /* ---- log entries ---- */
 
-/* Takes over the result of a pass, and sends its events. */
+/* Stores the result of a pass and sends its events. */
 static void commit(struct vxc_fsm *fsm, const struct pass *p)
 {
     const bool had_stopped = fsm->horizon.size != 0;

@@ -6,13 +6,13 @@
 
 void vxc_horizon_load(struct vxc_fsm *fsm);
 
-/* The migration to format 6: entries that are due, but were not removed yet, have not expired. */
+/* Migrates to format 6. Entries that are due but not yet removed start as unexpired. */
 void vxc_horizon_create(struct vxc_fsm *fsm);
 
 /* Starts a log entry: expires the entries that are due by its stamp, and sends their events. */
 void vxc_horizon_advance(struct vxc_fsm *fsm, uint8_t entry_flags);
 
-/* The time at which it must advance next; UINT64_MAX if there is no deadline. */
+/* When the horizon must next advance; UINT64_MAX if there is no deadline. */
 uint64_t vxc_horizon_next_ms(const struct vxc_fsm *fsm);
 
 /* False if all entries of the map that are due have expired. Otherwise only those before *horizon
@@ -21,7 +21,7 @@ bool vxc_horizon_of_map(struct vxc_fsm *fsm, uint64_t id, struct vxc_deadline *h
 /* Whether the map entry with this deadline and row key has expired. */
 bool vxc_horizon_covers(struct vxc_fsm *fsm, uint64_t due_ms, struct vxc_slice row);
 
-/* Whether any entries that are due wait for their events. */
+/* Whether any due entries still await their expiry events. */
 static inline bool vxc_horizon_lags(const struct vxc_fsm *fsm)
 {
     return fsm->horizon.size != 0 || fsm->lanes.size != 0;

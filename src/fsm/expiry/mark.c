@@ -13,10 +13,10 @@ enum {
     KEY_HEAD_SIZE = 1 + 1,
     HEAD_SIZE = 4 * 8 + 1 + 1,
     ID_SIZE = 8,
-    /* Items that a command removes itself in any case, because a mark would not be cheaper. Part of
-     * state format 7. */
+    /* Removals up to this size never need a mark, which would not be cheaper. Part of state format
+     * 7. */
     SMALL_ITEMS = 16,
-    /* Removals that a new mark pays for, so that many small ones cannot outrun the budget. */
+    /* Each new mark adds this to the reclaim budget, so that many small marks cannot outrun it. */
     PAID_ROWS = 4 * SMALL_ITEMS,
 };
 
@@ -85,7 +85,7 @@ static void write_row(struct vxc_fsm *fsm, const struct vxc_mark *mark)
                   mark->cursor);
 }
 
-/* ---- resident marks ---- */
+/* ---- in-memory marks ---- */
 
 static void count(struct vxc_marks *marks, const struct vxc_mark *mark, int change)
 {

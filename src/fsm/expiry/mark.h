@@ -1,8 +1,8 @@
 /* Marks: removals that are too large for one log entry (state format 7).
  *
- * A mark is one row of `cluster`. What it covers is absent from then on, although the rows still
- * exist and count against the quota and limits. RECLAIM commands remove them in steps (reclaim.c),
- * and the last step removes the mark. A write to a covered row replaces it first.
+ * A mark is one row of `cluster`. The rows that it covers are absent for readers, although they
+ * still exist and count against the quota and limits. RECLAIM commands remove them in steps
+ * (reclaim.c), and the last step removes the mark. A write to a covered row replaces it first.
  *
  *   kind           subject                        covers
  *   NAMES          namespace, prefix              objects and counters whose names start with it
@@ -10,9 +10,10 @@
  *   SESSIONS       session, or 0 for all older    the sessions, with all that they own
  *   REGISTRATIONS  session                        its registrations
  *   DEADLINES      none                           deadlines of maps that were cleared or destroyed
- *   EVENTS         namespace                      its retained events, once nobody watches them
+ *   EVENTS         namespace                      its retained events, once they are unwatched
  *
- * All marks are resident, and a flush writes the changed ones back. */
+ * All marks are kept in memory, and a flush writes the changed ones back.
+ */
 #ifndef VXC_FSM_EXPIRY_MARK_H
 #define VXC_FSM_EXPIRY_MARK_H
 
@@ -23,7 +24,7 @@ enum { VXC_MARK_TAG = 'r' };
 
 #define VXC_MARK_ALL_NAMESPACES UINT64_MAX
 
-/* The numbers are stored. */
+/* These numbers are stored on disk. */
 enum vxc_mark_kind {
     VXC_MARK_NAMES = 1,
     VXC_MARK_VALUES = 2,
@@ -36,21 +37,21 @@ enum vxc_mark_kind {
 
 enum vxc_mark_flags {
     VXC_MARK_LOCKS = 1,   /* NAMES: also the locks, because the namespace was removed */
-    VXC_MARK_EXPIRED = 2, /* SESSIONS: they have expired, as opposed to being closed */
+    VXC_MARK_EXPIRED = 2, /* SESSIONS: they expired rather than being closed */
     VXC_MARK_LEAVES = 4,  /* REGISTRATIONS: also the session's node entry */
 };
 
 struct vxc_mark {
     enum vxc_mark_kind kind;
-    struct vxc_slice key;     /* of its row; owned */
-    struct vxc_slice subject; /* the end of the key */
+    struct vxc_slice key;     /* row key; owned */
+    struct vxc_slice subject; /* suffix of the key */
     uint64_t namespace_id;
-    uint64_t id;      /* it covers the objects and sessions with lower ids … */
-    uint64_t version; /* … and other rows with lower versions (vxc_fsm_version) */
-    uint64_t rows;    /* that remain, at most; 0 if that is unknown */
+    uint64_t id;      /* covers objects and sessions with lower ids */
+    uint64_t version; /* covers other rows with lower versions (vxc_fsm_version) */
+    uint64_t rows;    /* upper bound on the remaining rows; 0 if unknown */
     uint8_t flags;
-    uint8_t stage;           /* the progress of the removal, which each kind defines … */
-    struct vxc_slice cursor; /* … and the last key that it has examined; owned */
+    uint8_t stage;           /* removal progress, defined by each kind */
+    struct vxc_slice cursor; /* last key examined; owned */
 
     /* private to mark.c */
     bool dirty;
@@ -61,10 +62,11 @@ struct vxc_mark {
 
 struct vxc_marks {
     struct vxc_mark *by_key;
-    TAILQ_HEAD(, vxc_mark) queue; /* the one that was served longest ago is first */
+    TAILQ_HEAD(, vxc_mark) queue; /* least recently served first */
     LIST_HEAD(, vxc_mark) dirty;
     uint32_t counts[VXC_MARK_KINDS_END];
-    uint32_t prefixes[VXC_EPHEMERAL_PATTERN_SIZE_MAX + 1]; /* NAMES marks, by size of the prefix */
+    /* count of NAMES marks per prefix size */
+    uint32_t prefixes[VXC_EPHEMERAL_PATTERN_SIZE_MAX + 1];
 };
 
 int vxc_marks_create(struct vxc_fsm *fsm, struct vxc_error *err);
@@ -76,31 +78,31 @@ static inline bool vxc_marks_exist(const struct vxc_fsm *fsm, enum vxc_mark_kind
     return fsm->marks->counts[kind] != 0;
 }
 
-/* The version of a row that is written now: the log index, unless a mark of the same entry would
- * cover that. */
+/* The version for a row written now: the log index, or higher to escape a mark from the same
+ * entry. */
 static inline uint64_t vxc_fsm_version(const struct vxc_fsm *fsm)
 {
     return fsm->index > fsm->version_min ? fsm->index : fsm->version_min;
 }
 
-/* True if the command may remove these items itself, which are then charged to its entry. Otherwise
- * it must add a mark. */
+/* Whether the command may remove this many items directly; if so, charges them to its entry.
+ * Otherwise it must add a mark. */
 bool vxc_removal_fits(struct vxc_fsm *fsm, uint64_t items);
 
-/* NULL if there is none. */
 struct vxc_mark *vxc_mark_find(const struct vxc_fsm *fsm, enum vxc_mark_kind kind,
                                struct vxc_slice subject);
 struct vxc_mark *vxc_mark_find_row(const struct vxc_fsm *fsm, struct vxc_slice key);
-/* Adds a mark for all that exists now. An existing one is extended, and its removal restarts. */
+/* Adds a mark covering the rows that exist now. An existing mark is extended, and its removal
+ * restarts. */
 struct vxc_mark *vxc_mark_add(struct vxc_fsm *fsm, enum vxc_mark_kind kind,
                               struct vxc_slice subject, uint64_t namespace_id);
-/* Follows a change of its fields. */
+/* Call after changing a mark's fields. */
 void vxc_mark_changed(struct vxc_fsm *fsm, struct vxc_mark *mark);
 void vxc_mark_remove(struct vxc_fsm *fsm, struct vxc_mark *mark);
-/* Makes it the last of the queue. */
+/* Moves the mark to the end of the queue. */
 void vxc_mark_requeue(struct vxc_fsm *fsm, struct vxc_mark *mark);
 
-/* ---- steps of the removal ---- */
+/* ---- removal steps ---- */
 
 enum { VXC_MARK_STEP_ITEMS = 16 }; /* a step cannot pause, and may read each item from the disk */
 
@@ -115,7 +117,7 @@ bool vxc_mark_next_batch(struct vxc_fsm *fsm, struct vxc_mark *mark, enum vxc_da
                          struct vxc_slice prefix, struct vxc_mark_batch *batch);
 void vxc_mark_set_cursor(struct vxc_fsm *fsm, struct vxc_mark *mark, struct vxc_slice key);
 
-/* One step, by the module that owns the rows. It adds the items that it has examined to *items, and
+/* Does one removal step, in the module that owns the rows. Adds the number examined to *items, and
  * returns true when nothing is left. */
 typedef bool vxc_mark_step_cb(struct vxc_fsm *fsm, struct vxc_mark *mark, uint64_t *items);
 vxc_mark_step_cb vxc_names_reclaim;
@@ -127,9 +129,9 @@ vxc_mark_step_cb vxc_events_reclaim;
 
 /* ---- reclaim.c ---- */
 
-/* One step of any mark. True if that was the last, and the mark is gone. */
+/* Does one removal step of any mark. True if it was the last, which frees the mark. */
 bool vxc_mark_step(struct vxc_fsm *fsm, struct vxc_mark *mark, uint64_t *items);
-/* RECLAIM */
+/* Applies a RECLAIM command. */
 void vxc_reclaim_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
                        struct vxc_result *result);
 

@@ -1,5 +1,5 @@
-/*   RECLAIM  value a list of row keys of marks, b items: continues the removal of each in turn,
- *            until that many items were examined, VXC_REAP_ROWS_PER_ENTRY at most
+/* RECLAIM: value = list of mark row keys, b = item limit (at most VXC_REAP_ROWS_PER_ENTRY).
+ * Continues removing each mark in turn until that many items are examined.
  */
 #include "fsm/expiry/reclaim.h"
 
@@ -12,7 +12,7 @@
 #include "fsm/task.h"
 #include "fsm/tenants/usage.h"
 
-enum { MARKS_PER_COMMAND = 64 }; /* enough small ones to use up its items */
+enum { MARKS_PER_COMMAND = 64 }; /* enough small marks to reach the item limit */
 
 /* ---- applying ---- */
 
@@ -38,8 +38,8 @@ bool vxc_mark_step(struct vxc_fsm *fsm, struct vxc_mark *mark, uint64_t *items)
 
 struct reclaim {
     struct vxc_task task;
-    struct vxc_slice keys; /* owned: the items of the list */
-    struct vxc_slice rest; /* the current one and those after it */
+    struct vxc_slice keys; /* owned; the listed mark keys */
+    struct vxc_slice rest; /* unfinished part of `keys` */
     uint64_t items, items_max;
 };
 
@@ -113,7 +113,7 @@ uint64_t vxc_fsm_plannable_rows(const struct vxc_fsm *fsm)
     return first_due(fsm) != NULL ? UINT64_MAX : vxc_fsm_expired_rows(fsm);
 }
 
-/* The marks take turns at being the first of a command. */
+/* Encodes the keys of due marks, rotating which one comes first. */
 static void list_marks(struct vxc_fsm *fsm, struct vxc_buffer *list)
 {
     uint32_t count = 0;
@@ -165,7 +165,7 @@ uint64_t vxc_fsm_reclaimable_rows(const struct vxc_fsm *fsm)
 {
     uint64_t rows = vxc_fsm_expired_rows(fsm);
 
-    if (vxc_marks_exist(fsm, VXC_MARK_NAMES)) { /* counting them would take as long as removing */
+    if (vxc_marks_exist(fsm, VXC_MARK_NAMES)) { /* an exact count would cost as much as removal */
         rows += fsm->stats.objects + fsm->stats.counters;
     }
     for (const struct vxc_mark *mark = fsm->marks->by_key; mark != NULL; mark = mark->by_key.next) {

@@ -1,8 +1,9 @@
-/* Background removal, as the other layers see it.
+/* Background removal of rows: the interface for other layers.
  *
  * Two kinds of rows are absent but still stored: expired map entries (expiry.h), and the rows that
  * a mark covers (mark.h). The primary removes both with commands of bounded size, which
- * vxc_fsm_plan_reclaim() selects. */
+ * vxc_fsm_plan_reclaim() selects.
+ */
 #ifndef VXC_FSM_EXPIRY_RECLAIM_H
 #define VXC_FSM_EXPIRY_RECLAIM_H
 
@@ -10,19 +11,18 @@
 
 /* Totals since this process loaded the state. */
 struct vxc_reclaim_stats {
-    uint64_t added;      /* rows whose removal is paid for by the writes that caused it */
-    uint64_t removed;    /* by log entries, and by EXPIRE and RECLAIM commands */
-    uint64_t examined;   /* rows that were needed for removals and events … */
-    uint64_t stalled_us; /* … and the time that reading them waited for the disk */
+    uint64_t added;      /* rows that writes have added to the reclaim budget */
+    uint64_t removed;    /* rows removed by log entries, EXPIRE and RECLAIM */
+    uint64_t examined;   /* rows read for removals and events */
+    uint64_t stalled_us; /* disk wait while reading the examined rows */
 };
 struct vxc_reclaim_stats vxc_fsm_reclaim_stats(const struct vxc_fsm *fsm);
 
-/* Whether any such rows may remain. */
+/* Whether any expired or marked rows may remain. */
 bool vxc_fsm_has_reclaimable(const struct vxc_fsm *fsm);
-/* Their number. It includes an upper bound for marks, and only the expired entries that were
- * counted. */
+/* Estimates the expired and marked rows: those counted so far, plus an upper bound for marks. */
 uint64_t vxc_fsm_reclaimable_rows(const struct vxc_fsm *fsm);
-/* Bytes of the quota that their removal frees, at most; UINT64_MAX if that is unknown. */
+/* Upper bound on the quota bytes that reclaiming frees; UINT64_MAX if unknown. */
 uint64_t vxc_fsm_reclaimable_bytes(const struct vxc_fsm *fsm);
 /* Whether writes of `size` bytes could exceed the limit of the namespace only because marked rows
  * still count against it. */
@@ -30,11 +30,10 @@ bool vxc_fsm_write_awaits_reclaim(struct vxc_fsm *fsm, uint64_t namespace_id, ui
 
 /* Counts expired entries for a part of one turn. True if it should be called again. */
 bool vxc_fsm_count_reclaimable(struct vxc_fsm *fsm);
-/* The rows that a plan could select now; UINT64_MAX if a mark is due. */
+/* Rows that vxc_fsm_plan_reclaim() could select now; UINT64_MAX if a mark is due. */
 uint64_t vxc_fsm_plannable_rows(const struct vxc_fsm *fsm);
-/* Selects up to `rows`, in equal shares for expired and marked ones, and passes them to `propose`
- * as commands, which are borrowed during the call. A further call selects the same expired rows
- * until these are applied. */
+/* Selects up to `rows`, half expired and half marked, and passes them to `propose` as borrowed
+ * commands. Until these are applied, another call selects the same expired rows. */
 void vxc_fsm_plan_reclaim(struct vxc_fsm *fsm, uint64_t rows, void *data,
                           void (*propose)(void *data, const struct vxc_command *command));
 

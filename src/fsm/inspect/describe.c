@@ -12,7 +12,7 @@ enum {
 
 /* ---- rows of objects ---- */
 
-/* "map": "a", "namespace": 0 — or "set", "multimap". */
+/* Adds the object's name, keyed by its kind, and its namespace. */
 static void add_object(struct vxc_json *json, const struct vxc_object_header *header)
 {
     static const char *const kinds[] = {"map", "set", "multimap"};
@@ -101,17 +101,17 @@ static int describe_element(enum vxc_database db, struct vxc_slice key, struct v
         return VXC_ECORRUPT;
     }
     if (resolver->object(resolver->data, db, vxc_load_be64(key.data), &header_body) != 0) {
-        return VXC_ENOTFOUND; /* of an object that is gone */
+        return VXC_ENOTFOUND; /* the object was destroyed */
     }
     if (vxc_object_header_decode(header_body, &header) != 0 || !is_header_of(db, &header)) {
         return VXC_ECORRUPT;
     }
     if (header.generation != vxc_load_be64(key.data + VXC_ROW_OBJECT_ID_SIZE)) {
-        return VXC_ENOTFOUND; /* cleared */
+        return VXC_ENOTFOUND; /* the object was cleared */
     }
     if (db == VXC_DB_MULTIMAPS && key.size > VXC_ROW_ELEMENT_KEY_MIN &&
         key.data[VXC_ROW_ELEMENT_KEY_MIN] == MULTIMAP_KEY_TAG) {
-        return VXC_ENOTFOUND; /* the count of a key: its entries are shown */
+        return VXC_ENOTFOUND; /* hide a key's count row; its entries are shown */
     }
     add_object(json, &header);
     switch (db) {
@@ -169,7 +169,7 @@ static int describe_meta(struct vxc_slice key, struct vxc_slice body, struct vxc
         return vxc_intended_describe(body, json);
     }
     if (!vxc_slice_equal(key, vxc_slice_of_string("fsm"))) {
-        return VXC_ENOTFOUND; /* the store's own */
+        return VXC_ENOTFOUND; /* a row of the store itself */
     }
     if (body.size != META_WORDS_OFFSET + 8 * count) {
         return VXC_ECORRUPT;
@@ -229,7 +229,7 @@ static int describe_row(enum vxc_database db, struct vxc_slice key, struct vxc_s
         return vxc_event_describe_row(key, body, json);
     case VXC_DB_CLUSTER:
         return vxc_cluster_describe_row(key, body, json);
-    default: /* names repeat what headers say, garbage is this node's own */
+    default: /* `names` duplicates the headers, and `garbage` is node-local */
         return VXC_ENOTFOUND;
     }
 }
@@ -270,7 +270,7 @@ static void add_bytes_if_given(struct vxc_json *json, const char *name, struct v
     }
 }
 
-/* All members but the byte fields that hold lists of commands. */
+/* Adds all fields except those that hold nested command lists. */
 static void add_fields(const struct vxc_command *command, bool lists, struct vxc_json *json)
 {
     bool transaction = command->op == VXC_OP_TRANSACTION;
@@ -298,7 +298,7 @@ static void add_fields(const struct vxc_command *command, bool lists, struct vxc
     }
 }
 
-/* What the fields of a MEMBER_SET mean; the incarnation in hex, as in its row. */
+/* Adds the fields of a MEMBER_SET, with the incarnation in hex. */
 static void add_member(const struct vxc_command *command, struct vxc_json *json)
 {
     uint8_t incarnation[8];
@@ -358,7 +358,7 @@ int vxc_command_describe(const struct vxc_command *command, struct vxc_buffer *o
         (void)vxc_failover_describe(command->value, &json); /* apply rejects a malformed one */
     } else if (command->op == VXC_OP_TOPOLOGY_SET) {
         vxc_json_string(&json, "op", vxc_op_name(command->op));
-        (void)vxc_intended_describe(command->value, &json); /* likewise */
+        (void)vxc_intended_describe(command->value, &json); /* apply rejects a malformed one */
     } else if (command->op == VXC_OP_USER_SET) {
         vxc_user_describe_set(command, &json);
     } else {

@@ -1,9 +1,8 @@
-/* Rows and commands as JSON for people: one object on one line.
+/* Formats rows and commands as human-readable JSON, one object per line.
  *
- * Byte strings that are valid UTF-8 come as text under their name ("key": "a"), all others as
- * base64 under the name with 64 behind it ("key64": "/w=="); nothing is lost either way. Each
- * module describes the rows of its own database. Pure: needs no state machine, so offline tools use
- * it too.
+ * Byte strings are written as text if they are valid UTF-8 ("key": "a"), and otherwise as base64
+ * with the name suffix 64 ("key64": "/w=="). Each module describes its own rows. No state machine
+ * is needed, so offline tools use this too.
  */
 #ifndef VXC_FSM_INSPECT_DESCRIBE_H
 #define VXC_FSM_INSPECT_DESCRIBE_H
@@ -13,10 +12,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* A JSON object being written. Every call adds one member; what fails is remembered in `code`. */
+/* A JSON object being written. Each call adds one member; errors are recorded in `code`. */
 struct vxc_json {
     struct vxc_buffer *out; /* borrowed */
-    bool comma;             /* a member stands before */
+    bool comma;             /* the next member needs a comma */
     int code;               /* 0 or VXC_ENOMEM */
 };
 
@@ -28,7 +27,7 @@ void vxc_json_bool(struct vxc_json *json, const char *name, bool value);
 void vxc_json_string(struct vxc_json *json, const char *name, const char *value); /* plain ASCII */
 void vxc_json_bytes(struct vxc_json *json, const char *name, struct vxc_slice value);
 void vxc_json_hex(struct vxc_json *json, const char *name, struct vxc_slice value);
-/* Opens "name": [ … ]; members inside are objects begun by vxc_json_item(). */
+/* Opens an array named `name`. Start each element with vxc_json_item_open(). */
 void vxc_json_array_open(struct vxc_json *json, const char *name);
 void vxc_json_item_open(struct vxc_json *json);
 void vxc_json_item_close(struct vxc_json *json);
@@ -37,8 +36,8 @@ void vxc_json_array_close(struct vxc_json *json);
 void vxc_json_member_ids(struct vxc_json *json, const char *name, const uint32_t *ids,
                          uint32_t count);
 
-/* One function per database, in the module that owns the rows: adds the members of one row to an
- * object that already has "db". 0, VXC_ENOTFOUND (a row that is not shown), VXC_ECORRUPT. */
+/* Each of these adds one row's members to a JSON object that already has "db". Returns 0,
+ * VXC_ENOTFOUND (a hidden row) or VXC_ECORRUPT. */
 int vxc_lock_describe_row(struct vxc_slice key, struct vxc_slice body, struct vxc_json *json);
 int vxc_node_describe_row(struct vxc_slice key, struct vxc_slice body, struct vxc_json *json);
 int vxc_registration_describe_row(struct vxc_slice key, struct vxc_slice body,
@@ -47,17 +46,17 @@ int vxc_session_describe_row(struct vxc_slice key, struct vxc_slice body, struct
 int vxc_watch_describe_row(struct vxc_slice key, struct vxc_slice body, struct vxc_json *json);
 int vxc_event_describe_row(struct vxc_slice key, struct vxc_slice body, struct vxc_json *json);
 int vxc_cluster_describe_row(struct vxc_slice key, struct vxc_slice body, struct vxc_json *json);
-/* Rows of users, which are among those of the cluster; never their hashes. */
+/* Describes a user row, omitting its token hashes. */
 int vxc_user_describe_row(struct vxc_slice key, struct vxc_slice body, struct vxc_json *json);
 int vxc_limit_describe_row(struct vxc_slice body, struct vxc_json *json);
 int vxc_mark_describe_row(struct vxc_slice key, struct vxc_slice body, struct vxc_json *json);
 int vxc_site_describe_row(struct vxc_slice key, struct vxc_slice body, struct vxc_json *json);
 int vxc_failover_describe(struct vxc_slice bytes, struct vxc_json *json);
-#define VXC_INTENDED_KEY "topology" /* of its row in the meta database */
+#define VXC_INTENDED_KEY "topology" /* row key in the meta database */
 int vxc_intended_describe(struct vxc_slice bytes, struct vxc_json *json);
 
 struct vxc_command;
-/* The members of a USER_SET; never its hashes. */
+/* Describes a USER_SET, omitting its token hashes. */
 void vxc_user_describe_set(const struct vxc_command *command, struct vxc_json *json);
 
 #endif

@@ -5,7 +5,7 @@
 #include "fsm/inspect/describe.h"
 #include "fsm/registry/address.h"
 
-/* Rows looked at per page, shown or not. */
+/* Rows examined per page, including hidden ones. */
 enum { LOOKED_AT_MAX = VXC_SCAN_PAGE_ROWS_MAX };
 
 static int resolve(void *data, enum vxc_database db, uint64_t object_id, struct vxc_slice *body)
@@ -18,7 +18,7 @@ static int resolve(void *data, enum vxc_database db, uint64_t object_id, struct 
     return vxc_table_get(fsm->table, db, vxc_row_key_slice(&key), body);
 }
 
-/* A row whose line would not fit a reply is only named: offline dumps show it whole. */
+/* Replaces a line that is too large for a reply with a stub. Offline dumps show the full row. */
 static void shorten(enum vxc_database db, struct vxc_slice key, struct vxc_slice body,
                     struct vxc_buffer *line)
 {
@@ -39,13 +39,12 @@ struct dump {
     struct vxc_page page;
     uint32_t looked_at;
     bool full;
-    uint8_t tail[1 + VXC_ROW_KEY_SIZE_MAX]; /* database and key of the row last looked at */
+    uint8_t tail[1 + VXC_ROW_KEY_SIZE_MAX]; /* database and key of the last row examined */
     size_t tail_size;
-    struct vxc_buffer address; /* while it holds rows, the page cannot end after them */
+    struct vxc_buffer address; /* rows of an incomplete address; the page cannot end within one */
 };
 
-/* Adds the row when it is shown. False when the page is full: then the row stays for the next one.
- */
+/* Adds the row unless it is hidden. False if it does not fit and belongs on the next page. */
 static bool dump_row(struct dump *dump, enum vxc_database db, struct vxc_slice key,
                      struct vxc_slice body)
 {
@@ -131,7 +130,7 @@ void vxc_dump_query(struct vxc_fsm *fsm, const struct vxc_command *query, struct
         first = cursor.data[1];
         from = vxc_slice(cursor.data + 2, cursor.size - 2);
     }
-    vxc_fsm_write_back(fsm); /* resident objects are newer than their rows */
+    vxc_fsm_write_back(fsm); /* in-memory objects are newer than their rows */
     vxc_page_begin(fsm, &dump.page, query->b);
     for (unsigned db = first; db < VXC_DB_COUNT && !dump.full; db++) {
         bool continued = db == first && cursor.data != NULL;

@@ -4,8 +4,8 @@
 
 #include "fsm/state.h"
 
-/* key cursor, b limits → pairs (name of the database, JSON line). A page may be empty and yet have
- * a next one: rows that are not shown count against the time of a turn too. */
+/* key = cursor, b = limits -> pairs (database name, JSON line). Hidden rows count against a page's
+ * work, so an empty page may have a successor. */
 void vxc_dump_query(struct vxc_fsm *fsm, const struct vxc_command *query,
                     struct vxc_result *result);
 

@@ -1,4 +1,4 @@
-/* The few pieces of JSON that describing rows and commands takes. */
+/* A minimal JSON writer for describing rows and commands (describe.h). */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -18,7 +18,7 @@ static void put_string(struct vxc_json *json, const char *string)
     put(json, string, strlen(string));
 }
 
-/* "name":  with the comma before it. */
+/* Writes "name": after a comma if needed. */
 static void put_name(struct vxc_json *json, const char *name)
 {
     put_string(json, json->comma ? ",\"" : "\"");

@@ -1,16 +1,16 @@
 /* Counters: one signed 64-bit number per name, wrapping around.
  *
- *   COUNTER_CREATE   name                     found = created now, with 0
- *   COUNTER_ADD      name, a delta, WANT_OLD  number = new or old value; found = it existed
- *   COUNTER_CAS      name, a expect, b value  found = set; number = value afterwards
- *   COUNTER_DESTROY  name                     found = removed
- *   COUNTER_GET      name                     absent: number 0, found false
- *   COUNTER_LIST     key cursor, b limits     pairs (name, value u64)
+ *   COUNTER_CREATE   name                         found = created now, with 0
+ *   COUNTER_ADD      name, a = delta, WANT_OLD    number = new or old value; found = it existed
+ *   COUNTER_CAS      name, a = expect, b = value  found = swapped; number = resulting value
+ *   COUNTER_DESTROY  name                         found = removed
+ *   COUNTER_GET      name                         absent: number 0, found false
+ *   COUNTER_LIST     key = cursor, b = limits     pairs (name, value u64)
  *
- * An absent counter counts as 0. ADD creates it, and so does a CAS that holds.
+ * An absent counter reads as 0. ADD or a successful CAS creates it.
  *
  *   row key  namespace u64 | name (or 440 bytes of it and 16 of its SHA-256)
- *   body     flags u8 (2: the full name is there) | version u64 | [name u32 length + bytes] |
+ *   body     flags u8 (2: has full name) | version u64 | [name u32 length + bytes] |
  *            value u64
  */
 #include "fsm/objects/element.h"
@@ -39,7 +39,8 @@ void vxc_counter_expect(struct vxc_fsm *fsm, const struct vxc_command *command)
 {
     VXC_UNINITIALIZED struct vxc_row_key key;
 
-    if (command->name.size <= VXC_ROW_KEY_PLAIN_MAX) { /* hashing would cost more */
+    if (command->name.size <= VXC_ROW_KEY_PLAIN_MAX) {
+        /* hashing a long name would cost more than it saves */
         row_key(command, &key);
         vxc_table_expect(fsm->table, VXC_DB_COUNTERS, vxc_row_key_slice(&key));
     }
@@ -73,7 +74,7 @@ static bool locate(struct vxc_fsm *fsm, const struct vxc_command *command, struc
     return true;
 }
 
-/* Sets the value; nothing was changed when the result is an error. */
+/* Sets the value. On failure, nothing changes and *result is the error. */
 static bool set_value(struct vxc_fsm *fsm, const struct vxc_command *command, struct place *place,
                       uint64_t value, struct vxc_result *result)
 {

@@ -110,15 +110,15 @@ void vxc_element_expect(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
         vxc_object_resident(fsm, kind, command->namespace_id, command->name);
     VXC_UNINITIALIZED struct vxc_row_key key;
 
-    if (object != NULL &&
-        command->key.size <= VXC_ROW_KEY_PLAIN_MAX) { /* hashing would cost more */
+    if (object != NULL && command->key.size <= VXC_ROW_KEY_PLAIN_MAX) {
+        /* hashing a long key would cost more than it saves */
         vxc_object_row_key(object, &key);
         vxc_row_key_user(&key, command->key);
         vxc_table_expect(fsm->table, vxc_object_database(kind), vxc_row_key_slice(&key));
     }
 }
 
-#define EXPIRY_SIZE 8u /* bytes, of the time before a value of VXC_SCAN_TIMED_ENTRIES */
+#define EXPIRY_SIZE 8u /* bytes of the expiry time prefix in VXC_SCAN_TIMED_ENTRIES */
 
 static size_t item_size(const struct vxc_element *element, enum vxc_scan_what what)
 {
@@ -128,7 +128,7 @@ static size_t item_size(const struct vxc_element *element, enum vxc_scan_what wh
                                            element->key.size + element->value.size;
 }
 
-/* The value behind its time of expiry; lives until the next one. */
+/* Returns the value prefixed with its expiry time, valid until the next call. */
 static struct vxc_slice timed_value(struct vxc_fsm *fsm, const struct vxc_element *element)
 {
     vxc_buffer_clear(&fsm->work);
@@ -152,7 +152,7 @@ void vxc_element_scan(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
     bool more = false;
 
     if (vxc_object_find(fsm, kind, query->namespace_id, query->name, &object) != 0) {
-        object = NULL; /* the name that collides is not there */
+        object = NULL; /* a colliding name counts as absent */
     }
     vxc_page_begin(fsm, &page, query->b);
     if (object == NULL) {

@@ -4,8 +4,8 @@
  *            user key (or 440 bytes of it and 16 of its SHA-256)
  *   body     flags u8 | version u64 | [expires_at u64] | [key u32 length + bytes] | value
  *
- * The full key stands in the body only when the row key holds a hash instead; it is compared on
- * every access, so that two keys with one hash are refused and never mixed up.
+ * The body has the full key only if the row key is hashed. Every access compares it, so a hash
+ * collision is rejected.
  */
 #ifndef VXC_FSM_OBJECTS_ELEMENT_H
 #define VXC_FSM_OBJECTS_ELEMENT_H
@@ -13,33 +13,33 @@
 #include "fsm/objects/object.h"
 
 enum {
-    VXC_ELEMENT_EXPIRES = 1,  /* expires_at is there */
-    VXC_ELEMENT_LONG_KEY = 2, /* the full key is there */
+    VXC_ELEMENT_EXPIRES = 1,  /* the body has expires_at */
+    VXC_ELEMENT_LONG_KEY = 2, /* the body has the full key */
 };
 
 struct vxc_element {
     uint64_t version;       /* log index of the last write */
     uint64_t expires_at_ms; /* 0 = never */
-    struct vxc_slice key;   /* of the user, from the row key or the body */
+    struct vxc_slice key;   /* user key, from the row key or the body */
     struct vxc_slice value;
 };
 
-/* VXC_ECORRUPT. The user's key begins at key_offset of the row key. Slices borrow from both. */
+/* The user key starts at `key_offset` in the row key. Slices borrow from key and body.
+ * VXC_ECORRUPT. */
 int vxc_element_decode(struct vxc_slice row_key, size_t key_offset, struct vxc_slice body,
                        struct vxc_element *element);
 
-/* Writes the row: all but the value goes through fsm->head. `key` says whether the full key is
- * needed. */
+/* Writes the row, using fsm->row_head. Stores the full user key if `key` is hashed. */
 void vxc_element_put(struct vxc_fsm *fsm, enum vxc_database db, const struct vxc_row_key *key,
                      const struct vxc_element *element);
 
-/* Whether it is invisible, although its row still exists. */
+/* Whether the element has expired, although its row still exists. */
 bool vxc_element_is_expired(struct vxc_fsm *fsm, struct vxc_slice row_key,
                             const struct vxc_element *element);
 
-/* Where an element is, or would be. */
+/* The result of looking up an element. */
 struct vxc_place {
-    /* NULL when there is no object of that name; then nothing else is set */
+    /* NULL if the object does not exist; `key` and `old` are then unset */
     struct vxc_object *object;
     struct vxc_row_key key;
     bool found;
@@ -47,18 +47,17 @@ struct vxc_place {
     struct vxc_element old; /* when found or expired; borrowed until the table changes */
 };
 
-/* Looks an element (command: namespace, name, key) up. False when the result already says why not.
- */
+/* Looks up the command's element. On a hash collision, returns false and fails *result. */
 bool vxc_element_locate(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
                         const struct vxc_command *command, struct vxc_place *place,
                         struct vxc_result *result);
 
-/* For vxc_fsm_expect(): this element will be looked up soon. */
+/* Warms the CPU cache for a lookup of the command's element. */
 void vxc_element_expect(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
                         const struct vxc_command *command);
 
-/* Page of an object's elements in the order of keys; query: key cursor, b limits. Once it has a
- * row, it also ends after VXC_SCAN_PAGE_ROWS_MAX expired entries. */
+/* Reads a page of an object's elements in key order (key = cursor, b = limits). A nonempty page
+ * also ends after VXC_SCAN_PAGE_ROWS_MAX expired entries. */
 void vxc_element_scan(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
                       const struct vxc_command *query, enum vxc_scan_what what,
                       struct vxc_result *result);

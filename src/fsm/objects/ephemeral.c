@@ -14,10 +14,11 @@
 static_assert(VXC_EPHEMERAL_PATTERN_SIZE_MAX <= VXC_ROW_KEY_PLAIN_MAX,
               "a prefix is a prefix of the row key, also where the rest of the name is hashed");
 
-/* Names per step. A step is not interrupted, and each one opens a scan. */
+/* Limits per step. A step cannot pause, and each one opens a scan. */
 enum { STEP_NAMES_MAX = 64, STEP_BYTES_MAX = 64 * 1024 };
 
-/* Names that a join removes itself, so that an ordinary one leaves no mark. Part of format 7. */
+/* Names that NODE_JOIN removes directly, so that an ordinary join leaves no mark. Part of format
+ * 7. */
 enum { JOIN_ITEMS_MAX = 256 };
 
 struct watched {
@@ -39,17 +40,17 @@ static const struct {
 struct sweep {
     struct vxc_task task;
     uint64_t namespace_id;
-    struct vxc_buffer patterns; /* the items of the list */
-    struct vxc_slice rest;      /* the current pattern and those after it */
+    struct vxc_buffer patterns; /* the encoded patterns */
+    struct vxc_slice rest;      /* unfinished part of `patterns` */
     size_t kind;                /* index into kinds[] */
-    struct vxc_buffer cursor;   /* of the next page; empty before the first */
+    struct vxc_buffer cursor;   /* next page's cursor; initially empty */
     struct vxc_buffer page;
     struct vxc_result result;
 
-    /* from format 7 on */
-    struct vxc_buffer watched; /* struct watched, sorted */
-    size_t announced;          /* of those */
-    uint64_t items;            /* that were examined for removal */
+    /* Used from format 7 on. */
+    struct vxc_buffer watched; /* sorted array of struct watched */
+    size_t announced;          /* items of `watched` already notified */
+    uint64_t items;            /* items examined for removal */
 };
 
 int vxc_ephemeral_check(struct vxc_slice patterns, const char **text)
@@ -84,7 +85,7 @@ static bool is_prefix(struct vxc_slice pattern)
     return pattern.data[pattern.size - 1] == '*';
 }
 
-/* ---- formats 5 and 6: one object after the other ---- */
+/* ---- formats 5 and 6: destroy objects one by one ---- */
 
 static void destroy(struct vxc_fsm *fsm, struct sweep *sweep, struct vxc_slice name)
 {
@@ -96,7 +97,7 @@ static void destroy(struct vxc_fsm *fsm, struct sweep *sweep, struct vxc_slice n
     sweep->result.token += result.found;
 }
 
-/* Destroys the next page of objects whose names start with the prefix. True: it was the last. */
+/* Destroys the next page of objects with the prefix. True if it was the last. */
 static bool destroy_page(struct vxc_fsm *fsm, struct sweep *sweep, struct vxc_slice prefix)
 {
     struct vxc_command query = {.op = kinds[sweep->kind].list_op,
@@ -106,7 +107,7 @@ static bool destroy_page(struct vxc_fsm *fsm, struct sweep *sweep, struct vxc_sl
     struct vxc_slice rest, name, sizes;
     uint32_t count;
 
-    if (sweep->cursor.size == 0) { /* a listing continues after its cursor */
+    if (sweep->cursor.size == 0) { /* the listing excludes the name that equals its cursor */
         destroy(fsm, sweep, prefix);
         vxc_page_cursor(&sweep->cursor, prefix);
     }

@@ -6,13 +6,13 @@
 
 #include "fsm/state.h"
 
-/* 0, or an error code with its static text. */
+/* Validates a pattern list. Returns 0, or an error code with a static message in *text. */
 int vxc_ephemeral_check(struct vxc_slice patterns, const char **text);
 
-/* Destroys the objects that match the checked patterns, each with its event. It runs as a task, so
- * nothing in the command may follow. The command's result is then *result as it is now, which must
- * have no slices, with the number of destroyed objects in `token`. From format 7 on, those that are
- * left to a mark count as one. */
+/* Destroys the objects that match the validated patterns, with events. It runs as a task, so it
+ * must be the command's last action. *result, which must have no slices, is preserved, and its
+ * `token` counts the destroyed objects. From format 7 on, all objects left to a mark count as
+ * one. */
 void vxc_ephemeral_destroy(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice patterns,
                            struct vxc_result *result);
 

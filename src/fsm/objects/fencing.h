@@ -4,7 +4,8 @@
  * ordinary command in every other respect, so its limits, reserves, events and result are the same.
  *
  * The session of the command is irrelevant: a holder may pass its token to another process. A token
- * identifies one grant, because a restore and a site failover both skip the issued ones. */
+ * identifies one grant, because restores and site failovers skip all issued tokens.
+ */
 #ifndef VXC_FSM_OBJECTS_FENCING_H
 #define VXC_FSM_OBJECTS_FENCING_H
 

@@ -1,4 +1,4 @@
-/* Lists inside results, and the pages of scans made of them. */
+/* Builds the lists in results, and the pages of scans. */
 #include "base/check.h"
 #include "base/minmax.h"
 #include "base/planted.h"

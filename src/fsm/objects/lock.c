@@ -1,35 +1,33 @@
-/* Locks: fenced, fair (first in the log, first served), owned by sessions.
+/* Locks: fenced, granted in log order, owned by sessions.
  *
- *   LOCK_CREATE   name → found = it was there. A created lock stays until destroyed; one made
- *                 by an acquire vanishes with its last holder and waiter.
- *   LOCK_ACQUIRE  session, name, a wait ms (0 do not queue, -1 for ever), b ticket (0 = sequence)
- *                 → found, token: it is held now
- *                 → not found, number: place in the queue from 1; 0 = held by another, not queued
- *   LOCK_CANCEL   session, name, b ticket
- *                 → found, number 0: left the queue; 1: had it already, released it
- *   LOCK_RELEASE  session, name, b token (0 = whatever the session holds) → found = it was held
- *   LOCK_DESTROY  name → found; VXC_EBUSY while held or waited for
- *   LOCK_INFO     name, key cursor, b limits → found, token (0 = free), number waiters,
- *                 value a list: the lock record (first page only), then the waiter records
- *                 in the order of the queue
- *   LOCK_LIST     key cursor, value prefix, b limits → value pairs (name, lock record)
- *   LOCK_SEARCH   the same, a what, session of the holder (0 = any)
- *                 → value pairs (name, namespace name | list as of LOCK_INFO)
- *   LOCK_HELD     session, name → found = this session holds it, token
+ *   LOCK_CREATE   name -> found = it existed. A created lock stays until destroyed; one made
+ *                 by an acquire is removed with its last holder or waiter.
+ *   LOCK_ACQUIRE  session, name, a = wait ms (0 do not queue, -1 forever), b = ticket (0: sequence)
+ *                 -> found, token: acquired
+ *                 -> not found, number: queue position from 1, or 0 if not queued
+ *   LOCK_CANCEL   session, name, b = ticket
+ *                 -> found, number: 0 left the queue, 1 released the already granted lock
+ *   LOCK_RELEASE  session, name, b = token (0: any) -> found = it was held
+ *   LOCK_DESTROY  name -> found; VXC_EBUSY while held or awaited
+ *   LOCK_INFO     name, key = cursor, b = limits -> found, token (0: free), number of waiters,
+ *                 value: the lock record (first page only), then waiter records in queue order
+ *   LOCK_LIST     key = cursor, value = prefix, b = limits -> pairs (name, lock record)
+ *   LOCK_SEARCH   as LOCK_LIST, a = mode, session = holder (0: any)
+ *                 -> pairs (name, namespace name | list as in LOCK_INFO)
+ *   LOCK_HELD     session, name -> found = this session holds it, token
  *
  *   lock record    holder session u64 (0 = free) | token u64 | ticket u64 | since ms u64 |
  *                  waiters u32 | holder's node id | client name | process
  *   waiter record  session u64 | ticket u64 | since ms u64 | due ms u64 (all ones = never) |
  *                  node id | client name | process         (byte fields: u32 length + bytes)
  *
- * Not reentrant: a session that asks twice with two tickets waits for itself, as Vert.x wants it.
- * The same ticket asked again re-attaches: to the lock if it was granted, else to its queue place.
- * With the flag LEGACY a session has one place per lock, waits for ever, and the owner asking again
- * is answered with what it has. A place in a queue is exact when taken; when re-attached it is an
- * upper bound, because those who left in between are not counted off.
+ * Locks are not reentrant, as Vert.x requires: a session that acquires with two tickets waits for
+ * itself. Repeating a ticket reattaches to its grant or queue position. The position is then an
+ * upper bound, because departed waiters are not subtracted. With the LEGACY flag, a session has one
+ * waiter per lock and waits forever, and a holder that acquires again gets its current token.
  *
- * Outcomes of waiting go to the session as events keyed by the ticket and replace the cached reply
- * of the acquire: granted (found, token), VXC_ETIMEOUT, VXC_ECANCELED. Rows: lock_row.h.
+ * The outcome of a wait (granted, VXC_ETIMEOUT or VXC_ECANCELED) is sent to the session as an event
+ * with the ticket, and replaces the acquire's cached reply. Rows: lock_row.h.
  */
 #include "base/check.h"
 #include "base/limits.h"
@@ -39,14 +37,14 @@
 #include "fsm/sessions/marked_sessions.h"
 
 enum {
-    CREATED_COST = 96, /* bytes of a lock's row beside its name */
-    /* Marked waiters that count against the entry together; fewer are always removed. */
+    CREATED_COST = 96, /* bytes of a lock's row, excluding its name */
+    /* Marked waiters are charged to the entry in batches of this size; fewer are always removed. */
     CHARGED_WAITERS = VXC_MARK_STEP_ITEMS + 1,
 };
 
 #define TEXT_TAKEN "cannot destroy a lock while it is held"
 
-/* What the lock, and each of its waiters, counts against the limit of the namespace. */
+/* Namespace usage of the lock, and of each of its waiters. */
 static int64_t usage_of(const struct vxc_lock *lock)
 {
     return vxc_usage_cost(lock->name.size);
@@ -106,8 +104,8 @@ static void queue_unlink(struct vxc_fsm *fsm, struct vxc_lock *lock,
     vxc_waiter_del(fsm, waiter);
 }
 
-/* Takes a waiter out of its queue, out of what its session owns and, unless it is due, out of what
- * falls due. The caller writes the lock. */
+/* Removes a waiter from its queue and session, and its deadline unless `due`. The caller writes the
+ * lock. */
 static void waiter_leave(struct vxc_fsm *fsm, struct vxc_lock *lock,
                          const struct vxc_waiter *waiter, bool due)
 {
@@ -135,7 +133,7 @@ static int64_t queue_position(struct vxc_fsm *fsm, const struct vxc_lock *lock,
     return (int64_t)(ahead < lock->waiter_count ? ahead + 1 : lock->waiter_count);
 }
 
-/* ---- holding ---- */
+/* ---- grants and releases ---- */
 
 static void notify_watchers(struct vxc_fsm *fsm, const struct vxc_lock *lock,
                             enum vxc_event_type type)
@@ -150,7 +148,7 @@ static void notify_watchers(struct vxc_fsm *fsm, const struct vxc_lock *lock,
     }
 }
 
-/* What became of a waiter, to its session and into the cached reply of its acquire. */
+/* Sends a wait's outcome to the session and updates the acquire's cached reply. */
 static void notify_waiter(struct vxc_fsm *fsm, const struct vxc_lock *lock,
                           const struct vxc_waiter *waiter, enum vxc_event_type type,
                           const struct vxc_result *outcome)
@@ -181,9 +179,9 @@ static void hold(struct vxc_fsm *fsm, struct vxc_lock *lock, uint64_t session, u
     vxc_session_own(fsm, session, VXC_OWNED_LOCK, vxc_row_key_slice(&lock->key));
 }
 
-/* Gives a free lock to the first live waiter. Those of a session that is ending leave the queue
- * here; its end finds them gone. If the marked ones are too many for the entry, the lock stays free
- * until the next change of its queue, which their removal causes at the latest. */
+/* Grants a free lock to the first live waiter, dropping waiters of ending sessions. If too many are
+ * marked for this entry, the lock stays free until its queue next changes, at the latest when they
+ * are reclaimed. */
 static void grant_next(struct vxc_fsm *fsm, struct vxc_lock *lock)
 {
     unsigned marked = 0;
@@ -216,7 +214,7 @@ static bool lock_is_taken(const struct vxc_lock *lock)
     return lock->holder != 0 || lock->waiter_count != 0;
 }
 
-/* Grants a free lock and writes it. Removes it if only an acquire had made it and it stays free. */
+/* Grants a free lock and writes it. Deletes it if unused and not explicitly created. */
 static void lock_settle(struct vxc_fsm *fsm, struct vxc_lock *lock)
 {
     grant_next(fsm, lock);
@@ -242,7 +240,7 @@ static void release(struct vxc_fsm *fsm, struct vxc_lock *lock)
     lock_settle(fsm, lock);
 }
 
-/* Passes a lock on if a marked session is all that keeps it from its waiters. False if none is. */
+/* If a marked session holds the lock or blocks its queue, hands the lock on and returns true. */
 static bool pass_marked(struct vxc_fsm *fsm, struct vxc_lock *lock)
 {
     if (!vxc_session_is_marked(fsm, lock->holder != 0 ? lock->holder : lock->first.session)) {
@@ -256,8 +254,8 @@ static bool pass_marked(struct vxc_fsm *fsm, struct vxc_lock *lock)
     return true;
 }
 
-/* Loads the lock of a command, which a marked session then no longer holds. Its id is 0 if it does
- * not exist. */
+/* Loads the command's lock, first releasing it from a marked holder. Its id is 0 if it does not
+ * exist. */
 static void load_for_change(struct vxc_fsm *fsm, const struct vxc_command *command,
                             struct vxc_lock *lock)
 {
@@ -312,8 +310,7 @@ static int check_acquire(struct vxc_fsm *fsm, const struct vxc_command *command,
     return 0;
 }
 
-/* Answers from what the session has already: the lock under this ticket, or a place in the queue.
- */
+/* Replies from the ticket's existing grant or queue position. False if it has neither. */
 static bool reattach(struct vxc_fsm *fsm, const struct vxc_command *command,
                      const struct vxc_lock *lock, struct vxc_result *result)
 {
@@ -422,7 +419,7 @@ static void apply_acquire(struct vxc_fsm *fsm, const struct vxc_command *command
         return;
     }
     if (rv == 0 && lock_is_taken(lock) && command->a == 0 && !is_legacy(command)) {
-        return; /* taken, and not to be waited for */
+        return; /* in use, and the client does not wait */
     }
     if (rv == 0) {
         rv = check_limits(fsm, command->session, lock, &text);
@@ -447,9 +444,9 @@ static void apply_acquire(struct vxc_fsm *fsm, const struct vxc_command *command
     notify_watchers(fsm, lock, VXC_EVENT_LOCKED);
 }
 
-/* ---- the other commands ---- */
+/* ---- other commands ---- */
 
-/* Bytes of quota of a lock that stays: what an acquire makes goes with its session. */
+/* Quota bytes of an explicitly created lock. Other locks end with their sessions and cost none. */
 static uint64_t created_cost(const struct vxc_lock *lock)
 {
     return CREATED_COST + lock->name.size;
@@ -582,7 +579,7 @@ void vxc_lock_probe(struct vxc_fsm *fsm, const struct vxc_command *command,
     struct vxc_lock lock;
 
     (void)vxc_lock_load(fsm, command->namespace_id, command->name,
-                        &lock); /* id 0 says that it is not there */
+                        &lock); /* id is 0 if the lock does not exist */
     if (vxc_lock_is_unusable(&lock, before)) {
         return;
     }
@@ -596,7 +593,7 @@ void vxc_lock_probe(struct vxc_fsm *fsm, const struct vxc_command *command,
     before->found = lock.id != 0;
 }
 
-/* ---- what happens without a command of the holder ---- */
+/* ---- timeouts and session cleanup ---- */
 
 static bool read_waiter(struct vxc_fsm *fsm, struct vxc_slice row_key, struct vxc_waiter *waiter)
 {
@@ -654,7 +651,7 @@ void vxc_lock_disown(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice key
         return;
     }
     release(fsm, &lock);
-    fsm->scratch.size = kept; /* one of perhaps very many */
+    fsm->scratch.size = kept; /* a session may own very many locks */
 }
 
 void vxc_lock_wait_disown(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice key)
@@ -666,7 +663,7 @@ void vxc_lock_wait_disown(struct vxc_fsm *fsm, uint64_t session, struct vxc_slic
 
     vxc_check(key.size == VXC_WAITER_KEY_SIZE);
     if (vxc_table_get(fsm->table, VXC_DB_LOCKS, key, &body) != 0) {
-        return; /* left the queue when a lock before it was granted: grant_next() */
+        return; /* already dequeued by grant_next() */
     }
     if (vxc_waiter_decode(key, body, &waiter) != 0 || waiter.ref.session != session) {
         vxc_fsm_corrupt(fsm, VXC_DB_LOCKS, "malformed lock waiter");

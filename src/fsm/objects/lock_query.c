@@ -1,4 +1,4 @@
-/* Looking at locks. The forms of the answers are in lock.c. */
+/* Lock queries. lock.c documents their result formats. */
 #include "fsm/memory.h"
 #include "fsm/objects/lock_row.h"
 
@@ -34,8 +34,7 @@ static void waiter_record(struct vxc_fsm *fsm, const struct vxc_waiter *waiter,
     add_owner(fsm, waiter->ref.session, out);
 }
 
-/* Where a page of the queue begins: behind the waiter that the cursor (1, session, ticket) names.
- */
+/* Finds a page's first waiter: the one after the cursor (1, session, ticket). */
 static bool queue_cursor(struct vxc_fsm *fsm, const struct vxc_lock *lock, struct vxc_slice cursor,
                          struct vxc_waiter_ref *next, struct vxc_result *result)
 {
@@ -125,7 +124,7 @@ static void query_list(struct vxc_fsm *fsm, const struct vxc_command *query,
 
 /* ---- searches, which can span namespaces ---- */
 
-/* Appends the name of the namespace, and the list of LOCK_INFO with the first waiters. */
+/* Appends the namespace name, and a LOCK_INFO list with the first waiters. */
 static void describe_match(struct vxc_fsm *fsm, const struct vxc_lock *lock,
                            struct vxc_slice namespace_name, struct vxc_buffer *out)
 {
@@ -159,7 +158,7 @@ static bool is_wanted(const struct vxc_command *query, const struct vxc_lock *lo
            vxc_slice_has_prefix(lock->name, query->value);
 }
 
-/* Adds the lock of this row to the page, or passes it. True if the page is complete. */
+/* Adds the row's lock to the page, or skips it. True if the page is complete. */
 static bool visit(struct vxc_page *page, const struct vxc_command *query, struct vxc_slice key,
                   struct vxc_slice body, struct vxc_slice tail)
 {
@@ -189,7 +188,7 @@ static bool visit(struct vxc_page *page, const struct vxc_command *query, struct
     return !fits;
 }
 
-/* Within one namespace, a cursor holds only the names of that namespace. */
+/* A search in one namespace uses cursors that cannot leave it. */
 static void search_held(struct vxc_fsm *fsm, const struct vxc_command *query,
                         struct vxc_result *result)
 {
@@ -261,7 +260,8 @@ static void search_awaited(struct vxc_fsm *fsm, const struct vxc_command *query,
         uint8_t tail[sizeof waiter.lock_id];
 
         vxc_store_be64(tail, waiter.lock_id);
-        (void)vxc_table_get(fsm->table, VXC_DB_LOCKS, key, &body); /* a missing one is malformed */
+        /* a missing row is reported as malformed */
+        (void)vxc_table_get(fsm->table, VXC_DB_LOCKS, key, &body);
         more = visit(&page, query, key, body, vxc_slice(tail, sizeof tail));
     }
     vxc_page_end(&page, more, result);
@@ -280,7 +280,7 @@ void vxc_lock_query(struct vxc_fsm *fsm, const struct vxc_command *query, struct
         return;
     }
     (void)vxc_lock_load(fsm, query->namespace_id, query->name,
-                        &lock); /* id 0 says that it is not there */
+                        &lock); /* id is 0 if the lock does not exist */
     if (vxc_lock_is_unusable(&lock, result)) {
         return;
     }

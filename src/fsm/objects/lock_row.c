@@ -176,7 +176,7 @@ bool vxc_lock_load(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice 
     }
     if (vxc_lock_decode(body, lock) != 0) {
         vxc_fsm_corrupt(fsm, VXC_DB_LOCKS, "malformed lock");
-        lock->id = UINT64_MAX; /* nothing more is done with it */
+        lock->id = UINT64_MAX; /* see vxc_lock_is_unusable() */
         return false;
     }
     if (lock->key.hashed && !vxc_slice_equal(lock->name, name)) {

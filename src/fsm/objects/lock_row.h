@@ -1,17 +1,16 @@
-/* Locks and queue places as rows: what lock.c changes, lock_query.c shows and
- * sessions/invariant.c checks.
+/* The rows of locks and their waiters.
  *
- * The queue is a doubly linked list of waiter rows, so that every operation touches a handful of
- * rows, found by their keys, however long the queue is.
+ * The queue is a doubly linked list of waiter rows, so every operation touches only a few rows,
+ * however long the queue is.
  *
  *   'l' namespace(8) name
  *       flags u8 (1 created) | id u64 | holder u64 | token u64 | ticket u64 | since ms u64 |
  *       waiters u32 | next order u64 | first (session u64, ticket u64) |
  *       last (session u64, ticket u64) | name (the rest)
  *   'w' lock id(8) session(8) ticket(8)
- *       flags u8 (1 legacy) | order u64 | ticket to answer u64 | sequence u64 | since ms u64 |
- *       due ms u64 (all ones = never) | before (session u64, ticket u64) |
- *       behind (session u64, ticket u64) | row key of the lock (the rest)
+ *       flags u8 (1 legacy) | order u64 | reply ticket u64 | sequence u64 | since ms u64 |
+ *       due ms u64 (all ones = never) | previous (session u64, ticket u64) |
+ *       next (session u64, ticket u64) | row key of the lock (the rest)
  */
 #ifndef VXC_FSM_OBJECTS_LOCK_ROW_H
 #define VXC_FSM_OBJECTS_LOCK_ROW_H
@@ -20,12 +19,12 @@
 
 enum { VXC_WAITER_KEY_SIZE = 1 + 3 * 8 };
 
-#define VXC_WAIT_NEVER UINT64_MAX /* due time of a wait without end */
+#define VXC_WAIT_NEVER UINT64_MAX /* deadline of an indefinite wait */
 
-/* Names a waiter within its lock; session 0 = none. */
+/* Identifies a waiter within its lock; session 0 = none. */
 struct vxc_waiter_ref {
     uint64_t session;
-    uint64_t ticket; /* 0 for the one place of a legacy session */
+    uint64_t ticket; /* 0 for a legacy session's only waiter */
 };
 
 struct vxc_lock {
@@ -48,9 +47,9 @@ struct vxc_waiter {
     uint64_t lock_id;
     struct vxc_waiter_ref ref;
     bool legacy;
-    uint64_t order;    /* rises along the queue */
-    uint64_t ticket;   /* to answer */
-    uint64_t sequence; /* whose cached reply follows the outcome */
+    uint64_t order;    /* increases along the queue */
+    uint64_t ticket;   /* reported in the outcome event */
+    uint64_t sequence; /* of the acquire, whose cached reply gets the outcome */
     uint64_t since_ms;
     uint64_t due_ms;
     struct vxc_waiter_ref before;
@@ -60,7 +59,7 @@ struct vxc_waiter {
 
 /* ---- rows ---- */
 
-/* Everything but the key; the name borrows from the body. VXC_ECORRUPT. */
+/* Decodes all fields except the key; the name borrows from the body. VXC_ECORRUPT. */
 int vxc_lock_decode(struct vxc_slice body, struct vxc_lock *lock);
 void vxc_lock_put(struct vxc_fsm *fsm, const struct vxc_lock *lock);
 
@@ -71,20 +70,19 @@ void vxc_waiter_del(struct vxc_fsm *fsm, const struct vxc_waiter *waiter);
 
 /* ---- loading ---- */
 
-/* Loads the lock whose key is set; its name is kept in scratch, for the row may change. */
+/* Loads the lock at lock->key. Copies its name to scratch, because the row may change. */
 bool vxc_lock_load_row(struct vxc_fsm *fsm, struct vxc_lock *lock);
-/* Loads the lock of a name; without one *lock is made ready for it, with id 0. */
+/* Loads a lock by name. If it does not exist, initializes *lock with id 0. */
 bool vxc_lock_load(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice name,
                    struct vxc_lock *lock);
-/* For reading only: makes a lock that a marked session holds free, or absent (id 0). */
+/* For reads: makes a lock held by a marked session appear free, or absent (id 0). */
 void vxc_lock_hide_marked(const struct vxc_fsm *fsm, struct vxc_lock *lock);
-/* True, with *result set, after a load that met another long name with the same hash (nobody meets
- * that by chance) or an unreadable row. */
+/* Returns true and fails *result if the load found a hash collision or a malformed row. */
 bool vxc_lock_is_unusable(const struct vxc_lock *lock, struct vxc_result *result);
 bool vxc_waiter_load(struct vxc_fsm *fsm, uint64_t lock_id, struct vxc_waiter_ref ref,
                      struct vxc_waiter *waiter);
-/* A waiter that the queue says is there. False only when it cannot be read, which stops the node
- * before anything of this entry is seen. */
+/* Loads a waiter that the queue links to. Failure is corruption, which stops the node before the
+ * entry's effects are visible. */
 bool vxc_waiter_load_linked(struct vxc_fsm *fsm, const struct vxc_lock *lock,
                             struct vxc_waiter_ref ref, struct vxc_waiter *waiter);
 

@@ -1,18 +1,17 @@
 /* Maps: entries by key, each with an optional time to live.
  *
- *   command            reads                           found
- *   MAP_PUT            name key value, a ttl ms        an entry was there
- *   MAP_PUT_IF_ABSENT  name key value, a ttl ms        an entry was there, and stays as it is
- *   MAP_REMOVE         name key                        removed
- *   MAP_REMOVE_IF      name key expect                 removed
- *   MAP_REPLACE        name key value, a ttl ms        replaced
- *   MAP_REPLACE_IF     name key expect value, a ttl ms replaced
- *   MAP_CREATE, MAP_CLEAR, MAP_DESTROY   name          see object.h
+ *   command            fields (a: TTL in ms)    found
+ *   MAP_PUT            name key value a         an entry existed
+ *   MAP_PUT_IF_ABSENT  name key value a         an entry existed, and is unchanged
+ *   MAP_REMOVE         name key                 removed
+ *   MAP_REMOVE_IF      name key expect          removed
+ *   MAP_REPLACE        name key value a         replaced
+ *   MAP_REPLACE_IF     name key expect value a  replaced
+ *   MAP_CREATE, MAP_CLEAR, MAP_DESTROY   name   see object.h
  *
- * A ttl of 0 stands for ever. With WANT_OLD the value that was there before comes back wherever
- * found is true. A write without a ttl cancels the one that was set before, and one with
- * VXC_COMMAND_KEEP_TTL keeps it. The time counts from the stamp of the write's entry, so an entry
- * disappears late rather than early. Puts create the map.
+ * With WANT_OLD, the previous value is returned whenever found is true. A TTL of 0 means no expiry
+ * and cancels an earlier TTL; VXC_COMMAND_KEEP_TTL keeps it. A TTL counts from the stamp of the
+ * write's log entry, so entries never expire early. Puts create the map.
  */
 #include "fsm/objects/element.h"
 
@@ -36,7 +35,7 @@ static void keep_old(struct vxc_fsm *fsm, const struct vxc_command *command,
     }
 }
 
-/* Precedes the change of any row, which would invalidate the old value. */
+/* Call before changing any row, which would invalidate the old value. */
 static void notify(struct vxc_fsm *fsm, enum vxc_event_type type, const struct vxc_command *command,
                    const struct vxc_place *place)
 {
@@ -81,7 +80,7 @@ static uint64_t expiry_of(const struct vxc_fsm *fsm, int64_t ttl_ms, const struc
     return ttl_ms == 0 ? 0 : fsm->stamp_ms + (uint64_t)ttl_ms;
 }
 
-/* Puts the command's value at the place. Nothing was changed when the result is an error. */
+/* Writes the command's value. On failure, nothing changes and *result is the error. */
 static void write_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
                         struct vxc_place *place, struct vxc_result *result)
 {
@@ -129,13 +128,12 @@ static void write_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
     }
 }
 
-/* Removes what was found at the place. */
 static void remove_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
                          struct vxc_place *place, enum vxc_event_type why)
 {
     uint64_t size = entry_size(command->key, place->old.value);
 
-    /* The horizon announces the entries that it passes. */
+    /* The horizon has already sent the events of entries that it passed. */
     if (why != VXC_EVENT_EXPIRE || fsm->format < VXC_FORMAT_EXPIRY ||
         !vxc_horizon_covers(fsm, place->old.expires_at_ms, vxc_row_key_slice(&place->key))) {
         notify(fsm, why, command, place);
@@ -157,7 +155,8 @@ static void expire_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
     fsm->stats.expired_rows_total++;
 }
 
-/* A write does not wait for a late event, as a read may, but sends it first. */
+/* Whether the entry is due but awaits its event. A write sends that event first instead of
+ * waiting. */
 static bool is_late(const struct vxc_fsm *fsm, const struct vxc_place *place)
 {
     return place->found && place->old.expires_at_ms != 0 &&
@@ -245,7 +244,7 @@ void vxc_map_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
     }
 }
 
-/* The map of an entry's row key; NULL when it was cleared or destroyed since. */
+/* The map that owns this row key; NULL if it was cleared or destroyed. */
 static struct vxc_object *map_of(struct vxc_fsm *fsm, struct vxc_slice row_key)
 {
     struct vxc_object *map = vxc_object_find_by_id(fsm, VXC_WATCH_MAP, vxc_load_be64(row_key.data));
@@ -284,7 +283,8 @@ uint64_t vxc_map_entry_size(struct vxc_fsm *fsm, struct vxc_slice row_key)
     return read_entry(fsm, row_key, &entry) ? entry_size(entry.key, entry.value) : 0;
 }
 
-/* Finds that entry as *command would. False if it is not current. */
+/* Looks up an entry by row key and builds a matching *command. False if its map was cleared or
+ * destroyed. */
 static bool locate_row(struct vxc_fsm *fsm, struct vxc_slice row_key, struct vxc_command *command,
                        struct vxc_place *place)
 {

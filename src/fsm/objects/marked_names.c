@@ -5,7 +5,7 @@
 
 enum { NAMESPACE_SIZE = 8, NO_TAG = 0 };
 
-/* Removes the row with this key, which is absent. */
+/* Removes the marked row with this key. */
 typedef void remove_cb(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_slice body);
 
 static void remove_object(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_slice body)

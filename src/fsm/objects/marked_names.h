@@ -5,12 +5,11 @@
 
 #include "fsm/expiry/mark.h"
 
-/* The prefix has at most VXC_EPHEMERAL_PATTERN_SIZE_MAX bytes. */
+/* Marks the names that start with `prefix`, of at most VXC_EPHEMERAL_PATTERN_SIZE_MAX bytes. */
 struct vxc_mark *vxc_names_mark(struct vxc_fsm *fsm, uint64_t namespace_id,
                                 struct vxc_slice prefix);
 
-/* The newest mark of a name, which may be the form that it has in a row key. NULL if it has
- * none. */
+/* The newest mark whose prefix matches `name`, or NULL. The name may be in its row key form. */
 const struct vxc_mark *vxc_names_find(const struct vxc_fsm *fsm, uint64_t namespace_id,
                                       struct vxc_slice name);
 

@@ -1,21 +1,21 @@
 /* Multimaps: any number of different values per key.
  *
- *   MULTIMAP_PUT         name key value   found = added now (an entry that is there stays as it is)
+ *   MULTIMAP_PUT         name key value   found = added now (an existing entry is unchanged)
  *   MULTIMAP_REMOVE      name key value   found = removed
- *   MULTIMAP_REMOVE_KEY  name key         found = the key was there, number = entries removed
+ *   MULTIMAP_REMOVE_KEY  name key         found = the key existed, number = entries removed
  *   MULTIMAP_CREATE, MULTIMAP_CLEAR, MULTIMAP_DESTROY   name   see object.h
  *
  * Two kinds of rows under id and generation:
  *
  *   'k' key                                   one per key: an element (element.h), whose value is
  *                                             the number of entries, u64
- *   'v' size u16 key-part mark u8 value-part  one per entry: version u64 | key u32 length + bytes |
+ *   'v' size u16 key-part flag u8 value-part  one per entry: version u64 | key u32 length + bytes |
  *                                             value
  *
- * The key-part is the user key as in 'k' (a hash beyond 440 bytes); its size before it (big-endian)
- * keeps the entries of one key together and apart from those of a longer key. The value-part is the
- * value itself (mark 0) when the row key has room for it, else 16 bytes of its SHA-256 (mark 1).
- * So keys come in their order, entries in the order of (size of key, key, value).
+ * The key-part is the user key as in 'k' (hashed beyond 440 bytes). Its big-endian size prefix
+ * separates its entries from those of longer keys. The value-part is the value itself (flag 0) if
+ * it fits in the row key, else 16 bytes of its SHA-256 (flag 1). So entries sort by (key size, key,
+ * value).
  *
  * The removal of a key with many values leaves a mark (mark.h). The header then no longer counts
  * them, but includes their bytes until they are reclaimed.
@@ -33,11 +33,12 @@ enum {
     KEY_TAG = 'k',
     VALUE_TAG = 'v',
     KEY_OFFSET = VXC_ROW_ELEMENT_KEY_MIN + 1,
-    PREFIX_SIZE_MAX = KEY_OFFSET + 2 + VXC_ROW_KEY_PLAIN_MAX + 16, /* of the entries of a key */
+    /* longest row prefix of a key's entries */
+    PREFIX_SIZE_MAX = KEY_OFFSET + 2 + VXC_ROW_KEY_PLAIN_MAX + 16,
     VALUE_PLAIN = 0,
     VALUE_HASHED = 1,
     VALUE_HASH_SIZE = 16,
-    REMOVAL_WORK = 12, /* per entry of a key, beyond the table's count */
+    REMOVAL_WORK = 12, /* work units per removed entry, beyond the table's count */
 };
 
 static_assert(PREFIX_SIZE_MAX + 1 + VALUE_HASH_SIZE <= VXC_ROW_KEY_SIZE_MAX,
@@ -50,8 +51,8 @@ struct entry {
 };
 
 struct key_place {
-    struct vxc_object *object; /* NULL when there is no such multimap; then nothing else is set */
-    struct vxc_row_key row;    /* of the key */
+    struct vxc_object *object; /* NULL if the multimap does not exist; `row` is then unset */
+    struct vxc_row_key row;    /* row key of the key's count */
     bool found;
     uint64_t count; /* entries of the key, when found */
 };
@@ -66,7 +67,7 @@ static void key_row_key(const struct vxc_object *object, struct vxc_slice key,
     vxc_row_key_user(row, key);
 }
 
-/* What all entries of one key begin with. */
+/* Builds the row prefix shared by all entries of a key. */
 static void entry_prefix(const struct vxc_row_key *key_row, struct vxc_row_key *row)
 {
     size_t part_size = (size_t)key_row->size - KEY_OFFSET;
@@ -193,9 +194,9 @@ bool vxc_values_reclaim(struct vxc_fsm *fsm, struct vxc_mark *mark, uint64_t *it
     return is_last;
 }
 
-/* ---- looking up ---- */
+/* ---- lookups ---- */
 
-/* False when the result already says why not. */
+/* On a hash collision, returns false and fails *result. */
 static bool locate_key(struct vxc_fsm *fsm, const struct vxc_command *command,
                        struct key_place *place, struct vxc_result *result)
 {
@@ -229,7 +230,7 @@ static bool locate_key(struct vxc_fsm *fsm, const struct vxc_command *command,
     return true;
 }
 
-/* Whether the entry is there; false in *ok when the result already says why not. */
+/* Whether the entry exists. On a hash collision, clears *ok and fails *result. */
 static bool has_entry(struct vxc_fsm *fsm, const struct vxc_row_key *row, struct vxc_slice value,
                       struct vxc_result *result, bool *ok)
 {
@@ -307,7 +308,7 @@ static void rewind_search(struct vxc_fsm *fsm, const struct vxc_row_key *row,
 
 enum search { SEARCH_ABSENT, SEARCH_FOUND, SEARCH_INCOMPLETE };
 
-/* Continues where the last call has stopped. Only a query may ask for more than one step. */
+/* Continues the search from its last position. Only a query may pass is_step = false. */
 static enum search search(struct vxc_fsm *fsm, const struct vxc_command *query, bool is_step)
 {
     const uint64_t work_end = is_step ? vxc_fsm_work(fsm) + VXC_WORK_PER_STEP : UINT64_MAX;
@@ -413,13 +414,13 @@ static void remove_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
 struct key_removal {
     struct vxc_task task;
     uint64_t object_id;
-    struct vxc_row_key row, last; /* of the key, and of the last entry that was removed */
+    struct vxc_row_key row, last; /* row keys of the key and of the last removed entry */
     uint64_t count, size;
     bool is_marked;
     struct vxc_buffer key;
 };
 
-/* True when all are removed. Within a state sync, it cannot pause. */
+/* Returns true once all entries are removed. Never pauses within a state sync. */
 static bool remove_entries(struct vxc_fsm *fsm, struct key_removal *removal)
 {
     struct vxc_table_scan *scan;
@@ -488,7 +489,7 @@ static void remove_key(struct vxc_fsm *fsm, const struct vxc_command *command,
     struct vxc_row_key prefix;
 
     entry_prefix(&place->row, &prefix);
-    /* The entries that an earlier mark covers may be any number. */
+    /* An earlier mark may cover any number of rows, so extend it. */
     removal->is_marked = vxc_mark_find(fsm, VXC_MARK_VALUES, vxc_row_key_slice(&prefix)) != NULL ||
                          !vxc_removal_fits(fsm, place->count);
     if (removal->is_marked) {
@@ -680,7 +681,7 @@ static void query_key(struct vxc_fsm *fsm, const struct vxc_command *query,
     bool ok;
 
     if (!locate_key(fsm, query, &place, result)) {
-        *result = (struct vxc_result){0}; /* the key that collides is not there */
+        *result = (struct vxc_result){0}; /* a colliding key counts as absent */
         place.found = false;
     }
     if (query->op == VXC_OP_MULTIMAP_GET) {

@@ -1,18 +1,17 @@
-/* Namespaces: names that keep the objects of different applications apart.
+/* Namespaces: scopes for the object names of different applications.
  *
- *   NAMESPACE_ENSURE  name   number = its id; found = it was there
+ *   NAMESPACE_ENSURE  name   number = its id; found = it existed
  *   NAMESPACE_FIND    name   found, number = its id
- *   NAMESPACE_LIST    key cursor, b limits   pairs (name, id u64), in the order of names
+ *   NAMESPACE_LIST    key = cursor, b = limits   pairs (name, id u64), sorted by name
  *
  * The empty name is the default namespace, id 0: it always exists and has no row.
  *
  *   row key  'n' | name (or 440 bytes of it and 16 of its SHA-256)
- *   body     flags u8 (2: the full name is there) | version u64 | [name u32 length + bytes] |
+ *   body     flags u8 (2: has full name) | version u64 | [name u32 length + bytes] |
  *            id u64
  *
- * Rows are found by name. The way back from an id is a resident index, which is built when it is
- * first needed. Ids rise, so it is only appended to. It keeps removed namespaces until they are
- * half of it.
+ * Rows are keyed by name. An in-memory index, built on first use, maps ids to rows. Ids increase,
+ * so it is append-only. It is rebuilt once half of its namespaces are removed.
  */
 #include "fsm/memory.h"
 #include "fsm/objects/element.h"
@@ -23,11 +22,11 @@ enum { TAG = 'n', NAME_OFFSET = 1, ID_SIZE = 8 };
 
 struct index_entry {
     uint64_t id;
-    size_t key_offset, key_size; /* of the row key in `keys` */
+    size_t key_offset, key_size; /* location of the row key in `keys` */
 };
 
 struct vxc_namespace_index {
-    struct vxc_buffer entries; /* struct index_entry, by id */
+    struct vxc_buffer entries; /* array of struct index_entry, sorted by id */
     struct vxc_buffer keys;
     size_t removed;
 };
@@ -39,7 +38,7 @@ static void row_key_of(struct vxc_slice name, struct vxc_row_key *key)
     vxc_row_key_user(key, name);
 }
 
-/* True when there is a row. False with an error in *result when another name is in its place. */
+/* Whether the namespace's row exists. On a hash collision, also fails *result. */
 static bool find(struct vxc_fsm *fsm, struct vxc_slice name, const struct vxc_row_key *key,
                  struct vxc_result *result)
 {
@@ -63,7 +62,7 @@ static bool find(struct vxc_fsm *fsm, struct vxc_slice name, const struct vxc_ro
     return true;
 }
 
-/* ---- from id to name ---- */
+/* ---- index by id ---- */
 
 static void index_add(struct vxc_namespace_index *index, uint64_t id, struct vxc_slice key)
 {
@@ -253,6 +252,6 @@ void vxc_namespace_query(struct vxc_fsm *fsm, const struct vxc_command *query,
         result->found = true;
     } else {
         row_key_of(query->name, &key);
-        (void)find(fsm, query->name, &key, result); /* the result says it all */
+        (void)find(fsm, query->name, &key, result); /* sets *result */
     }
 }

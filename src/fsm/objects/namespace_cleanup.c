@@ -1,10 +1,10 @@
-/* What operators remove (state format 7).
+/* Operator commands that prune and remove namespaces (state format 7).
  *
- *   NAMESPACE_PRUNE   key cursor   destroys the empty ones among the next maps, sets and multimaps
- *                                  of the namespace; number = destroyed, next = cursor
- *   NAMESPACE_REMOVE  name         found = it existed; VXC_ECONFLICT while a session uses it
+ *   NAMESPACE_PRUNE   key = cursor  destroys the empty ones among the namespace's next maps, sets
+ *                                   and multimaps; number = destroyed, next = cursor
+ *   NAMESPACE_REMOVE  name          found = it existed; VXC_ECONFLICT while a session uses it
  *
- * The cursor is that of a page whose tail is the kind u8 and the name as it is in its row key.
+ * The cursor's tail is the kind u8 and the name as stored in its row key.
  */
 #include "fsm/memory.h"
 #include "fsm/objects/marked_names.h"
@@ -14,7 +14,7 @@
 #include "fsm/task.h"
 
 enum {
-    PRUNE_NAMES = 1000, /* that one command examines */
+    PRUNE_NAMES = 1000, /* names examined per command */
     NAME_OFFSET = 1 + 8,
 };
 
@@ -22,7 +22,7 @@ enum {
 
 struct prune {
     struct vxc_task task;
-    struct vxc_row_key last; /* in `names`: examined last, or only the prefix of its kind */
+    struct vxc_row_key last; /* last key examined in `names`, or just the kind's prefix */
     bool after;              /* `last` itself was examined */
     uint32_t examined;
     int64_t destroyed;
@@ -105,7 +105,7 @@ static void apply_prune(struct vxc_fsm *fsm, const struct vxc_command *command,
     struct vxc_row_key start, from;
     struct prune *p;
 
-    /* The kind of the cursor arrives in the last byte of the namespace id. */
+    /* Decode the cursor so that its kind byte lands on the namespace id's last byte. */
     start = (struct vxc_row_key){.size = NAME_OFFSET - 1};
     if (!vxc_page_start(&start, command->key, &from) ||
         (has_cursor && (from.size < NAME_OFFSET || from.data[start.size] < VXC_WATCH_MAP ||
@@ -142,7 +142,7 @@ static bool has_registrations(struct vxc_fsm *fsm, uint64_t id)
     return has;
 }
 
-/* A session can also own something in other namespaces than its own. */
+/* Sessions of other namespaces can own items here too. */
 static bool is_in_use(struct vxc_fsm *fsm, uint64_t id)
 {
     return vxc_sessions_use_namespace(fsm, id) || !vxc_node_registry_is_empty(fsm, id) ||

@@ -1,13 +1,13 @@
 /* Measures the maps, sets, multimaps and counters of namespaces for display, from the headers of
  * the objects and without reading their elements.
  *
- *   NAMESPACE_USAGE  key cursor → pairs (namespace name, usage)
+ *   NAMESPACE_USAGE  key = cursor -> pairs (namespace name, usage)
  *   usage            kind u8 | objects u64 | entries u64 | bytes u64 |
  *                    name of the largest object (u32 length + bytes) | its bytes u64
  *
- * A pair covers one kind of object in one namespace, or the part of them that is on this page. The
- * kinds follow each other. A cursor is the kind and the last row key, without the parts that the
- * query fixes, so a tenant's cursor cannot lead into another namespace.
+ * A pair covers one kind of object in one namespace, as far as this page reaches. Kinds are listed
+ * in order. A cursor is the kind and the last row key, without the parts that the query fixes, so a
+ * tenant's cursor cannot lead into another namespace.
  */
 #include "fsm/memory.h"
 #include "fsm/objects/element.h"
@@ -25,7 +25,7 @@ struct walk {
     struct vxc_page page;
     struct vxc_row_key position; /* the kind, then the tail of the last row key */
     uint32_t rows;
-    struct usage usage; /* of the current kind and namespace */
+    struct usage usage; /* totals of the current kind and namespace */
 };
 
 static void flush(struct walk *w)
@@ -90,7 +90,7 @@ static void add_row(struct walk *w, enum vxc_database db, struct vxc_slice key,
     u->bytes += header.bytes;
 }
 
-/* Continues with the objects of the current kind. True if the page is complete before their end. */
+/* Continues with the objects of the current kind. True if the page fills up first. */
 static bool walk_kind(struct walk *w, struct vxc_slice cursor, struct vxc_result *result)
 {
     const uint8_t kind = w->position.data[0];
@@ -130,7 +130,7 @@ void vxc_namespace_usage_query(struct vxc_fsm *fsm, const struct vxc_command *qu
 {
     const struct vxc_row_key none = {0};
     struct walk w = {.fsm = fsm, .query = query};
-    struct vxc_buffer cursor = {0}; /* within the first kind */
+    struct vxc_buffer cursor = {0}; /* cursor within the first kind */
     bool more;
 
     if (query->key.data == NULL) {

@@ -1,4 +1,4 @@
-/* The writes are sorted by object and item, and those of each item are replayed on its cost. */
+/* The writes are sorted by object and item, then replayed per item to find its final cost. */
 #include "fsm/objects/net_growth.h"
 
 #include "base/minmax.h"
@@ -10,12 +10,12 @@
 struct write {
     uint8_t kind;      /* enum vxc_watch_kind */
     uint16_t effect;   /* enum vxc_op_effect */
-    uint32_t position; /* in the list, from 1 */
+    uint32_t position; /* 1-based position in the list */
     struct vxc_slice name;
-    struct vxc_slice key;   /* of an element */
-    struct vxc_slice value; /* of a multimap entry, which it identifies */
-    int64_t cost_before;    /* of the item; 0 = it is absent */
-    int64_t cost;           /* of the item as written */
+    struct vxc_slice key;   /* element key */
+    struct vxc_slice value; /* multimaps only; identifies the entry */
+    int64_t cost_before;    /* the item's usage before the list; 0 = absent */
+    int64_t cost;           /* the item's usage after this write */
 };
 
 /* Counters and locks are single items without an object around them. */
@@ -58,7 +58,7 @@ static int compare_objects(const struct write *a, const struct write *b)
     return a->kind != b->kind ? a->kind - b->kind : vxc_slice_compare(a->name, b->name);
 }
 
-/* Within one object. The writes to the object itself sort first. */
+/* Orders the writes within one object; writes to the object itself come first. */
 static int compare_items(const struct write *a, const struct write *b)
 {
     int order = is_on_item(a) - is_on_item(b);
@@ -77,7 +77,7 @@ static int compare_writes(const void *left, const void *right)
     return order != 0 ? order : (a->position > b->position) - (a->position < b->position);
 }
 
-/* The highest possible cost of an item after those of its writes that follow position `after`. */
+/* The highest possible cost of an item after its writes that follow position `after`. */
 static int64_t replay(const struct write *w, const struct write *end, uint32_t after, int64_t cost)
 {
     bool maybe_absent = cost == 0;
@@ -129,7 +129,7 @@ static int64_t growth_of_items(const struct write *first, const struct write *en
 static int64_t growth_of_object(struct vxc_fsm *fsm, uint64_t namespace_id,
                                 const struct write *first, const struct write *end)
 {
-    uint32_t created = 0, emptied = 0, destroyed = 0; /* the last positions */
+    uint32_t created = 0, emptied = 0, destroyed = 0; /* position of the last such write */
     struct vxc_object *object = NULL;
     int64_t growth;
 
@@ -148,7 +148,7 @@ static int64_t growth_of_object(struct vxc_fsm *fsm, uint64_t namespace_id,
     if (!has_object(first)) {
         return growth;
     }
-    /* The survey has rejected names that collide. */
+    /* The transaction's preflight has rejected colliding names. */
     (void)vxc_object_find(fsm, first->kind, namespace_id, first->name, &object);
     if (object != NULL && emptied != 0) {
         const struct vxc_object_header visible =

@@ -12,15 +12,15 @@
 
 enum {
     BUCKET_COUNT = 65536,
-    EVICTION_STEPS = 64, /* looked at per newcomer: bounds the time of one lookup */
+    EVICTION_STEPS = 64, /* candidates examined per insertion; limits lookup time */
     HEADER_SIZE_FIXED = VXC_ROW_HEADER_SIZE_MIN + 1 + 4 * 8,
 };
 
 struct vxc_object_cache {
     size_t count;
     struct vxc_object *dirty; /* changed since the last flush */
-    struct vxc_object *hand;  /* of the eviction clock; NULL when empty */
-    struct vxc_object *last;  /* found by the last lookup: most that follow ask for it again */
+    struct vxc_object *hand;  /* clock eviction hand; NULL when empty */
+    struct vxc_object *last;  /* result of the last lookup, which usually repeats */
     struct vxc_object *buckets[BUCKET_COUNT];
 };
 
@@ -119,7 +119,7 @@ void vxc_objects_flush(struct vxc_fsm *fsm)
     fsm->objects->dirty = NULL;
 }
 
-/* ---- residence ---- */
+/* ---- cache ---- */
 
 static uint64_t hash_of(enum vxc_watch_kind kind, uint64_t namespace_id, struct vxc_slice name)
 {
@@ -162,7 +162,7 @@ const struct vxc_object *vxc_object_resident(struct vxc_fsm *fsm, enum vxc_watch
     return find_resident(fsm->objects, kind, namespace_id, name);
 }
 
-/* Frees an object and forgets it; it must not be in the list of dirty ones. */
+/* Removes an object from the cache and frees it. It must not be dirty. */
 static void forget(struct vxc_object_cache *cache, struct vxc_object *object)
 {
     struct vxc_object **link = bucket_of(cache, object->hash);
@@ -184,7 +184,7 @@ static void forget(struct vxc_object_cache *cache, struct vxc_object *object)
     vxc_free(object);
 }
 
-/* Clock eviction: what was used since the hand passed gets a second round. */
+/* Clock eviction: objects used since the hand last passed get a second chance. */
 static void make_room(struct vxc_object_cache *cache)
 {
     for (int step = 0; step < EVICTION_STEPS && cache->count >= VXC_OBJECTS_RESIDENT_MAX; step++) {
@@ -222,7 +222,7 @@ static struct vxc_object *make_resident(struct vxc_object_cache *cache, uint64_t
     if (cache->hand == NULL) {
         object->next_in_ring = object->previous_in_ring = object;
         cache->hand = object;
-    } else { /* just behind the hand: looked at last */
+    } else { /* insert just behind the hand, to be examined last */
         object->next_in_ring = cache->hand;
         object->previous_in_ring = cache->hand->previous_in_ring;
         object->previous_in_ring->next_in_ring = object;
@@ -261,7 +261,8 @@ static void unmark_dirty(struct vxc_object_cache *cache, struct vxc_object *obje
     object->dirty = false;
 }
 
-/* Reads the header row of `id`: false when it is not there or cannot be read (a broken state). */
+/* Reads the header row of `id`. Reports corruption and returns false if it is missing or
+ * malformed. */
 static bool read_header(struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t id,
                         struct vxc_object_header *header)
 {
@@ -279,9 +280,9 @@ static bool read_header(struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t 
     return true;
 }
 
-/* ---- life ---- */
+/* ---- lookup, creation and destruction ---- */
 
-/* find_row() of one that is not resident. */
+/* Loads an object that is not cached. */
 static int find_stored(struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t namespace_id,
                        struct vxc_slice name, struct vxc_object **object)
 {
@@ -310,7 +311,7 @@ static int find_stored(struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t n
     return 0;
 }
 
-/* vxc_object_find() without regard to marks. */
+/* Like vxc_object_find(), but ignores marks. */
 static inline int find_row(struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t namespace_id,
                            struct vxc_slice name, struct vxc_object **object)
 {
@@ -335,7 +336,7 @@ int vxc_object_find(struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t name
     return rv;
 }
 
-/* The resident header is newer than its row. */
+/* Prefers the cached header, which may be newer than its row. */
 static const struct vxc_object_header *current(struct vxc_fsm *fsm,
                                                const struct vxc_object_header *header)
 {
@@ -414,7 +415,7 @@ struct vxc_object *vxc_object_create(struct vxc_fsm *fsm, enum vxc_watch_kind ki
     vxc_store_u64(body, object->id);
     vxc_table_put(fsm->table, VXC_DB_NAMES, vxc_row_key_slice(&key), vxc_slice(body, sizeof body),
                   vxc_slice(NULL, 0));
-    write_header(fsm, object); /* so that every name has its header row at any time */
+    write_header(fsm, object); /* a name must always have a header row */
     vxc_quota_move(fsm, (int64_t)vxc_object_cost(name));
     vxc_usage_move(fsm, namespace_id, vxc_usage_cost(name.size));
     fsm->stats.objects++;
@@ -440,7 +441,7 @@ void vxc_object_changed(struct vxc_fsm *fsm, struct vxc_object *object, int64_t 
     mark_dirty(fsm->objects, object);
 }
 
-/* The deadlines of its entries are about to become obsolete. */
+/* Records that the deadlines of the object's entries become obsolete. */
 static void discard_deadlines(struct vxc_fsm *fsm, const struct vxc_object *object)
 {
     if (object->header.count > 0 && vxc_object_may_have_ttls(fsm, object->id, &object->header)) {
@@ -453,7 +454,8 @@ static void clear(struct vxc_fsm *fsm, struct vxc_object *object)
 {
     struct vxc_object_header *header = &object->header;
 
-    if (header->count == 0 && header->bytes == 0) { /* marked values count only as bytes */
+    if (header->count == 0 && header->bytes == 0) {
+        /* marked multimap values count in `bytes` but not `count` */
         return;
     }
     discard_deadlines(fsm, object);
@@ -509,7 +511,7 @@ void vxc_object_notify(struct vxc_fsm *fsm, enum vxc_event_type type, enum vxc_w
     }
 }
 
-/* Finds the object of a command; false when the result already says why not. */
+/* Finds the command's object. On a hash collision, returns false and fails *result. */
 static bool find_for(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
                      const struct vxc_command *command, struct vxc_result *result,
                      struct vxc_object **object)
@@ -536,13 +538,15 @@ void vxc_object_apply_create(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
     }
     result->found = object == NULL;
     object = object != NULL ? object : vxc_object_create(fsm, kind, command);
-    if ((object->header.flags & VXC_OBJECT_TRANSIENT) != 0) { /* its creator expects it to stay */
+    if ((object->header.flags & VXC_OBJECT_TRANSIENT) != 0) {
+        /* an explicit create makes it permanent */
         object->header.flags -= VXC_OBJECT_TRANSIENT;
         mark_dirty(fsm->objects, object);
     }
 }
 
-/* Precedes a clear or destroy, and returns the number of visible elements. */
+/* Before a clear or destroy: adds expired elements to the statistics, and returns the visible
+ * count. */
 static uint64_t count_visible(struct vxc_fsm *fsm, const struct vxc_object *object)
 {
     const struct vxc_object_header *header = &object->header;

@@ -1,15 +1,14 @@
 /* Objects: the headers of maps, sets and multimaps.
  *
  * An object has an id that is never reused and a generation; its elements are rows under id and
- * generation. Clearing is a new generation, destroying drops the header: both take one step, and
- * the store reclaims the old rows later by itself. The header counts elements and bytes, so that
- * sizes and quota need no scan.
+ * generation. Clearing increments the generation and destroying drops the header. Both are O(1);
+ * the store deletes the old rows later. The header counts elements and bytes, so that sizes and
+ * quota need no scan.
  *
- * Headers are resident, found by (kind, namespace, name) without a look at the names database. At
- * most VXC_OBJECTS_RESIDENT_MAX stay (plus those changed since the last flush); others are read
- * again from their rows. A changed header is written back by vxc_objects_flush().
+ * Headers are cached by (kind, namespace, name): at most VXC_OBJECTS_RESIDENT_MAX, plus the dirty
+ * ones until vxc_objects_flush() writes them back.
  *
- * A pointer to an object is borrowed until the next call that looks one up.
+ * An object pointer is valid until the next lookup.
  */
 #ifndef VXC_FSM_OBJECTS_OBJECT_H
 #define VXC_FSM_OBJECTS_OBJECT_H
@@ -20,17 +19,17 @@
 /* Headers kept in memory: about 200 bytes each with their names. */
 #define VXC_OBJECTS_RESIDENT_MAX 65536u
 
-/* What refusals say. */
+/* Error messages. */
 #define VXC_TEXT_QUOTA "the state quota is exhausted: delete data first"
 #define VXC_TEXT_NAME_COLLISION                                                                    \
     "hash collision with another name that has the same first 440 bytes; use a different name"
 #define VXC_TEXT_KEY_COLLISION                                                                     \
     "hash collision with another key that has the same first 440 bytes; use a different key"
 
-/* Stored in the byte of the kind, from format 7 on. */
+/* Stored in the kind byte, from format 7 on. */
 enum vxc_object_flags {
-    VXC_OBJECT_HAS_TTLS = 0x40,  /* an entry of this generation has had one */
-    VXC_OBJECT_TRANSIENT = 0x80, /* it vanishes with its last element */
+    VXC_OBJECT_HAS_TTLS = 0x40,  /* an entry of this generation has had a TTL */
+    VXC_OBJECT_TRANSIENT = 0x80, /* destroyed with its last element */
     VXC_OBJECT_FLAGS = VXC_OBJECT_HAS_TTLS | VXC_OBJECT_TRANSIENT,
 };
 
@@ -40,7 +39,7 @@ struct vxc_object_header {
     uint8_t flags;
     uint64_t namespace_id;
     uint64_t count; /* elements */
-    uint64_t bytes; /* of their keys and values */
+    uint64_t bytes; /* total size of keys and values */
     uint64_t created_index;
     struct vxc_slice name;
 };
@@ -53,9 +52,9 @@ struct vxc_object {
     uint64_t hash;
     struct vxc_object *next_in_bucket;
     struct vxc_object *next_dirty, *previous_dirty;
-    struct vxc_object *next_in_ring, *previous_in_ring; /* all resident ones, for eviction */
+    struct vxc_object *next_in_ring, *previous_in_ring; /* ring of cached objects, for eviction */
     bool dirty;
-    bool used; /* since the eviction hand passed */
+    bool used; /* accessed since the eviction hand passed */
 };
 
 int vxc_objects_create(struct vxc_fsm *fsm);
@@ -65,23 +64,23 @@ void vxc_objects_flush(struct vxc_fsm *fsm);
 
 enum vxc_database vxc_object_database(enum vxc_watch_kind kind);
 
-/* 0 with *object (NULL when there is none of that name, or it is marked), or VXC_ECONFLICT: another
- * name has the same first 440 bytes and the same 128 bits of hash. */
+/* Sets *object, to NULL if it is missing or marked. Returns 0, or VXC_ECONFLICT if another name has
+ * the same first 440 bytes and 128-bit hash. */
 int vxc_object_find(struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t namespace_id,
                     struct vxc_slice name, struct vxc_object **object);
-/* The same without a look at rows or marks: NULL when it is not in memory. */
+/* Searches only the cache, ignoring marks. NULL if not cached. */
 const struct vxc_object *vxc_object_resident(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
                                              uint64_t namespace_id, struct vxc_slice name);
-/* NULL when there is none (any more). It may be marked. */
+/* Returns NULL if the object does not exist. It may be marked. */
 struct vxc_object *vxc_object_find_by_id(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
                                          uint64_t id);
-/* Copies its current header, and invalidates no pointer. False when there is none. */
+/* Copies the current header without invalidating pointers. False if the object does not exist. */
 bool vxc_object_peek(struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t id,
                      struct vxc_object_header *header);
-/* The header without the expired entries, which its stored count and bytes include. */
+/* Returns the header with expired entries subtracted from count and bytes. */
 struct vxc_object_header vxc_object_visible(struct vxc_fsm *fsm, uint64_t id,
                                             const struct vxc_object_header *header);
-/* Creates the object that a write names. Precondition: find gave none. */
+/* Creates the object that a write names. It must not exist. */
 struct vxc_object *vxc_object_create(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
                                      const struct vxc_command *command);
 
@@ -92,25 +91,25 @@ static inline bool vxc_object_may_have_ttls(const struct vxc_fsm *fsm, uint64_t 
            ((header->flags & VXC_OBJECT_HAS_TTLS) != 0 || id < fsm->flagged_id);
 }
 
-/* Bytes that creating an object of this name takes of the quota. */
+/* Quota bytes of an empty object with this name. */
 static inline uint64_t vxc_object_cost(struct vxc_slice name)
 {
     return name.size;
 }
 
-/* The same for a counter, with its value. */
+/* Quota bytes of a counter with this name. */
 static inline uint64_t vxc_counter_cost(struct vxc_slice name)
 {
     return name.size + sizeof(int64_t);
 }
 
-/* What its elements count against the limit of the namespace. */
+/* Namespace usage of the object's elements. */
 static inline int64_t vxc_object_elements_cost(const struct vxc_object_header *header)
 {
     return (int64_t)(header->bytes + header->count * VXC_USAGE_ITEM_BYTES);
 }
-/* Checks the limit of the namespace for a write that adds `growth` to `object`, or creates the
- * object for it when that is NULL. False: *result is the error. */
+/* Checks the namespace limit for a write that adds `growth` to `object` (NULL if the write creates
+ * it). If false, *result is the error. */
 static inline bool vxc_object_admit(struct vxc_fsm *fsm, const struct vxc_command *command,
                                     const struct vxc_object *object, int64_t growth,
                                     struct vxc_result *result)
@@ -120,14 +119,14 @@ static inline bool vxc_object_admit(struct vxc_fsm *fsm, const struct vxc_comman
                            result);
 }
 
-/* To be called after every change of an element: moves count, bytes, quota and usage, and marks the
- * header. */
+/* Call after every element change. Adjusts count, bytes, quota and usage, and marks the header
+ * dirty. */
 void vxc_object_changed(struct vxc_fsm *fsm, struct vxc_object *object, int64_t count,
                         int64_t bytes);
-/* Ends a removal of elements: destroys a transient object that is empty, without an event. The
- * pointer may be gone. Accepts NULL. */
+/* Call after removing elements. Destroys an empty transient object without an event, invalidating
+ * the pointer. Accepts NULL. */
 void vxc_object_settle(struct vxc_fsm *fsm, struct vxc_object *object);
-/* Removes the object with all elements; the pointer is gone. */
+/* Removes the object and its elements, invalidating the pointer. */
 void vxc_object_destroy(struct vxc_fsm *fsm, struct vxc_object *object);
 
 /* True when `growth` more bytes fit the replicated quota. Format 2 raises its default to the
@@ -141,7 +140,7 @@ static inline bool vxc_quota_has_room(const struct vxc_fsm *fsm, uint64_t growth
 
     return growth <= quota && fsm->quota_bytes_used <= quota - growth;
 }
-/* Moves the quota's fill by what a write added or removed. */
+/* Adds `bytes`, which may be negative, to the used quota. */
 void vxc_quota_move(struct vxc_fsm *fsm, int64_t bytes);
 
 /* Begins the row key of an element: id and generation. */
@@ -152,12 +151,12 @@ static inline void vxc_object_row_key(const struct vxc_object *object, struct vx
     vxc_row_key_u64(key, object->header.generation);
 }
 
-/* VXC_ECORRUPT; the name borrows from body. */
+/* The name borrows from `body`. Returns 0 or VXC_ECORRUPT. */
 int vxc_object_header_decode(struct vxc_slice body, struct vxc_object_header *header);
 
-/* ---- what the modules of objects share ---- */
+/* ---- shared by maps, sets and multimaps ---- */
 
-/* The three operations that work on an object as a whole, and the size query. */
+/* Operations on an object as a whole. */
 void vxc_object_apply_create(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
                              const struct vxc_command *command, struct vxc_result *result);
 void vxc_object_apply_clear(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
@@ -166,15 +165,14 @@ void vxc_object_apply_destroy(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
                               const struct vxc_command *command, struct vxc_result *result);
 void vxc_object_query_size(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
                            const struct vxc_command *query, struct vxc_result *result);
-/* The header of the object in a row of `names`, with the sizes that clients see. False if the row
- * is malformed. */
+/* Reads the header for a row of `names`, with the sizes that clients see. False if malformed. */
 bool vxc_object_read_listed(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_slice body,
                             struct vxc_object_header *header);
-/* Pairs (name, count u64 | bytes u64), in the order of names. */
+/* Lists pairs (name, count u64 | bytes u64), sorted by name. */
 void vxc_object_query_list(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
                            const struct vxc_command *query, struct vxc_result *result);
 
-/* Tells the watchers of an object, if there are any. */
+/* Sends an event to the object's watches, if any. */
 void vxc_object_notify(struct vxc_fsm *fsm, enum vxc_event_type type, enum vxc_watch_kind kind,
                        const struct vxc_command *command, struct vxc_slice key,
                        struct vxc_slice value);

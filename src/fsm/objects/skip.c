@@ -8,10 +8,10 @@
 #include "fsm/objects/marked_names.h"
 #include "fsm/registry/address.h"
 
-/* A scan that waits asks in every turn. After this many calls for others, its client has left. */
+/* A waiting scan calls every turn. After this many calls by others, it counts as abandoned. */
 enum { ABANDONED_CALLS = 16384 };
 
-enum { NAME_OFFSET = 1 + 8 }; /* in a key of `names` */
+enum { NAME_OFFSET = 1 + 8 }; /* offset of the name in a `names` key */
 
 struct vxc_skips {
     uint64_t calls;
@@ -192,7 +192,8 @@ static bool find_range(struct vxc_fsm *fsm, const struct vxc_command *query, str
                            &range->start);
 }
 
-/* Reads up to `rows` rows. True if all that it read are absent; *last is the last absent one. */
+/* Reads up to `rows` rows. True if it stopped at a limit with all absent; *last is the last absent
+ * row. */
 static bool pass_absent(struct vxc_fsm *fsm, const struct range *range, uint32_t rows,
                         struct vxc_row_key *last)
 {
@@ -203,7 +204,7 @@ static bool pass_absent(struct vxc_fsm *fsm, const struct range *range, uint32_t
 
     while (rows > 0 && vxc_table_scan_next(scan, &key, &body) &&
            vxc_row_is_absent(fsm, range->db, key, body)) {
-        /* The first one may be the last of the previous call. */
+        /* Read at least two rows: the first may repeat the previous call's last. */
         rows = last->size != 0 && vxc_fsm_stalled_us(fsm) >= end_us ? 0 : rows - 1;
         vxc_row_key_set(last, key);
     }
@@ -233,7 +234,7 @@ bool vxc_fsm_scan_must_wait(struct vxc_fsm *fsm, const struct vxc_command *query
     }
     skip = vxc_skips_claim(&fsm->skips, &range.start);
     waits = pass_absent(fsm, &range, skip != NULL ? VXC_EXPIRY_SKIP_ROWS : 1, &last);
-    if (skip != NULL && waits) { /* the query itself passes the last few, as its own work */
+    if (skip != NULL && waits) { /* the query itself skips the last few rows */
         skip->start = range.start;
         skip->end = last;
     }

@@ -1,19 +1,18 @@
-/* Transactions: compares, then one of two lists of operations, as one command.
+/* Transactions: comparisons, then one of two lists of operations, as one command.
  *
- *   TRANSACTION  key compares, value then, expect else   (lists of encoded commands)
- *                found = all compares held
- *                value = list of the encoded results of the list that ran
+ *   TRANSACTION  key = comparisons, value = then, expect = else   (lists of encoded commands)
+ *                found = all comparisons held
+ *                value = encoded results of the list that ran
  *
- * Compares see the state as of this command; each operation sees the ones before it. The column
- * NEST of operation.def says which commands may be nested; their namespace, session and sequence
- * are those of the transaction, whatever they say themselves.
+ * Comparisons see the state before the transaction; each operation sees the earlier ones. The NEST
+ * column of operation.def defines which commands may be nested. Their own namespace, session and
+ * sequence are ignored.
  *
- * Wholly or not at all: everything that could refuse an operation is looked at before the first
- * write — kinds, times to live, the sum of what the writes add against the quota, their net growth
- * against the limit of the namespace, room for the answers, and long keys whose hashes collide with
- * rows or with each other. After that nothing can fail.
+ * For atomicity, every possible failure is checked before the first write: operation kinds, TTLs,
+ * the quota, the namespace limit, the result size, and hash collisions of long keys with rows or
+ * each other.
  *
- * A state sync (state_sync.c) is a list of more kinds of writes, carried out in the same way.
+ * A state sync (state_sync.c) runs the same way, but allows more kinds of writes.
  */
 #include "base/check.h"
 #include "base/minmax.h"
@@ -24,16 +23,16 @@
 
 enum {
     HASH_SIZE = 16,
-    ANSWER_SIZE_FIXED = 64, /* bytes: more than any encoded result without its value */
+    ANSWER_SIZE_FIXED = 64, /* upper bound on an encoded result without its value */
 };
 
-/* What the operations of a list will take at most. */
+/* Upper bounds on the resources that a list of operations needs. */
 struct survey {
     uint64_t growth;          /* bytes of quota */
     uint64_t answer_size;     /* bytes of results */
-    size_t value_size_max;    /* bytes; largest value put so far */
+    size_t value_size_max;    /* largest value put so far */
     bool limited;             /* the namespace has a limit */
-    struct vxc_buffer writes; /* for vxc_net_growth(), if so */
+    struct vxc_buffer writes; /* input for vxc_net_growth(), if limited */
 };
 
 struct long_key {
@@ -41,7 +40,7 @@ struct long_key {
     uint8_t hash[HASH_SIZE];
 };
 
-/* ---- walking the lists; encode() and decode() of commands have checked their form ---- */
+/* ---- iterating over the lists, which the command codec has validated ---- */
 
 struct walk {
     struct vxc_slice rest;
@@ -166,7 +165,7 @@ static void expire_late_entries(struct vxc_fsm *fsm, const struct vxc_command *t
     }
 }
 
-/* ---- compares ---- */
+/* ---- comparisons ---- */
 
 static bool compare_holds(struct vxc_fsm *fsm, const struct vxc_command *compare)
 {
@@ -178,7 +177,7 @@ static bool compare_holds(struct vxc_fsm *fsm, const struct vxc_command *compare
             fsm, compare->namespace_id,
             (struct vxc_lock_fence){.token = compare->b, .lock = compare->name});
     }
-    vxc_fsm_execute(fsm, compare, &answer); /* a key that collides is not found */
+    vxc_fsm_execute(fsm, compare, &answer); /* a colliding key counts as absent */
     equal = compare->op == VXC_OP_COUNTER_GET
                 ? answer.number == (int64_t)compare->b
                 : answer.found && vxc_slice_equal(answer.value, compare->expect);
@@ -211,7 +210,7 @@ static bool compares_hold(struct vxc_fsm *fsm, const struct vxc_command *transac
     return true;
 }
 
-/* ---- the survey before the first write ---- */
+/* ---- preflight checks before the first write ---- */
 
 void vxc_operation_probe(struct vxc_fsm *fsm, const struct vxc_command *command,
                          struct vxc_result *before)
@@ -258,8 +257,8 @@ static uint64_t cost_of_name(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
     return vxc_object_cost(command->name);
 }
 
-/* Bytes of quota that an operation adds at most to the state before the transaction. Their sum is
- * never less than what any part of the transaction adds: removals on the way are not counted. */
+/* Upper bound on the quota bytes that an operation adds. Removals are not subtracted, so the sum
+ * also bounds every intermediate state. */
 static uint64_t growth_of(struct vxc_fsm *fsm, const struct vxc_command *command,
                           const struct vxc_result *before)
 {
@@ -347,7 +346,7 @@ static bool survey_operation(struct vxc_fsm *fsm, const struct vxc_command *comm
 
     vxc_operation_probe(fsm, command, &before);
     if (before.code != 0) {
-        *result = before; /* a collision of long keys or names */
+        *result = before; /* a hash collision */
         return false;
     }
     if (vxc_op_stores_entry(command->op) && !vxc_map_check_ttl(fsm, command->a, result)) {
@@ -368,7 +367,7 @@ static bool survey_operation(struct vxc_fsm *fsm, const struct vxc_command *comm
     return true;
 }
 
-/* Notes what may stand in a row key as a hash: what is longer than `plain_max`. */
+/* Records `bytes` in fsm->work if it exceeds `plain_max` and may thus be hashed in a row key. */
 static void note_long_key(struct vxc_fsm *fsm, struct vxc_slice bytes, size_t plain_max)
 {
     struct long_key key = {.bytes = bytes};
@@ -383,7 +382,7 @@ static void note_long_key(struct vxc_fsm *fsm, struct vxc_slice bytes, size_t pl
     }
 }
 
-/* True when two different long keys noted in fsm->work would get the same row key. */
+/* Whether two different long keys in fsm->work have the same hash. */
 static bool long_keys_collide(const struct vxc_fsm *fsm)
 {
     size_t count = fsm->work.size / sizeof(struct long_key);
@@ -414,7 +413,8 @@ static bool survey_operations(struct vxc_fsm *fsm, struct walk walk, struct surv
         note_long_key(fsm, command.name, VXC_ROW_KEY_PLAIN_MAX);
         note_long_key(fsm, command.key, VXC_ROW_KEY_PLAIN_MAX);
         if (vxc_op_info(command.op)->object == VXC_OBJECT_MULTIMAP) {
-            note_long_key(fsm, command.value, HASH_SIZE); /* a long key leaves it little more */
+            /* a long key leaves only about this much space */
+            note_long_key(fsm, command.value, HASH_SIZE);
         }
     }
     return !survey->limited ||
@@ -451,7 +451,7 @@ static bool survey_list(struct vxc_fsm *fsm, const struct vxc_command *transacti
     return true;
 }
 
-/* ---- the writes ---- */
+/* ---- writes ---- */
 
 /* Runs the list; its results, encoded, go into fsm->work. */
 static void run_list(struct vxc_fsm *fsm, const struct vxc_command *transaction,
@@ -473,7 +473,7 @@ static void run_list(struct vxc_fsm *fsm, const struct vxc_command *transaction,
         vxc_buffer_clear(&fsm->scratch);
         command.flags |= transaction->flags & VXC_COMMAND_TRANSIENT;
         vxc_fsm_execute(fsm, &command, &outcome);
-        vxc_check(outcome.code == 0); /* the survey has seen everything that could refuse it */
+        vxc_check(outcome.code == 0); /* the preflight has ruled out all failures */
         if (vxc_buffer_put_u32(out, 0) != 0 || vxc_result_encode(&outcome, out) != 0) {
             vxc_fatal("out of memory for the results of a transaction");
         }

@@ -1,8 +1,9 @@
-/* Watched objects that have vanished (state format 7).
+/* Records watched transient objects that were destroyed on becoming empty (state format 7).
  *
- * A transient object goes without an event, so its watchers cannot tell it from an empty one. They
- * must therefore get the event of a later destroy. The row `'v' | kind u8 | namespace u64 | name*`
- * of `cluster` records that, until that destroy or the end of the last watch. */
+ * That sends no event, so watchers still see an empty object and must get the event of a later
+ * destroy. The row `'v' | kind u8 | namespace u64 | name*` of `cluster` exists until that destroy,
+ * or until the last watch ends.
+ */
 #ifndef VXC_FSM_OBJECTS_VANISHED_H
 #define VXC_FSM_OBJECTS_VANISHED_H
 

@@ -12,11 +12,11 @@ struct work {
     struct vxc_log *log;
     const struct vxc_fsm_catch_up_options *options;
     struct vxc_error *err;
-    int partial_rv; /* of the commit within the last entry */
+    int partial_rv; /* result of the commit within the last entry */
     struct vxc_table *table;
     struct vxc_fsm *fsm;
     struct vxc_store_meta meta;
-    struct vxc_buffer configuration; /* the last one that was met */
+    struct vxc_buffer configuration; /* the last Raft configuration seen */
 };
 
 static int commit(struct work *w, struct vxc_error *err)
@@ -37,7 +37,7 @@ static int note_configuration(struct work *w, const struct vxc_log_entry *entry,
     return 0;
 }
 
-/* The rest of the entry is applied too, but only in memory. */
+/* Commits at the requested position. The rest of the entry is applied only in memory. */
 static void commit_at_position(void *data, uint32_t done)
 {
     struct work *w = data;
@@ -47,7 +47,7 @@ static void commit_at_position(void *data, uint32_t done)
     }
 }
 
-/* skip: commands of the entry that are in the state already (`--apply each`). */
+/* `skip` commands of the entry are already in the state (`--apply each`). */
 static int apply(struct work *w, const struct vxc_log_entry *entry, uint32_t skip,
                  struct vxc_error *err)
 {
@@ -129,7 +129,7 @@ int vxc_fsm_catch_up(struct vxc_store *store, struct vxc_log *log,
     *report = (struct vxc_fsm_catch_up_report){.state_index = w.meta.applied_index};
     rv = rv != 0 ? vxc_error_set(err, rv, "out of memory") : vxc_fsm_create(w.table, &w.fsm, err);
     if (rv == 0) {
-        /* the store's own copy of the configuration goes with its next commit */
+        /* The store's next commit invalidates its copy of the configuration. */
         rv = vxc_buffer_append(&w.configuration, w.meta.configuration.data,
                                w.meta.configuration.size) != 0
                  ? vxc_error_set(err, VXC_ENOMEM, "out of memory")

@@ -14,17 +14,16 @@
 enum { RESTORED_FORMAT = 1 };
 
 struct restore {
-    struct vxc_store *store; /* borrowed, as the next two */
+    struct vxc_store *store; /* borrowed, as are the next two */
     const struct vxc_fsm_restore_options *options;
     struct vxc_fsm_restore_report *report;
     struct vxc_table *table;
     struct vxc_fsm *fsm;
-    uint64_t *sessions; /* ids, rising */
+    uint64_t *sessions; /* ids, ascending */
     size_t session_count;
     size_t session_capacity;
 };
 
-/* Commits what is there when it is much. */
 static int commit_some(struct restore *r, struct vxc_error *err)
 {
     struct vxc_store_meta meta = *vxc_store_meta(r->store);
@@ -58,7 +57,7 @@ static void note_session(void *data, const struct vxc_session_view *view)
     r->report->nodes += view->node_id.size > 0 ? 1 : 0;
 }
 
-/* Damage met by the modules or the table. */
+/* Returns the first error that the table or a module has reported, or 0. */
 static int check(struct restore *r, struct vxc_error *err)
 {
     int rv = vxc_table_error(r->table, err);
@@ -68,7 +67,7 @@ static int check(struct restore *r, struct vxc_error *err)
                : rv;
 }
 
-/* Of all sessions, so that nobody is left to be granted anything or to be told. */
+/* Releases `kind` in all sessions, so that later removals grant no locks and notify no watches. */
 static int release_all(struct restore *r, enum vxc_owned_kind kind, struct vxc_error *err)
 {
     int rv = 0;
@@ -130,7 +129,7 @@ static int end_sessions(struct restore *r, struct vxc_error *err)
     return rv != 0 ? rv : reclaim_sessions(r, err);
 }
 
-/* ---- the record ---- */
+/* ---- the "restored" row ---- */
 
 bool vxc_fsm_is_restored(struct vxc_fsm *fsm)
 {
@@ -160,7 +159,7 @@ static void record(struct restore *r)
     vxc_buffer_free(&body);
 }
 
-/* ---- all of it ---- */
+/* ---- restoring ---- */
 
 static void set_members(struct restore *r)
 {
@@ -173,7 +172,7 @@ static void set_members(struct restore *r)
         struct vxc_result result = {0};
 
         vxc_cluster_member_apply(r->fsm, &set, &result);
-        vxc_check(result.code == 0); /* ids and addresses of a valid list */
+        vxc_check(result.code == 0); /* the caller has validated the member list */
     }
 }
 
@@ -183,7 +182,7 @@ static void begin_life(struct restore *r)
 
     set_members(r);
     memcpy(fsm->cluster_id, r->options->cluster_id, sizeof fsm->cluster_id);
-    fsm->bootstrapped = false; /* the log does it */
+    fsm->bootstrapped = false; /* the log's BOOTSTRAP sets it */
     fsm->meta_dirty = true;
     r->report->next_token = fsm->next_token;
     r->report->format = fsm->format;
@@ -210,7 +209,7 @@ static int edit(struct restore *r, struct vxc_error *err)
     memcpy(report->cluster_id, fsm->cluster_id, sizeof report->cluster_id);
     report->index = fsm->applied_index;
     report->term = fsm->applied_term;
-    /* Commands of the entry behind may be in it (`--apply each`): then that index is in use. */
+    /* If the next entry is partly applied (`--apply each`), its index is already used. */
     report->restored_index = fsm->applied_index + (fsm->applied_position != 0 ? 2 : 1);
     fsm->index = report->restored_index;
     fsm->position = 0;

@@ -4,7 +4,7 @@
 
 enum {
     ROWS_MAX = 100000,
-    BYTES_MAX = 64 * 1024 * 1024, /* of rows: what a running node commits at, too */
+    BYTES_MAX = 64 * 1024 * 1024, /* dirty bytes; the same threshold as in a running node */
 };
 
 int vxc_fsm_settle(struct vxc_store *store, struct vxc_table *table,
@@ -18,7 +18,7 @@ int vxc_fsm_settle(struct vxc_store *store, struct vxc_table *table,
     }
     if (!vxc_store_collect(store)) {
         vxc_store_stats(store, &stats);
-        vxc_check(stats.no_space); /* a synchronous commit is done, or has met no space */
+        vxc_check(stats.no_space); /* a synchronous commit stays incomplete only on a full disk */
         vxc_store_abandon(store);
         return vxc_error_set(err, VXC_ENOSPC, "not enough disk space to write the state");
     }

@@ -14,7 +14,7 @@ enum {
     HEADER_HEAD_SIZE = 8 + 4 + 4,
     ITEM_TAG = 1,
     ITEMS_FIRST = 4,
-    BUFFER_KEPT_MAX = 64 * 1024, /* bytes of an edit's buffers that are kept for the next */
+    BUFFER_KEPT_MAX = 64 * 1024, /* bytes; larger edit buffers are freed after use */
 };
 
 static_assert(VXC_ADDRESS_PREFIX_SIZE + ADDRESS_PLAIN_MAX + 2 + HASH_SIZE + 1 + 8 +
@@ -99,7 +99,7 @@ void vxc_address_item_key(const struct vxc_fsm *fsm, struct vxc_row_key *key,
     }
 }
 
-/* ---- bodies ---- */
+/* ---- row bodies ---- */
 
 static bool item_decode(struct vxc_slice body, struct vxc_address_item *item)
 {
@@ -211,7 +211,7 @@ int vxc_address_decode(struct vxc_slice rows, struct vxc_address *address)
     return 0;
 }
 
-/* ---- an encoded list, straight from the rows ---- */
+/* ---- encoding a list directly from rows ---- */
 
 struct place {
     uint64_t order;
@@ -219,7 +219,7 @@ struct place {
     uint32_t size;
 };
 
-/* Rows are in key order, which can differ from the order of adding. */
+/* Rows are in key order, which can differ from insertion order. */
 static void sort_list(struct vxc_buffer *list, struct place *places, uint32_t count)
 {
     struct vxc_buffer sorted = {0};
@@ -303,7 +303,7 @@ static bool item_is_marked(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc
     return item_decode(body, &item) && vxc_registration_is_marked(fsm, item.session, key);
 }
 
-/* A header is absent if all its registrations are, and those only together with it. */
+/* A header counts as marked if all its registrations are. */
 bool vxc_address_row_is_marked(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_slice body)
 {
     struct vxc_table_scan *scan;

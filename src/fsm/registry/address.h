@@ -1,17 +1,18 @@
-/* The rows of an event-bus address in state format 2: a header, followed by one row per
- * registration. A change writes a constant number of rows, whatever the size of the list.
+/* The rows of an event bus address in state format 2: a header, followed by one row per
+ * registration. A change writes a constant number of rows, regardless of the list's size.
  *
  *   'r' namespace(8) address                    next order u64 | count u32 | list size u32 |
  *                                               address
  *   'r' namespace(8) address 1 seq(8) node id   order u64 | session u64 | seq u64 | node id
  *                                               (u32 length + bytes) | data
  *
- * In keys, an address of at most 400 bytes without a zero byte is followed by 0 0. Of any other,
- * the part that meets those conditions is followed by 0 1 and 16 bytes of its SHA-256. So no header
- * key is a prefix of another. A node id of 64 bytes or more is cut to 48 bytes and 16 of its hash.
+ * In keys, an address of at most 400 bytes without a zero byte is followed by 0 0. Any other
+ * address is cut to the prefix that qualifies, followed by 0 1 and 16 bytes of its SHA-256. So no
+ * header key is a prefix of another. A node id of 64 bytes or more is cut to 48 bytes and 16 of its
+ * hash.
  *
- * `order` is the position in the list: registrations are listed in the order of first adding. The
- * session owns the row of each of its registrations.
+ * Registrations are listed by `order`, which is assigned when they are first added. The session
+ * owns the row of each of its registrations.
  */
 #ifndef VXC_FSM_REGISTRY_ADDRESS_H
 #define VXC_FSM_REGISTRY_ADDRESS_H
@@ -19,7 +20,7 @@
 #include "base/limits.h"
 #include "fsm/state.h"
 
-/* The encoded list of one address: it must fit a reply, and twice that a delta event. */
+/* Limit on the encoded list of one address. It must fit in a reply, and twice in a delta event. */
 #define VXC_ADDRESS_VIEW_SIZE_MAX (4u * VXC_MIB)
 
 static_assert(3 * VXC_ADDRESS_VIEW_SIZE_MAX + VXC_NAME_SIZE_MAX < VXC_VALUE_SIZE_MAX,
@@ -33,7 +34,7 @@ struct vxc_address_item {
     uint64_t seq;
     struct vxc_slice node_id;
     struct vxc_slice data;
-    uint64_t taken_from; /* format 1: session that owned it before this command; 0 = none */
+    uint64_t taken_from; /* format 1: the owning session before this command, or 0 */
 };
 
 /* Bytes that a registration adds to an encoded list. */
@@ -45,11 +46,11 @@ static inline size_t vxc_address_item_size(struct vxc_slice node_id, struct vxc_
 /* ---- keys ---- */
 
 void vxc_address_key(struct vxc_row_key *key, uint64_t namespace_id, struct vxc_slice name);
-/* What the keys of all addresses that begin with `name` begin with. */
+/* The common key prefix of all addresses that begin with `name`. */
 void vxc_address_key_prefix(struct vxc_row_key *key, uint64_t namespace_id, struct vxc_slice name);
 /* The header key that a row key starts with; size 0 when it is malformed. */
 struct vxc_slice vxc_address_key_of(struct vxc_slice row_key);
-/* The first key after all rows of the address whose header key is in *key. */
+/* Advances *key, a header key, past all rows of its address. */
 void vxc_address_key_skip(struct vxc_row_key *key);
 
 /* ---- a whole list in memory, of either format ---- */
@@ -58,8 +59,8 @@ struct vxc_address {
     struct vxc_row_key key;
     uint64_t namespace_id;
     bool exists;
-    bool clash;            /* the row is that of another long address with the same hash */
-    struct vxc_buffer row; /* owned: what name and items borrow from */
+    bool clash;            /* the row belongs to another long address with the same hash */
+    struct vxc_buffer row; /* owned; `name` and `items` point into it */
     struct vxc_slice name;
     struct vxc_address_item *items; /* owned */
     size_t count;
@@ -73,10 +74,10 @@ void vxc_address_deinit(struct vxc_address *address);
 /* Writes the list to `out` as pairs (node id, seq + data). */
 struct vxc_slice vxc_address_encode(const struct vxc_address *address, struct vxc_buffer *out);
 
-/* Adds the next row of a scan to `rows`, which is empty before a header. Returns 0 when the address
- * is complete, VXC_ENOTFOUND while rows are missing; VXC_ECORRUPT, VXC_ENOMEM. */
+/* Adds the next row of a scan to `rows`, which is empty before a header. Returns 0 once the address
+ * is complete, VXC_ENOTFOUND while rows are missing, VXC_ECORRUPT or VXC_ENOMEM. */
 int vxc_address_collect(struct vxc_buffer *rows, struct vxc_slice key, struct vxc_slice body);
-/* Sets name and items from complete rows, which they borrow from. VXC_ECORRUPT. */
+/* Points `name` and `items` into the collected `rows`. May return VXC_ECORRUPT. */
 int vxc_address_decode(struct vxc_slice rows, struct vxc_address *address);
 /* Reads the next address of a scan: its key and name into `address`, which is zeroed or was read
  * before, and the encoded list of its unmarked registrations into `list`. False, with an empty
@@ -89,41 +90,42 @@ bool vxc_address_read(struct vxc_fsm *fsm, struct vxc_table_scan *scan, struct v
 /* One address is open at a time, in fsm->address; a task may pause while it is. Everything that
  * happens between open and close becomes one event. */
 struct vxc_address_edit {
-    struct vxc_row_key key; /* of the header; size 0 while none is open */
+    struct vxc_row_key key; /* the header's key; size 0 if no address is open */
     struct vxc_buffer name;
     uint64_t next_order;
     uint32_t count;
     uint32_t view_size;
-    bool clash;   /* the header is that of another address with the same hash */
-    bool changed; /* visibly to readers */
+    bool clash;   /* the header belongs to another address with the same hash */
+    bool changed; /* readers would see a change */
     bool watched;
     struct vxc_buffer removed; /* lists for the event */
     struct vxc_buffer added;
-    struct vxc_buffer head; /* of the row being written */
+    struct vxc_buffer head; /* start of the row being written */
     uint64_t version;       /* counts the edits that changed something */
 };
 
 struct vxc_address_edit *vxc_address_open(struct vxc_fsm *fsm, uint64_t namespace_id,
                                           struct vxc_slice name);
-/* Opens the address of a registration's row, unless it is open; another one is closed first. */
+/* Opens the address of a registration's row, closing any other open address first. */
 struct vxc_address_edit *vxc_address_open_row(struct vxc_fsm *fsm, struct vxc_slice row_key);
-/* Writes the header and notifies the watchers, if something changed. Accepts that none is open. */
+/* Writes the header and notifies the watchers, if something changed. No-op if no address is
+ * open. */
 void vxc_address_close(struct vxc_fsm *fsm);
 /* True while the rows of this address are partly changed. */
 bool vxc_address_is_open(const struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice name);
 
-/* What a registration at the open address counts against the limit of its namespace. */
+/* The namespace usage charged for a registration at the open address. */
 int64_t vxc_address_item_cost(const struct vxc_fsm *fsm, const struct vxc_address_item *item);
 /* The row key of a registration at the open address. */
 void vxc_address_item_key(const struct vxc_fsm *fsm, struct vxc_row_key *key,
                           struct vxc_slice node_id, uint64_t seq);
 /* The slices borrow from the table until its next change. False when there is no such row. */
 bool vxc_address_get(struct vxc_fsm *fsm, struct vxc_slice row_key, struct vxc_address_item *item);
-/* Adds a registration, or updates and takes over `old`, which get() has just returned for the key.
- * The caller has checked the limits. `item` must not borrow from the table. */
+/* Adds a registration, or updates and takes over `old`, just returned by vxc_address_get(). The
+ * caller has checked the limits. `item` must not borrow from the table. */
 void vxc_address_put(struct vxc_fsm *fsm, struct vxc_slice row_key, struct vxc_address_item item,
                      const struct vxc_address_item *old);
-/* Removes what get() has just returned for the key. */
+/* Removes `item`, just returned by vxc_address_get(). */
 void vxc_address_remove(struct vxc_fsm *fsm, struct vxc_slice row_key,
                         const struct vxc_address_item *item);
 

@@ -1,4 +1,4 @@
-/* Registrations in state format 1: what format1_registration.c and format1_resync.c provide. */
+/* Registrations in state format 1, implemented in format1_registration.c and format1_resync.c. */
 #ifndef VXC_FSM_REGISTRY_FORMAT1_H
 #define VXC_FSM_REGISTRY_FORMAT1_H
 
@@ -6,20 +6,21 @@
 
 /* ---- an address ---- */
 
-/* Sets name and items, which borrow from `body`. VXC_ECORRUPT. */
+/* Points `name` and `items` into `body`. May return VXC_ECORRUPT. */
 int vxc_format1_decode(struct vxc_slice body, struct vxc_address *address);
-/* Loads the row of a name, or whose key is set; without one the address has no registrations. */
+/* Load an address by name or by address->key. A missing row means no registrations. */
 void vxc_address_load(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice name,
                       struct vxc_address *address);
 void vxc_address_load_row(struct vxc_fsm *fsm, struct vxc_address *address);
-/* Writes the row, or deletes it when nothing is left. */
+/* Writes the row, or deletes it if the list is empty. */
 void vxc_address_store(struct vxc_fsm *fsm, const struct vxc_address *address);
 
 size_t vxc_address_count_of(const struct vxc_address *address, uint64_t session);
 size_t vxc_address_view_size(const struct vxc_address *address);
 /* Sends the watchers the whole list. */
 void vxc_address_notify(struct vxc_fsm *fsm, const struct vxc_address *address);
-/* Keeps the books of a session that had `before` registrations at the address and has `after`. */
+/* Updates a session's ownership and count after its registrations at the address went from `before`
+ * to `after`. */
 void vxc_address_settle_owner(struct vxc_fsm *fsm, const struct vxc_address *address,
                               uint64_t session, size_t before, size_t after);
 
@@ -28,7 +29,7 @@ void vxc_address_settle_owner(struct vxc_fsm *fsm, const struct vxc_address *add
 /* REGISTRATION_ADD and REGISTRATION_REMOVE. */
 void vxc_format1_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
                        struct vxc_result *result);
-/* 0, or a code with *text. Sets *changed when a reader would see a change. */
+/* On failure, sets *text. Sets *changed if readers would see a change. */
 int vxc_format1_resync(struct vxc_fsm *fsm, const struct vxc_wanted *wanted, bool *changed,
                        const char **text);
 void vxc_format1_disown(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice key);

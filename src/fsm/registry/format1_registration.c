@@ -1,8 +1,8 @@
 /* Registrations in state format 1, which a cluster keeps until all of its members support format 2.
  * The rows must stay identical to those that earlier releases write.
  *
- * An address is one row with its whole list, in the order of first adding. A session owns an
- * address (once) while it has registrations there.
+ * An address is one row with its whole list, in insertion order. A session owns an address (once)
+ * while it has registrations there.
  *
  *   namespace(8) address   address (u32 length + bytes) | items to the end of the row:
  *                          session u64 | seq u64 | node id | data (u32 length + bytes each)
@@ -51,7 +51,7 @@ void vxc_address_load_row(struct vxc_fsm *fsm, struct vxc_address *address)
     fsm->extra_work += body.size / 64; /* every change walks the list several times */
     if (vxc_format1_decode(vxc_buffer_slice(&address->row), address) != 0) {
         vxc_fsm_corrupt(fsm, VXC_DB_REGISTRATIONS, "malformed address");
-        address->clash = true; /* nothing more is done with it */
+        address->clash = true; /* prevents further use of the address */
     }
 }
 
@@ -159,7 +159,7 @@ static void item_remove(struct vxc_address *address, struct vxc_address_item *it
 
 /* ---- add and remove ---- */
 
-/* Adds or takes over one registration. The caller has checked that there is room. */
+/* Adds or takes over one registration. The caller has checked the limits. */
 static bool add_item(struct vxc_fsm *fsm, const struct vxc_command *command,
                      struct vxc_address *address)
 {

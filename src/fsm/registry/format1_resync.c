@@ -7,7 +7,7 @@
 
 #include <stdlib.h>
 
-/* End of the run of wanted registrations with the address of the first. */
+/* End of the run of registrations that have the same address as adds[first]. */
 static size_t run_end(const struct vxc_wanted *wanted, size_t first)
 {
     size_t end = first + 1;
@@ -31,9 +31,8 @@ static int compare_add_item(const void *key, const void *element)
     return order;
 }
 
-/* Makes the list of an address what it shall be: those of others as they are unless wanted, of ours
- * exactly adds[0..count). `kept` tells which adds were found. True when a reader would see a
- * change. */
+/* Makes adds[0..count) the session's only registrations at the address, taking over matching ones
+ * from other sessions. Returns true if readers would see a change. */
 static bool merge(struct vxc_address *address, const struct vxc_wanted_add *adds, size_t count,
                   uint64_t session)
 {
@@ -72,7 +71,7 @@ static bool merge(struct vxc_address *address, const struct vxc_wanted_add *adds
     return changed;
 }
 
-/* Could every address take what is wanted? Nothing is written before that is known. */
+/* Checks every address for collisions and size before anything is written. */
 static int check_wanted(struct vxc_fsm *fsm, const struct vxc_wanted *wanted, const char **text)
 {
     int rv = 0;
@@ -92,7 +91,7 @@ static int check_wanted(struct vxc_fsm *fsm, const struct vxc_wanted *wanted, co
     return rv;
 }
 
-/* Settles with those whose registrations were taken over: each once, with what it had and has. */
+/* Updates the previous owner of a taken-over registration, once per owner. */
 static void settle_taken(struct vxc_fsm *fsm, const struct vxc_address *address, size_t position)
 {
     uint64_t owner = address->items[position].taken_from;
@@ -102,7 +101,7 @@ static void settle_taken(struct vxc_fsm *fsm, const struct vxc_address *address,
     for (size_t i = 0; i < address->count; i++) {
         if (address->items[i].taken_from == owner) {
             if (i < position) {
-                return; /* settled at its first one */
+                return; /* already updated at an earlier item */
             }
             taken++;
         }
@@ -149,7 +148,7 @@ static int compare_name_add(const void *key, const void *element)
                              ((const struct vxc_wanted_add *)element)->name);
 }
 
-/* Removes the session from an owned address where it wants nothing; true when it did. */
+/* Removes the session from an address where it wants no registration. Returns true if it did. */
 static bool drop_surplus(struct vxc_fsm *fsm, const struct vxc_wanted *wanted, struct vxc_slice key)
 {
     struct vxc_slice body;

@@ -9,14 +9,14 @@ enum { NODES_FIRST = 8 };
 
 struct vxc_departed_node {
     struct vxc_node_entry entry;
-    uint64_t epoch; /* at which it left */
+    uint64_t epoch; /* when the node left */
     LIST_ENTRY(vxc_departed_node) of_list;
     TAILQ_ENTRY(vxc_departed_node) of_registry;
 };
 
 struct vxc_node_registry {
     struct vxc_node_list *spaces;
-    TAILQ_HEAD(, vxc_departed_node) departed; /* the oldest first */
+    TAILQ_HEAD(, vxc_departed_node) departed; /* oldest first */
     size_t departed_count;
     size_t departed_bytes;
 };

@@ -18,16 +18,16 @@ struct vxc_node_list {
     struct vxc_node_entry *entries; /* in join order */
     size_t count;
     size_t capacity;
-    size_t view_size; /* of the encoded list */
+    size_t view_size; /* bytes in the encoded list */
     bool view_current;
-    struct vxc_buffer view;                  /* the encoded list, when current */
-    LIST_HEAD(, vxc_departed_node) departed; /* the latest first */
+    struct vxc_buffer view;                  /* the encoded list, valid if view_current */
+    LIST_HEAD(, vxc_departed_node) departed; /* newest first */
     UT_hash_handle hh;
 };
 
 struct vxc_node_registry *vxc_node_lists_create(void); /* NULL: out of memory */
 void vxc_node_lists_free(struct vxc_node_registry *set);
-/* Restores the join order after nodes were pushed in another one. */
+/* Sorts every list into join order, after loading. */
 void vxc_node_lists_sort(struct vxc_node_registry *set);
 
 /* NULL when no node has ever joined the namespace. */
@@ -44,12 +44,12 @@ void vxc_node_list_remove(struct vxc_node_list *space, uint64_t order);
 void vxc_node_list_add_departed(struct vxc_node_registry *set, struct vxc_node_list *space,
                                 uint64_t order, uint64_t epoch, struct vxc_slice node_id);
 
-/* Position of the first node that joined at this order or later. */
+/* Position of the first node whose join order is at least `order`. */
 size_t vxc_node_list_position(const struct vxc_node_list *space, uint64_t order);
 /* The list of node ids in join order, borrowed until the next join or leave. */
 struct vxc_slice vxc_node_list_view(struct vxc_node_list *space);
-/* The same as of an earlier epoch, written to `out`. It lacks departed nodes that are no longer
- * kept (VXC_DEPARTED_NODES_MAX). Returns the number of nodes examined. */
+/* Writes the list as of an earlier epoch to `out`, without departed nodes that were forgotten
+ * (VXC_DEPARTED_NODES_MAX). Returns the number of nodes examined. */
 size_t vxc_node_list_view_at(const struct vxc_node_list *space, uint64_t epoch,
                              struct vxc_buffer *out);
 

@@ -1,4 +1,4 @@
-/* The node registry: the nodes that the applications of a namespace register, in join order.
+/* The node registry: the application nodes of each namespace, in join order.
  *
  *   NODE_JOIN      session, key node id, value info (no bytes: none yet), name of a map to clear
  *                  when this is the first node → number epoch, found = it joined now; in format 1
@@ -13,14 +13,14 @@
  *                  (node id, info) in join order, number epoch
  *
  * The join order is the epoch at which each node joined. The epoch counts the joins and leaves of
- * the namespace and never falls. Events of format 1 contain the ordered list of node ids; in
+ * the namespace and never decreases. Events of format 1 contain the ordered list of node ids; in
  * format 2 it is rebuilt for the clients that need it (node_list.h).
  *
  * A session has at most one node. When a node id joins again under a new session while the old one
- * lives, the node moves to the new session. Its place, the epoch and the list stay as they are, so
- * nobody hears of a failure that did not happen; only changed info is an event. The end of the old
- * session then leaves the node alone. A node that leaves loses the session's registrations first,
- * each with its event, then its row.
+ * is live, the node moves to the new session. Its position, the epoch and the list are unchanged,
+ * so watchers see no false failure; only changed info causes an event. The end of the old session
+ * then does not affect the node. A node that leaves loses the session's registrations first, each
+ * with its event, then its row.
  *
  * Rows.  namespace(8) 'n' node id   order u64 | session u64 | joined ms u64 |
  *                                   flags u8 (1 has info) | node id (u32 length + bytes) |
@@ -39,11 +39,11 @@
 #include "fsm/state.h"
 #include "fsm/tenants/usage.h"
 
-/* The encoded list of node ids of one namespace: it must fit a reply or an event. */
+/* Limit on a namespace's encoded list of node ids, so that it fits in a reply or event. */
 #define NODE_VIEW_SIZE_MAX (4u * VXC_MIB)
-/* What a node says of itself (host, port, a little metadata). */
+/* Limit on a node's info (host, port, a little metadata). */
 #define NODE_INFO_SIZE_MAX VXC_NAME_SIZE_MAX
-/* Of a list asked for without limits: it fits a frame. */
+/* Page size for a query without limits; fits in a frame. */
 #define NODE_LIST_SIZE_MAX (8u * VXC_MIB)
 
 static_assert(NODE_VIEW_SIZE_MAX + NODE_INFO_SIZE_MAX < VXC_VALUE_SIZE_MAX,
@@ -51,7 +51,6 @@ static_assert(NODE_VIEW_SIZE_MAX + NODE_INFO_SIZE_MAX < VXC_VALUE_SIZE_MAX,
 
 enum { NODE_HAS_INFO = 1, EPOCH_KEY_SIZE = 8 + 1 };
 
-/* What a row says. */
 struct node_row {
     struct vxc_row_key key;
     uint64_t order;
@@ -118,7 +117,7 @@ static bool row_get(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice
     return true;
 }
 
-/* The row of a node that is in the list. False if it is marked. */
+/* Reads the row of the node at `position`. Returns false if it is marked. */
 static bool row_at(struct vxc_fsm *fsm, const struct vxc_node_list *space, size_t position,
                    struct node_row *row)
 {
@@ -197,7 +196,7 @@ static int epoch_decode(struct vxc_slice body, uint64_t *epoch, bool *after_expi
     return 0;
 }
 
-/* ---- birth and death ---- */
+/* ---- creation and teardown ---- */
 
 static int load_row(struct vxc_node_registry *set, struct vxc_slice key, struct vxc_slice body)
 {
@@ -296,7 +295,7 @@ static void notify(struct vxc_fsm *fsm, struct vxc_node_list *space, enum vxc_ev
     vxc_watch_notify(fsm, space->namespace_id, &event);
 }
 
-/* Takes the node entry of a session away. The slices of *row are kept in scratch. */
+/* Removes the session's node. row->node_id is copied to scratch memory. */
 static void leave(struct vxc_fsm *fsm, struct vxc_session *session, struct node_row *row)
 {
     uint64_t namespace_id = vxc_session_node_namespace(session);
@@ -321,7 +320,7 @@ void vxc_node_registry_disown(struct vxc_fsm *fsm, uint64_t id, struct vxc_slice
     struct vxc_session *session = vxc_session_find(fsm, id);
     struct node_row row;
 
-    (void)key; /* a session has one node entry, and knows which */
+    (void)key; /* a session has only one node */
     vxc_check(session != NULL);
     if (!row_get(fsm, vxc_session_node_namespace(session), vxc_session_node_id(session), &row) ||
         row.session != id) {
@@ -367,7 +366,6 @@ static int check_join(struct vxc_fsm *fsm, const struct vxc_command *command,
     return 0;
 }
 
-/* A node that has not joined yet. */
 static void join_new(struct vxc_fsm *fsm, const struct vxc_command *command,
                      struct vxc_session *session, struct node_row *row)
 {
@@ -392,7 +390,7 @@ static void join_new(struct vxc_fsm *fsm, const struct vxc_command *command,
     notify(fsm, space, VXC_EVENT_NODE_JOINED, row);
 }
 
-/* A node that joins again, under the same session or under another one that takes it over. */
+/* Rejoins a node, under the same session or one that takes it over. */
 static void join_again(struct vxc_fsm *fsm, const struct vxc_command *command,
                        struct vxc_session *session, struct node_row *row)
 {
@@ -428,7 +426,7 @@ static struct vxc_session *live_session(struct vxc_fsm *fsm, uint64_t id)
     return vxc_session_live(fsm, id) ? vxc_session_find(fsm, id) : NULL;
 }
 
-/* A marked node that is in the way of a join leaves ahead of its turn. */
+/* Removes now any marked node that would block the join. */
 static void settle_marked(struct vxc_fsm *fsm, const struct vxc_command *command)
 {
     struct node_row row;
@@ -463,7 +461,7 @@ static void apply_join(struct vxc_fsm *fsm, const struct vxc_command *command,
     if (!row_get(fsm, command->namespace_id, command->key, &row)) {
         const int64_t cost = vxc_usage_cost(command->key.size + command->value.size);
 
-        /* What is about to be destroyed must not keep the node out of a full namespace. */
+        /* Objects about to be destroyed must not keep the node out of a full namespace. */
         if (!destroys && !vxc_usage_admit(fsm, command->namespace_id, cost, result)) {
             return;
         }
@@ -495,8 +493,7 @@ static void apply_join(struct vxc_fsm *fsm, const struct vxc_command *command,
 
 /* ---- the other commands ---- */
 
-/* The session's own entry; false with *result set when it has none, or not that of the key given.
- */
+/* Finds the session's node. Returns false, with *result set, if it has none or the key differs. */
 static bool own_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
                       struct vxc_session **session, struct vxc_slice *node_id,
                       struct vxc_result *result)
@@ -531,7 +528,7 @@ static void apply_leave(struct vxc_fsm *fsm, const struct vxc_command *command,
 
     if (!own_entry(fsm, command, &session, &node_id, result)) {
         if (result->code == VXC_ENOTFOUND) {
-            *result = (struct vxc_result){0}; /* leaving twice is no error */
+            *result = (struct vxc_result){0}; /* leaving twice is not an error */
         }
         return;
     }
@@ -612,7 +609,8 @@ static void query_get(struct vxc_fsm *fsm, const struct vxc_command *query,
     }
 }
 
-/* First position behind the cursor (1, join order). */
+/* Finds the first position after the cursor (byte 1, join order). False if the cursor is
+ * malformed. */
 static bool list_position(const struct vxc_node_list *space, struct vxc_slice cursor,
                           size_t *position)
 {

@@ -1,17 +1,17 @@
-/* Registrations: who listens at which address of the event bus.
+/* Registrations: subscriptions of application nodes to event bus addresses.
  *
  *   REGISTRATION_ADD     session, name address, key node id, a seq, value data
  *                        → found = the list changed, number registrations of the address
- *   REGISTRATION_REMOVE  session, name address, key node id, a seq → found = it was there, number
+ *   REGISTRATION_REMOVE  session, name address, key node id, a seq → found = it existed, number
  *   REGISTRATION_RESYNC  session, value list of encoded ADD commands: afterwards the session has
  *                        exactly these → found = something changed, number its registrations
  *   REGISTRATION_GET     name address → found, number, value pairs (node id, seq u64 + data)
- *   REGISTRATION_LIST    key cursor, b limits → value pairs (address, its list as GET gives it)
+ *   REGISTRATION_LIST    key cursor, b limits → value pairs (address, its list, as from GET)
  *
- * A registration is named by (address, node id, seq). Whoever adds it last owns it: a node that
- * comes back under a new session takes its own over, so that the end of the old session does not
- * touch them. REMOVE takes it away whoever owns it. A command causes one event for each address
- * whose list it changes.
+ * A registration is identified by (address, node id, seq) and owned by the session that added it
+ * last. So a node that rejoins under a new session takes over its registrations, and they outlive
+ * the old session. REMOVE ignores ownership. A command causes one event for each address whose list
+ * it changes.
  *
  * The rows are described in address.h, and those of state format 1 in format1_registration.c.
  */
@@ -188,7 +188,7 @@ struct vxc_slice vxc_registration_view(struct vxc_fsm *fsm, uint64_t namespace_i
         vxc_table_scan_close(scan);
     }
     if (address.clash) {
-        address.count = 0; /* the row is another address's: this one has none */
+        address.count = 0; /* the row belongs to another address */
     }
     if (address.clash || fsm->format == VXC_FORMAT_LISTS) {
         (void)vxc_address_encode(&address, out);
@@ -205,8 +205,8 @@ static void query_get(struct vxc_fsm *fsm, const struct vxc_command *query,
     result->found = result->number != 0;
 }
 
-/* The cursor of a page is the address part of a header key. A client may also continue with one
- * from before the migration, which is the address as format 1 has it in keys. */
+/* A cursor is the address part of a header key. Cursors from before the migration, which hold the
+ * address as in format 1 keys, are also accepted. */
 bool vxc_registration_list_start(const struct vxc_command *query, struct vxc_row_key *prefix,
                                  struct vxc_row_key *from)
 {

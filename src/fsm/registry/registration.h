@@ -1,10 +1,10 @@
-/* What the files of the registrations share. */
+/* Declarations shared by the files that implement registrations. */
 #ifndef VXC_FSM_REGISTRY_REGISTRATION_H
 #define VXC_FSM_REGISTRY_REGISTRATION_H
 
 #include "fsm/registry/address.h"
 
-/* The registrations that a resync asks for, sorted by (name, node id, seq), each once. */
+/* The registrations that a resync requests, sorted by (name, node id, seq), without duplicates. */
 struct vxc_wanted {
     uint64_t namespace_id;
     uint64_t session;
@@ -17,11 +17,12 @@ struct vxc_wanted {
     size_t count;
 };
 
-/* Each returns 0, or a code with *text for people. */
+/* Each check returns 0, or an error code with a message in *text. */
 int vxc_registration_check_names(struct vxc_slice address, struct vxc_slice node_id,
                                  const char **text);
 int vxc_registration_check_clash(bool clash, const char **text);
-/* The session gets `more` registrations, and the list of the address then takes `size` bytes. */
+/* Checks that the session may add `more` registrations, and that an address's list may have `size`
+ * bytes. */
 int vxc_registration_check_limits(struct vxc_fsm *fsm, uint64_t session, uint64_t more, size_t size,
                                   const char **text);
 
@@ -33,8 +34,8 @@ void vxc_registration_resync(struct vxc_fsm *fsm, const struct vxc_command *comm
 struct vxc_slice vxc_registration_view(struct vxc_fsm *fsm, uint64_t namespace_id,
                                        struct vxc_slice name, struct vxc_buffer *out);
 
-/* The size of the list at the open address, which must be unchanged. It excludes the marked
- * registrations if they matter for whether `growth` more bytes fit. */
+/* The size of the list at the open address, which must be unchanged. Marked registrations are
+ * excluded if `growth` more bytes would otherwise not fit. */
 size_t vxc_registration_list_size(struct vxc_fsm *fsm, uint64_t namespace_id, size_t growth);
 
 #endif

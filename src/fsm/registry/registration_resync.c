@@ -1,9 +1,10 @@
-/* Resync: after a gap a node says what all its registrations are, and the rest follows in one
- * command. Nothing is written before it is known that every address can take what is wanted.
+/* Resync: one command replaces all registrations of a session with a given set. Nothing is written
+ * until every address has passed the limit checks.
  *
- * A request can name several hundred thousand registrations, so every phase is a task step. If
- * the session has many more than that, all are marked (marked_sessions.h) and the wanted ones
- * added. */
+ * A request can name several hundred thousand registrations, so every phase runs in task steps. If
+ * the session has too many surplus ones, all are marked (marked_sessions.h) and the wanted ones
+ * added.
+ */
 #include "fsm/memory.h"
 #include "fsm/registry/format1.h"
 #include "fsm/registry/registration.h"
@@ -14,28 +15,28 @@
 #include <stdlib.h>
 
 enum phase {
-    PARSE,        /* the request, into a heap */
-    SORT,         /* the heap */
-    CHECK,        /* each wanted address, by a dry run */
-    CHECK_USAGE,  /* credits the surplus until the growth fits the namespace's limit */
-    DROP_SURPLUS, /* addresses where nothing is wanted */
-    APPLY,        /* each wanted address */
+    PARSE, /* parses the request into a heap */
+    SORT,
+    CHECK,        /* dry run on each wanted address */
+    CHECK_USAGE,  /* subtracts unwanted registrations until the growth fits the namespace's limit */
+    DROP_SURPLUS, /* leaves the addresses where nothing is wanted */
+    APPLY,        /* updates each wanted address */
     DONE,
 };
 
-enum { COMPARISON_WORK = 8 }; /* units for a search or a heap operation */
+enum { COMPARISON_WORK = 8 }; /* work units per search or heap operation */
 
 struct resync {
     struct vxc_task task;
-    struct vxc_buffer request; /* what `wanted` borrows from */
+    struct vxc_buffer request; /* `wanted` points into this */
     struct vxc_slice unparsed;
     size_t announced; /* number of adds in the request */
     struct vxc_wanted wanted;
     enum phase phase;
-    size_t next; /* in wanted.adds; while sorting, the size of the heap */
+    size_t next; /* index in wanted.adds; while sorting, the heap size */
     struct vxc_owned_cursor owned;
-    uint64_t view_size; /* that the address being checked would get */
-    int64_t growth;     /* of the namespace's usage, as far as it has been checked */
+    uint64_t view_size; /* resulting list size of the address being checked */
+    int64_t growth;     /* growth of the namespace's usage, so far */
     bool marks;
     bool changed;
     int code;
@@ -206,7 +207,7 @@ static void open_wanted(struct vxc_fsm *fsm, struct resync *r, struct vxc_slice 
                        : 0;
     vxc_owned_open(&r->owned, r->wanted.session, VXC_OWNED_REGISTRATION,
                    vxc_row_key_slice(&edit->key));
-    /* A new address needs no scan, and a mark takes care of the unwanted ones. */
+    /* A new address needs no scan, nor does one whose unwanted registrations are marked. */
     r->owned.more = edit->count > 0 && (r->phase == CHECK || !r->marks);
 }
 
@@ -276,7 +277,8 @@ static void drop_surplus(struct vxc_fsm *fsm, struct resync *r)
     if (r->marks) {
         r->changed = vxc_session_registration_count(fsm, r->wanted.session) > 0;
         vxc_registrations_mark(fsm, r->wanted.session, 0);
-        fsm->reclaim.added += r->wanted.count; /* or repeated resyncs could outrun the removal */
+        /* otherwise repeated resyncs could outrun reclamation */
+        fsm->reclaim.added += r->wanted.count;
     }
     if (r->marks || !vxc_owned_next(fsm, &r->owned, &key)) {
         close_address(fsm, r);

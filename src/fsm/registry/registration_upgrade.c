@@ -1,9 +1,10 @@
 /* UPGRADE: migrates the state from format 1 to format 2. Each list becomes a header and one row per
  * registration, in the same order. Readers see no change, so there is no event. Event rows of
- * format 1 remain valid and are dropped in their turn.
+ * format 1 remain valid and are dropped as usual.
  *
- * The migration to format 6 moves the deadlines of lock waits. That to format 7 marks the deadlines
- * that earlier formats have left behind. */
+ * The migration to format 6 moves the deadlines of lock waits. The migration to format 7 marks the
+ * deadlines that earlier formats left behind.
+ */
 #include "fsm/registry/format1.h"
 
 #include "fsm/expiry/horizon.h"
@@ -12,13 +13,13 @@
 
 struct upgrade {
     struct vxc_task task;
-    struct vxc_address list;   /* being converted; its key is where the next scan starts */
-    size_t next;               /* of its items */
-    struct vxc_row_key waiter; /* the last one whose deadline was moved */
+    struct vxc_address list;   /* the list being converted; the next scan starts at its key */
+    size_t next;               /* index in list.items */
+    struct vxc_row_key waiter; /* the last waiter whose deadline was moved */
     uint8_t format;            /* the target; formats 3 to 5 change no existing row */
 };
 
-/* Loads the next row of format 1. Their keys start with a namespace id, whose first byte is 0. */
+/* Loads the next format 1 row. Such keys start with a namespace id, whose first byte is 0. */
 static bool open_next_list(struct vxc_fsm *fsm, struct upgrade *upgrade)
 {
     static const uint8_t prefix[] = {0};

@@ -6,7 +6,7 @@
 #include "fsm/registry/address.h"
 #include "fsm/sessions/internal.h"
 
-/* Events of history that one resume searches, about 1 ms: many sessions resume in one turn. */
+/* History events searched per resume: about 1 ms, as many sessions resume in one turn. */
 enum { SEARCH_STEPS_MAX = 4096 };
 
 struct judge {
@@ -34,7 +34,7 @@ static const char *forbidden_watch(struct vxc_fsm *fsm, struct vxc_session *sess
     return NULL;
 }
 
-/* `key` is that of a lock, or of a queue place. Without its row there is nothing to allow. */
+/* Checks the lock or waiter with row key `key`. A missing row is allowed. */
 static bool allows_lock(struct vxc_fsm *fsm, enum vxc_owned_kind kind, struct vxc_slice key,
                         const struct judge *judge, struct vxc_holding *holding)
 {
@@ -55,7 +55,7 @@ static bool allows_lock(struct vxc_fsm *fsm, enum vxc_owned_kind kind, struct vx
         return true;
     }
     holding->namespace_id = vxc_load_be64(key.data + 1);
-    holding->name = vxc_must_copy(lock.name); /* the judge reads other rows */
+    holding->name = vxc_must_copy(lock.name); /* copied because the callback reads other rows */
     allowed = judge->allows(judge->data, holding);
     vxc_slice_free(&holding->name);
     return allowed;

@@ -1,19 +1,20 @@
-/* What holds for the sessions between entries and while one is paused.
+/* Checks the session invariants, between log entries and while one is paused.
  *
  * Locks and waiters are rows, and reading the store would change the cache and the work count. So
  * the check starts from the rows that were modified since the last commit, and follows a reference
- * only if its target is in memory. */
+ * only if its target is in memory.
+ */
 #include "fsm/sessions/internal.h"
 
 #include "fsm/events/watch_internal.h"
 #include "fsm/objects/lock_row.h"
 #include "fsm/sessions/marked_sessions.h"
 
-enum { SESSION_ITEMS = 8 }; /* checking a session with its replies costs as much as so many rows */
+enum { SESSION_ITEMS = 8 }; /* cost of checking a session and its replies, in rows */
 
 /* ---- sessions ---- */
 
-/* A retry is answered from the window only if bisection finds its sequence. */
+/* The window must be sorted, because retries are found by binary search. */
 static void check_replies(const struct vxc_fsm *fsm, const struct vxc_reply_window *window)
 {
     uint64_t sequence = window->floor;
@@ -58,7 +59,7 @@ static void check_session(const struct vxc_fsm *fsm, const struct vxc_session *s
     vxc_check(session->opened_index <= fsm->applied_index + 1);
     vxc_check(session->legacy == (session->legacy_key.size != 0));
 
-    /* Without a mark, a session ends within one entry, so no commit contains a part of that. */
+    /* An unmarked session ends within one entry, so it is never committed half ended. */
     vxc_check(!session->ending || session->is_marked || fsm->entry.paused);
     vxc_check(!session->is_marked || vxc_marks_exist(fsm, VXC_MARK_SESSIONS));
     vxc_check(!session->expired || session->ending);
@@ -70,7 +71,7 @@ static void check_session(const struct vxc_fsm *fsm, const struct vxc_session *s
     check_replies(fsm, &session->replies);
 }
 
-/* A modified session that is not in this list would be lost at a restart. */
+/* A modified session missing from the dirty list would lose its changes at a restart. */
 static uint64_t count_dirty(const struct vxc_session_set *set)
 {
     const struct vxc_session *session;
@@ -137,7 +138,7 @@ static int peek_waiter(const struct vxc_fsm *fsm, struct vxc_slice key, struct v
     return rv == 0 && vxc_waiter_decode(key, body, waiter) != 0 ? VXC_EUNKNOWN : rv;
 }
 
-/* The end of a session finds what it must release through these rows. */
+/* An ending session finds the items to release through its 'o' rows. */
 static void check_owner(const struct vxc_fsm *fsm, uint64_t id, enum vxc_owned_kind kind,
                         struct vxc_slice key)
 {
@@ -157,7 +158,7 @@ static bool is_same(struct vxc_waiter_ref a, struct vxc_waiter_ref b)
     return a.session == b.session && a.ticket == b.ticket;
 }
 
-/* The waiter `ref` exists and directly follows `before`, which is none for the first. */
+/* Checks that the waiter `ref` exists and directly follows `before` (zero for the first waiter). */
 static void check_follows(const struct vxc_fsm *fsm, uint64_t lock_id, struct vxc_waiter_ref ref,
                           struct vxc_waiter_ref before, uint64_t order_min)
 {
@@ -256,7 +257,7 @@ void vxc_sessions_invariant(const struct vxc_fsm *fsm, uint64_t step)
     struct vxc_table_stats table;
 
     if (fsm->damage.code != 0 || vxc_table_error(fsm->table, NULL) != 0) {
-        return; /* corrupt input, for which the node is about to exit with its own message */
+        return; /* corrupt input; the node is about to report it and exit */
     }
     vxc_check(HASH_CNT(by_legacy, set->by_legacy) == fsm->stats.legacy_sessions);
     vxc_check(HASH_COUNT(fsm->watches->by_id) == fsm->stats.watches);

@@ -1,4 +1,4 @@
-/* While a session has a mark of its registrations, the 'o' row of a new one holds its version. */
+/* While a session's registrations are marked, the 'o' row of each new one stores its version. */
 #include "fsm/sessions/marked_sessions.h"
 
 #include "base/minmax.h"
@@ -38,7 +38,7 @@ static void hide(struct vxc_fsm *fsm, struct vxc_session *session, const struct 
 
 void vxc_sessions_load_marks(struct vxc_fsm *fsm)
 {
-    /* A session's own mark is older than one of all sessions, so it comes first. */
+    /* A session's own mark is older than a mark on all sessions, so it is applied first. */
     for (int of_all = 0; of_all <= 1; of_all++) {
         for (struct vxc_mark *mark = fsm->marks->by_key; mark != NULL; mark = mark->by_key.next) {
             if (mark->kind != VXC_MARK_SESSIONS ||
@@ -83,8 +83,8 @@ bool vxc_session_is_marked(const struct vxc_fsm *fsm, uint64_t id)
     return session != NULL && session->is_marked;
 }
 
-/* Releases the marked items among the next rows of what a session owns. The prefix of these rows
- * has `prefix_size` bytes. True if none follows. */
+/* Releases the marked items in the session's next batch of 'o' rows, whose key prefix has
+ * `prefix_size` bytes. Returns true after the last batch. */
 static bool release_batch(struct vxc_fsm *fsm, struct vxc_mark *mark, uint64_t session,
                           size_t prefix_size, uint64_t *items)
 {
@@ -169,7 +169,7 @@ bool vxc_registrations_reclaim(struct vxc_fsm *fsm, struct vxc_mark *mark, uint6
     const uint64_t session = vxc_load_be64(mark->subject.data);
 
     if (!vxc_session_live(fsm, session)) {
-        return true; /* its end has taken over */
+        return true; /* the ending session removes them itself */
     }
     if (!release_batch(fsm, mark, session, VXC_OWNED_HEAD_SIZE, items) && mark->rows > 0) {
         return false;

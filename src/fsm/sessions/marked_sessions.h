@@ -1,22 +1,24 @@
-/* Marks of the kinds SESSIONS and REGISTRATIONS (mark.h).
+/* Incremental removal of large sessions and registration sets, through the mark kinds SESSIONS and
+ * REGISTRATIONS (mark.h).
  *
- * A marked session has ended for its client and for all readers. It stays resident until all that
- * it owned is removed, which happens in the usual order and with the usual events. A command that
- * needs one of its locks, registrations or its node id removes that item ahead of its turn. */
+ * To its client and all readers, a marked session has ended. It stays in memory until its items are
+ * removed, in the usual order and with the usual events. A command that needs one of its locks,
+ * registrations or its node id removes that item early.
+ */
 #ifndef VXC_FSM_SESSIONS_MARKED_SESSIONS_H
 #define VXC_FSM_SESSIONS_MARKED_SESSIONS_H
 
 #include "fsm/expiry/mark.h"
 
-/* Applies the marks to the sessions, after those and their watches were loaded. */
+/* Applies the marks to the sessions. Call after loading sessions and watches. */
 void vxc_sessions_load_marks(struct vxc_fsm *fsm);
 
 /* Ends a session, or all if `id` is 0, with the event `type`. */
 void vxc_sessions_mark(struct vxc_fsm *fsm, uint64_t id, enum vxc_event_type type);
-/* Removes the registrations of a session; with VXC_MARK_LEAVES also its node entry. */
+/* Marks a session's registrations for removal; with VXC_MARK_LEAVES also its node entry. */
 void vxc_registrations_mark(struct vxc_fsm *fsm, uint64_t session, uint8_t flags);
 
-/* While this is false, so are the functions below. */
+/* If false, the *_is_marked() functions are false too. */
 static inline bool vxc_sessions_have_marks(const struct vxc_fsm *fsm)
 {
     return vxc_marks_exist(fsm, VXC_MARK_SESSIONS) || vxc_marks_exist(fsm, VXC_MARK_REGISTRATIONS);
@@ -27,10 +29,10 @@ bool vxc_node_is_marked(const struct vxc_fsm *fsm, uint64_t session);
 /* `key` is the row key of a registration that the session owns. */
 bool vxc_registration_is_marked(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice key);
 
-/* The mark of a live session's registrations, whose `rows` are exactly those that it covers. NULL
- * if there is none. */
+/* The mark on a live session's registrations, or NULL. Its `rows` is the exact number that it
+ * covers. */
 struct vxc_mark *vxc_registrations_find_mark(const struct vxc_fsm *fsm, uint64_t session);
-/* Removes the marked ones from an encoded list of node ids (node_registry.c). */
+/* Removes marked nodes from an encoded list of node ids (node_registry.c). */
 void vxc_nodes_omit_marked(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_buffer *list);
 /* Removes the session's node entry now if it is marked. */
 void vxc_node_settle(struct vxc_fsm *fsm, uint64_t session);

@@ -1,4 +1,4 @@
-/* What a session owns: the list of it, and taking it all away. */
+/* Tracks the items that a session owns, and releases them. */
 #include "fsm/sessions/internal.h"
 
 #include "base/minmax.h"
@@ -19,7 +19,7 @@ void vxc_session_owned_key(struct vxc_row_key *row, uint64_t session, enum vxc_o
     }
 }
 
-/* The count of fsm->stats that a kind of thing is part of. */
+/* The counter in fsm->stats for this kind of item, or NULL. */
 static uint64_t *stat_of(struct vxc_fsm *fsm, enum vxc_owned_kind kind)
 {
     switch (kind) {
@@ -226,7 +226,7 @@ struct release {
     struct vxc_task task;
     uint64_t session;
     unsigned kinds;
-    unsigned kind; /* being released; 0 before the first */
+    unsigned kind; /* the kind being released; 0 before the first */
     struct vxc_owned_cursor cursor;
     vxc_released_cb *done;
     uint64_t argument;

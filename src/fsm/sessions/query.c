@@ -1,4 +1,5 @@
-/* Looking at sessions: for the primary's lease keeping, and for people. The forms are in session.c.
+/* Session queries, for the primary's lease tracking and for operators. session.c describes the
+ * formats.
  */
 #include "fsm/sessions/internal.h"
 
@@ -114,7 +115,7 @@ static void query_get(struct vxc_fsm *fsm, const struct vxc_command *query,
     }
 }
 
-/* A cursor of our pages is the byte 1 and the id last given. */
+/* A cursor is the byte 1 and the last id returned. */
 static bool cursor_id(struct vxc_slice cursor, uint64_t *id)
 {
     if (cursor.data == NULL) {

@@ -9,14 +9,14 @@
 enum {
     SLOT_SIZE = 128, /* two cache lines */
     SLOTS_FIRST = 8,
-    SLOTS_KEPT = 64, /* a ring this small is not given back */
+    SLOTS_KEPT = 64, /* a ring this small is not shrunk */
 };
 
 enum {
     SLOT_FOUND = 1,
     SLOT_VALUE = 2, /* value.data was not NULL */
     SLOT_NEXT = 4,
-    SLOT_BLOCK = 8, /* value and cursor are in a block of their own */
+    SLOT_BLOCK = 8, /* value and cursor are on the heap */
 };
 
 static_assert(sizeof(struct vxc_reply_slot) <= SLOT_SIZE + 8, "a slot stays small");
@@ -109,7 +109,7 @@ static void resize(struct vxc_reply_window *window, uint32_t capacity)
     window->head = 0;
 }
 
-/* Position of the first sequence ≥ the one given; count when there is none. */
+/* Position of the first slot at or above `sequence`; `count` if none. */
 static uint32_t lower_bound(const struct vxc_reply_window *window, uint64_t sequence)
 {
     uint32_t low = 0;
@@ -156,7 +156,7 @@ static void forget(struct vxc_reply_window *window, uint64_t floor)
     }
 }
 
-/* Adds at the end, or for a sequence that overtook others moves those above it up by one. */
+/* Inserts a result in sequence order. */
 static void insert(struct vxc_reply_window *window, uint64_t sequence, uint16_t op,
                    const struct vxc_result *result)
 {
@@ -175,7 +175,7 @@ static void insert(struct vxc_reply_window *window, uint64_t sequence, uint16_t 
     window->count++;
 }
 
-/* ---- work ---- */
+/* ---- operations ---- */
 
 void vxc_reply_window_deinit(struct vxc_reply_window *window)
 {

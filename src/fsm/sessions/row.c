@@ -1,4 +1,4 @@
-/* Rows of the sessions.
+/* Encodes and loads the session rows.
  *
  *   's' session(8)   lease: opened index u64 | namespace u64 | timeout ms u32 |
  *                    flags u8 (1 legacy, 2 user, 4 withdrawn, 8 process) | secret (16) |
@@ -8,9 +8,9 @@
  *                    withdrawn index u64, if flagged | process, if flagged (u32 length + bytes)
  *   'r' session(8)   reply window (reply.h)
  *   'o' session(8) kind(1) key
- *                    empty: it owns the row of that key
+ *                    empty: the session owns the row with that key
  *
- * Leases and windows are resident and written back, once however often they changed, by a flush.
+ * Leases and reply windows stay in memory; a flush writes the changed ones.
  */
 #include "fsm/sessions/internal.h"
 
@@ -21,7 +21,7 @@
 
 enum { LEASE_LEGACY = 1, LEASE_USER = 2, LEASE_WITHDRAWN = 4, LEASE_PROCESS = 8 };
 
-/* ---- keys and marks ---- */
+/* ---- keys and dirty flags ---- */
 
 void vxc_session_row_key(struct vxc_row_key *key, uint8_t kind, uint64_t id)
 {

@@ -1,6 +1,6 @@
-/* Sessions: replicated leases, and the gate that makes a command take effect once.
+/* Sessions: replicated leases, and exactly-once execution of commands.
  *
- * All leases are resident, found by id and, for legacy clients, by (namespace, node id).
+ * All leases stay in memory, indexed by id and, for legacy clients, by (namespace, node id).
  *
  *   SESSION_OPEN    value secret (16 bytes), a timeout ms, name client name, expect its user
  *                   (ignored before format 3); key its process (ignored before format 7), or
@@ -8,8 +8,8 @@
  *                   → token session id, number timeout ms,
  *                   found = it was open already
  *   SESSION_CLOSE   session → found
- *   SESSION_EXPIRE  a session id, b guard → found; a guard other than 0 is a log index: a session
- *                   that had a remembered command carried out above it lives on (found = false).
+ *   SESSION_EXPIRE  a session id, b guard → found; a nonzero guard is a log index: a session
+ *                   with a remembered command after it does not expire (found = false).
  *                   From format 6, the flags WITHDRAW and SPARE_HOLDER can restrict it to the
  *                   session's registrations (found = false)
  *   SESSION_GET     a session id → found, value a session record
@@ -20,11 +20,11 @@
  *                   registrations u64 | watches u64 | node id | client name | process
  *                   (u32 length + bytes each); the secret is never shown
  *
- * The end of a session is one command: it takes away, in this order, registrations (with their
- * events), locks held (granted to the next in the queue), queue places, watches, the node entry
- * (its node-left event last), and then the lease. While that runs the session is not live: it is
- * granted nothing and told nothing but, at last, that it has ended. From format 7 on, a session
- * that owns too much for one log entry is marked instead (marked_sessions.h).
+ * One command ends a session. It removes, in this order, registrations (with their events), locks
+ * held (granted to the next in the queue), lock requests, watches, the node entry (its node-left
+ * event last), and then the lease. Meanwhile the session is not live: it gets no locks, and no
+ * event except the final one. From format 7 on, a session that owns too much for one log entry is
+ * marked instead (marked_sessions.h).
  */
 #include "fsm/sessions/internal.h"
 
@@ -34,11 +34,10 @@
 #include "fsm/task.h"
 #include "fsm/tenants/usage.h"
 
-/* Names and node ids of all sessions together: they stay resident, so they need a bound of their
- * own. */
+/* Limit on the total size of session names and node ids, because they stay in memory. */
 #define SESSION_NAME_BYTES_MAX (256ull * VXC_MIB)
 
-/* ---- finding ---- */
+/* ---- lookup ---- */
 
 struct vxc_session *vxc_session_lookup(const struct vxc_session_set *set, uint64_t id)
 {
@@ -133,7 +132,7 @@ uint64_t vxc_fsm_legacy_session(struct vxc_fsm *fsm, uint64_t namespace_id,
     return session == NULL ? 0 : session->id;
 }
 
-/* ---- birth and death ---- */
+/* ---- creation and teardown ---- */
 
 static uint64_t resident_name_bytes(const struct vxc_session *session)
 {
@@ -274,8 +273,8 @@ int vxc_session_admit(struct vxc_fsm *fsm, const struct vxc_command *command,
     const bool awaited_restart = replies->awaits_restart;
 
     rv = vxc_reply_window_admit(replies, command->sequence, command->floor, command->op, result);
-    /* Only this request can raise the floor. If later ones had filled the window while it awaited a
-     * retry, it would be refused forever. */
+    /* Only this request can raise the floor. If later ones filled the window before its retry, it
+     * would be refused forever. */
     if (rv == VXC_EBUSY && fsm->format != VXC_FORMAT_LISTS &&
         command->sequence == replies->floor + 1) {
         rv = 0;
@@ -298,7 +297,7 @@ void vxc_session_remember(struct vxc_fsm *fsm, const struct vxc_command *command
     struct vxc_session *session = vxc_session_find_open(fsm, command->session);
 
     if (session == NULL) {
-        return; /* it was this very command that ended it */
+        return; /* this command ended the session */
     }
     vxc_reply_window_remember(&session->replies, command->sequence, fsm->index, command->op,
                               result);
@@ -428,7 +427,7 @@ static void end_session(struct vxc_fsm *fsm, struct vxc_session *session, enum v
 
 struct expiry {
     struct vxc_task task;
-    struct vxc_task *release; /* of the first session that is left; NULL between sessions */
+    struct vxc_task *release; /* releases the first remaining session; NULL between sessions */
 };
 
 static bool expiry_step(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_result *result)

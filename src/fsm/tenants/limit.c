@@ -1,15 +1,14 @@
-/* Tenant limits.
+/* Commands:
  *
- *   LIMIT_SET   a resource, name of the namespace or user, b limit (0 removes it), key a user name
- *               that is valid without a row → number the current usage; found = the namespace or
- *               user existed before, or for a removal, the limit did
- *   LIMIT_LIST  key cursor, b limits → pairs (name, record)
+ *   LIMIT_SET   a = resource, name = namespace or user, b = limit (0 removes it), key = a user that
+ *               needs no row -> number = usage; found = the subject (for a removal, limit) existed
+ *   LIMIT_LIST  key = cursor, b = limits -> pairs (name, record)
  *
  * Rows.  'l' resource(1) namespace(8)   resource u8 | limit u64 | used u64 | TTL writes u64 | name
  *        'l' resource(1) user name      the same, with used and TTL writes 0
  *
- * All limits are resident. A namespace's usage is written back by a flush. A user's sessions are
- * counted as they are loaded.
+ * All limits are kept in memory. A flush writes namespace usage back. A user's sessions are counted
+ * as they are loaded.
  */
 #include "fsm/expiry/deadline.h"
 #include "fsm/expiry/expired.h"
@@ -38,9 +37,9 @@ const char vxc_text_user_sessions[] = "the user has reached its session limit: c
                                       "raise the limit with vxc limit set user-sessions";
 
 struct limit {
-    struct vxc_limit_view view; /* its name is owned */
-    uint64_t ttl_writes;        /* in the namespace since the limit was first set */
-    struct vxc_slice key;       /* of its row; owned */
+    struct vxc_limit_view view; /* owns view.name */
+    uint64_t ttl_writes;        /* TTLs added in the namespace since the limit was set */
+    struct vxc_slice key;       /* row key; owned */
     bool dirty;
     LIST_ENTRY(limit) of_dirty;
     UT_hash_handle by_key;
@@ -49,9 +48,9 @@ struct limit {
 struct vxc_limits {
     struct limit *by_key;
     LIST_HEAD(, limit) dirty;
-    bool has_recent; /* the last lookup of a namespace is still valid */
+    bool has_recent; /* whether the cached namespace lookup below is valid */
     uint64_t recent_id;
-    struct limit *recent; /* NULL: it has no limit */
+    struct limit *recent; /* NULL if recent_id has no limit */
 };
 
 const char *vxc_resource_name(uint64_t resource)
@@ -143,7 +142,7 @@ static void write_row(struct vxc_fsm *fsm, struct limit *limit)
     mark_clean(limit);
 }
 
-/* ---- resident limits ---- */
+/* ---- in-memory limits ---- */
 
 static struct limit *find(const struct vxc_fsm *fsm, struct vxc_slice key)
 {
@@ -252,7 +251,7 @@ void vxc_limits_flush(struct vxc_fsm *fsm)
 
 /* ---- usage ---- */
 
-/* The stored usage includes expired entries. This excludes those that are counted. */
+/* Returns the limit's view, with the expired entries counted so far subtracted from its usage. */
 static struct vxc_limit_view visible(const struct vxc_fsm *fsm, const struct limit *limit)
 {
     struct vxc_limit_view view = limit->view;
@@ -301,8 +300,8 @@ bool vxc_usage_may_exceed(struct vxc_fsm *fsm, uint64_t namespace_id, uint64_t s
            limit.used + USAGE_PER_BYTE_MAX * (size + VXC_USAGE_ITEM_BYTES) > limit.limit;
 }
 
-/* Before format 7, nothing else removes the deadlines of a cleared map, which count for no
- * namespace. Writing and clearing in turn would then grow the state past any limit. */
+/* Sweeps obsolete deadlines before format 7. They count against no namespace, so alternating writes
+ * and clears could otherwise grow the state past any limit. */
 void vxc_limit_note_ttl(struct vxc_fsm *fsm, uint64_t namespace_id)
 {
     struct limit *limit = find_namespace(fsm, namespace_id);
@@ -338,12 +337,12 @@ static bool drop(struct vxc_fsm *fsm, struct limit *limit)
 
 void vxc_limits_drop_namespace(struct vxc_fsm *fsm, uint64_t namespace_id)
 {
-    (void)drop(fsm, find_namespace(fsm, namespace_id)); /* it may have none */
+    (void)drop(fsm, find_namespace(fsm, namespace_id));
 }
 
 void vxc_limits_drop_user(struct vxc_fsm *fsm, struct vxc_slice user)
 {
-    (void)drop(fsm, find_user(fsm, VXC_RESOURCE_USER_CONNECTIONS, user)); /* it may have none */
+    (void)drop(fsm, find_user(fsm, VXC_RESOURCE_USER_CONNECTIONS, user));
     (void)drop(fsm, find_user(fsm, VXC_RESOURCE_USER_SESSIONS, user));
 }
 
@@ -368,8 +367,8 @@ static bool may_add(const struct vxc_fsm *fsm, struct vxc_result *result)
 struct measure {
     struct vxc_task task;
     struct vxc_usage_scan scan;
-    struct vxc_limit_view view; /* its name is owned */
-    bool existed;               /* the namespace, before this command */
+    struct vxc_limit_view view; /* owns view.name */
+    bool existed;               /* the namespace existed before this command */
 };
 
 static bool measure_step(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_result *result)
@@ -528,7 +527,7 @@ void vxc_fsm_each_limit(struct vxc_fsm *fsm,
     }
 }
 
-/* The row gives the order; the resident limit has the current usage. */
+/* The rows only give the order; the in-memory limit has the current usage. */
 static bool read_row(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_slice body,
                      struct vxc_buffer *work, struct vxc_page_row *row)
 {

@@ -1,4 +1,4 @@
-/* Tenant limits: optional bounds on a namespace's bytes and on a user's connections and sessions.
+/* Tenant limits: optional caps on a namespace's bytes and on a user's connections and sessions.
  *
  * Limits are replicated state (format 3). Bytes and sessions are enforced when a command is
  * applied, so every member decides alike. Connections are enforced by each node's gateway.
@@ -29,14 +29,14 @@ enum vxc_resource {
 /* NULL for an unknown number. */
 const char *vxc_resource_name(uint64_t resource);
 
-/* The text of a result that a limit rejected with VXC_ELIMIT. Results have static texts, so the
- * gateway recognizes these by their address and adds the name and the figures. */
+/* Error texts for VXC_ELIMIT. The gateway recognizes them by pointer, and adds the name, limit and
+ * usage. */
 extern const char vxc_text_namespace_bytes[];
 extern const char vxc_text_user_sessions[];
 
 struct vxc_limit_view {
     enum vxc_resource resource;
-    struct vxc_slice name; /* of the namespace or user; borrowed until the next apply */
+    struct vxc_slice name; /* namespace or user name; borrowed until the next apply */
     uint64_t limit;
     uint64_t used; /* 0 for connections, which the state does not count */
 };
@@ -50,8 +50,7 @@ bool vxc_fsm_user_limit(struct vxc_fsm *fsm, enum vxc_resource resource, struct 
 void vxc_fsm_each_limit(struct vxc_fsm *fsm,
                         void (*each)(void *data, const struct vxc_limit_view *view), void *data);
 
-/* Decodes the second item of a LIMIT_LIST pair. The name borrows from it. False: it is malformed.
- */
+/* Decodes the second item of a LIMIT_LIST pair; the name borrows from it. False if malformed. */
 bool vxc_limit_decode(struct vxc_slice record, struct vxc_limit_view *view);
 
 #endif

@@ -7,7 +7,7 @@
 enum {
     ROWS_PER_STEP = 256, /* amortizes opening a scan */
     NO_TAG = -1,         /* keys start with the namespace id */
-    ALL_ROWS = -2,       /* keys do not contain it */
+    ALL_ROWS = -2,       /* keys contain no namespace id */
 };
 
 static const struct source {

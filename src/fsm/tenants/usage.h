@@ -1,4 +1,4 @@
-/* Usage of the limits in limit.h, for the modules of the state machine.
+/* Tracks usage against the tenant limits (limit.h), for the state machine's modules.
  *
  * The usage of a namespace is the sum of vxc_usage_cost() over its items. It is tracked only while
  * the namespace has a limit: setting one measures the existing rows, and from then on each module
@@ -28,7 +28,8 @@ static inline int64_t vxc_usage_cost(uint64_t size)
 
 /* ---- limit.c ---- */
 
-int vxc_limits_create(struct vxc_fsm *fsm, struct vxc_error *err); /* before the sessions */
+/* call before vxc_sessions_create() */
+int vxc_limits_create(struct vxc_fsm *fsm, struct vxc_error *err);
 void vxc_limits_free(struct vxc_fsm *fsm);
 void vxc_limits_flush(struct vxc_fsm *fsm); /* writes changed usage back */
 void vxc_limit_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
@@ -38,13 +39,13 @@ void vxc_limit_query(struct vxc_fsm *fsm, const struct vxc_command *query,
 void vxc_limits_drop_namespace(struct vxc_fsm *fsm, uint64_t namespace_id);
 void vxc_limits_drop_user(struct vxc_fsm *fsm, struct vxc_slice user);
 
-/* A session of this user was opened or loaded (1), or has ended (-1). */
+/* Records that a session of this user was opened or loaded (1), or has ended (-1). */
 void vxc_limit_count_session(struct vxc_fsm *fsm, struct vxc_slice user, int change);
 
 /* Whether commands of `size` bytes could take the namespace past its limit. */
 bool vxc_usage_may_exceed(struct vxc_fsm *fsm, uint64_t namespace_id, uint64_t size);
 
-/* The slow paths of the functions below. */
+/* Slow paths of the inline vxc_usage functions below. */
 bool vxc_limit_has_room(struct vxc_fsm *fsm, uint64_t namespace_id, uint64_t growth);
 void vxc_limit_move(struct vxc_fsm *fsm, uint64_t namespace_id, int64_t bytes);
 void vxc_limit_note_ttl(struct vxc_fsm *fsm, uint64_t namespace_id);
@@ -56,7 +57,7 @@ static inline bool vxc_usage_fits(struct vxc_fsm *fsm, uint64_t namespace_id, in
            vxc_limit_has_room(fsm, namespace_id, (uint64_t)growth);
 }
 
-/* The same; when it returns false, *result is the error. */
+/* Like vxc_usage_fits(), but fails *result if the growth does not fit. */
 static inline bool vxc_usage_admit(struct vxc_fsm *fsm, uint64_t namespace_id, int64_t growth,
                                    struct vxc_result *result)
 {
@@ -74,7 +75,7 @@ static inline void vxc_usage_move(struct vxc_fsm *fsm, uint64_t namespace_id, in
     }
 }
 
-/* A map entry was given a time to live. Invalidates pointers to objects. */
+/* Call after a map entry gets a TTL. Invalidates object pointers. */
 static inline void vxc_usage_note_ttl(struct vxc_fsm *fsm, uint64_t namespace_id)
 {
     if (fsm->limited_namespaces != 0) {
@@ -86,9 +87,9 @@ static inline void vxc_usage_note_ttl(struct vxc_fsm *fsm, uint64_t namespace_id
 
 struct vxc_usage_scan {
     uint64_t namespace_id;
-    uint64_t bytes; /* so far */
+    uint64_t bytes; /* usage measured so far */
 
-    /* private; zero at first */
+    /* private; initialize to zero */
     unsigned source;
     struct vxc_row_key last;
 };
@@ -96,13 +97,13 @@ struct vxc_usage_scan {
 /* Reads a bounded number of rows. True when scan->bytes is complete. */
 bool vxc_usage_scan_step(struct vxc_fsm *fsm, struct vxc_usage_scan *scan);
 
-/* What a row contributes to the namespace, by the module that owns the row; -1: it is malformed. */
+/* Returns a row's share of the namespace usage, or -1 if it is malformed. */
 typedef int64_t vxc_row_usage_cb(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice key,
                                  struct vxc_slice body);
 vxc_row_usage_cb vxc_object_row_usage; /* a row of `names`, with all elements */
 vxc_row_usage_cb vxc_counter_row_usage;
-vxc_row_usage_cb vxc_lock_row_usage;    /* with its waiters */
-vxc_row_usage_cb vxc_address_row_usage; /* a header counts for all its registrations */
+vxc_row_usage_cb vxc_lock_row_usage;    /* includes its waiters */
+vxc_row_usage_cb vxc_address_row_usage; /* an address header includes all its registrations */
 vxc_row_usage_cb vxc_node_row_usage;
 vxc_row_usage_cb vxc_watch_row_usage;
 

@@ -1,12 +1,12 @@
-/* Users.
+/* Commands:
  *
- *   USER_SET     name, a enum vxc_user_set_flags, value three lists (user.h), b guard: unless 0,
- *                the index of the user's last change → found = it is new
- *   USER_REMOVE  name → found = there was one
- *   USER_LIST    key cursor, b limits → pairs (name, body of the row), in the order of names
+ *   USER_SET     name, a = enum vxc_user_set_flags, value = three lists (user.h), b = guard: unless
+ *                0, the index of the user's last change -> found = created
+ *   USER_REMOVE  name -> found = it existed
+ *   USER_LIST    key = cursor, b = limits -> pairs (name, row body), sorted by name
  *
  * Rows.  'u' name          index u64 of its last change | grants | tokens | certificates (`bytes`)
- *        'c' certificate   name of the user; of a retired name a zero byte, then its last user
+ *        'c' certificate   user name; if retired, a zero byte, then its last user
  *
  * In format 3 a name is retired when its user is removed or drops it. Otherwise its certificate
  * could become another identity with more permissions.
@@ -23,7 +23,7 @@ enum { USER_TAG = 'u', CERTIFICATE_TAG = 'c', ITEM_HEAD_SIZE = 4 };
 
 struct vxc_users {
     uint32_t count;
-    uint64_t changes; /* of this process */
+    uint64_t changes; /* applied by this process */
 };
 
 /* ---- names and grants ---- */
@@ -76,14 +76,15 @@ int vxc_grant_decode(struct vxc_slice item, struct vxc_grant *grant)
     if (!vxc_reader_at_end(&reader) || level < VXC_LEVEL_READ || level > VXC_LEVEL_MONITOR) {
         return VXC_EINVAL;
     }
-    /* operator and monitor are cluster-wide, and sessions have no names to begin with a prefix */
+    /* Operator and monitor are cluster-wide. Admin allows no prefix, because sessions have no
+     * names. */
     return (level >= VXC_LEVEL_OPERATOR && !vxc_grant_is_of_all(grant)) ||
                    (level >= VXC_LEVEL_ADMIN && grant->prefix.size > 0)
                ? VXC_EINVAL
                : 0;
 }
 
-/* ---- the lists of a user ---- */
+/* ---- user lists ---- */
 
 int vxc_user_lists_encode(const struct vxc_user_lists *lists, struct vxc_buffer *out)
 {
@@ -135,7 +136,7 @@ static void row_key_of(uint8_t tag, struct vxc_slice name, struct vxc_row_key *k
 {
     vxc_row_key_begin(key);
     vxc_row_key_u8(key, tag);
-    vxc_row_key_user(key, name); /* as it is: names are short */
+    vxc_row_key_user(key, name); /* never hashed: names are short */
 }
 
 static bool row_decode(struct vxc_slice body, struct vxc_user_view *view)
@@ -182,7 +183,7 @@ struct vxc_name_owner vxc_fsm_name_owner(struct vxc_fsm *fsm, struct vxc_slice c
                : (struct vxc_name_owner){body, false};
 }
 
-/* ---- birth and death ---- */
+/* ---- creation and teardown ---- */
 
 int vxc_users_create(struct vxc_fsm *fsm, struct vxc_error *err)
 {
@@ -238,7 +239,7 @@ uint64_t vxc_fsm_user_changes(const struct vxc_fsm *fsm)
 
 /* ---- changes ---- */
 
-/* The newest tokens of both lists. */
+/* Concatenates both lists, keeping the newest VXC_USER_TOKENS_MAX tokens. */
 static void join_tokens(struct vxc_slice young, struct vxc_slice old, struct vxc_buffer *out)
 {
     const struct vxc_slice lists[] = {young, old};
@@ -249,7 +250,7 @@ static void join_tokens(struct vxc_slice young, struct vxc_slice old, struct vxc
         struct vxc_slice rest, item;
         uint32_t count;
 
-        vxc_must(vxc_list_read_head(lists[i], &count, &rest)); /* both were looked at */
+        vxc_must(vxc_list_read_head(lists[i], &count, &rest)); /* both are validated */
         for (; count > 0 && kept < VXC_USER_TOKENS_MAX; count--, kept++) {
             vxc_must(vxc_list_next(&rest, &item));
             vxc_must(vxc_buffer_put_bytes(out, item));
@@ -258,7 +259,7 @@ static void join_tokens(struct vxc_slice young, struct vxc_slice old, struct vxc
     vxc_store_u32(out->data, kept);
 }
 
-/* Does another user have one of these names? */
+/* Whether another user owns any of these certificate names. */
 static bool is_taken(struct vxc_fsm *fsm, struct vxc_slice name, struct vxc_slice certificates)
 {
     struct vxc_slice rest, item;
@@ -277,7 +278,7 @@ static bool is_taken(struct vxc_fsm *fsm, struct vxc_slice name, struct vxc_slic
     return false;
 }
 
-/* A user of size 0 deletes the row. */
+/* An empty owner.user deletes the row. */
 static void set_owner(struct vxc_fsm *fsm, struct vxc_slice certificate,
                       struct vxc_name_owner owner)
 {
@@ -293,7 +294,7 @@ static void set_owner(struct vxc_fsm *fsm, struct vxc_slice certificate,
     }
 }
 
-/* The list is not in a row: changing one moves others. */
+/* `certificates` must not point into a row, because writes invalidate row slices. */
 static void give_certificates(struct vxc_fsm *fsm, struct vxc_slice certificates,
                               struct vxc_name_owner owner)
 {
@@ -307,7 +308,7 @@ static void give_certificates(struct vxc_fsm *fsm, struct vxc_slice certificates
     }
 }
 
-/* The owner of a name that this user no longer has. */
+/* The owner to record for a name that `user` gives up. */
 static struct vxc_name_owner former(const struct vxc_fsm *fsm, struct vxc_slice user)
 {
     return fsm->format < VXC_FORMAT_ACCESS || vxc_user_is_refusal(user)
@@ -315,7 +316,7 @@ static struct vxc_name_owner former(const struct vxc_fsm *fsm, struct vxc_slice 
                : (struct vxc_name_owner){user, true};
 }
 
-/* Those of a user's row. */
+/* Retires or deletes the certificate names of a stored user. */
 static void take_certificates(struct vxc_fsm *fsm, struct vxc_slice name,
                               const struct vxc_user_view *user)
 {
@@ -385,7 +386,8 @@ bool vxc_user_set_needs_format_3(const struct vxc_command *command)
                         vxc_user_name_is_valid));
 }
 
-/* A primary of an earlier release proposes any lists, so they must fail here with its code. */
+/* An older primary proposes lists that need format 3 without checking. They must fail with the same
+ * code as in that release. */
 static int check_lists(const struct vxc_fsm *fsm, const struct vxc_command *command,
                        struct vxc_user_lists *lists, struct vxc_result *result)
 {
@@ -400,7 +402,7 @@ static int check_lists(const struct vxc_fsm *fsm, const struct vxc_command *comm
     return result->code;
 }
 
-/* May it be what is wanted? `body` is the whole row. */
+/* Whether the update is allowed; `size` is that of the new row. If not, *result is the error. */
 static bool may_become(struct vxc_fsm *fsm, const struct vxc_command *command, bool known,
                        const struct vxc_user_lists *wanted, size_t size, struct vxc_result *result)
 {
@@ -455,7 +457,7 @@ static void apply_set(struct vxc_fsm *fsm, const struct vxc_command *command,
         struct vxc_user_view view;
         struct vxc_name_owner own;
 
-        (void)row_decode(vxc_buffer_slice(&body), &view); /* borrows from the body alone */
+        (void)row_decode(vxc_buffer_slice(&body), &view); /* the view borrows only from `body` */
         take_certificates(fsm, command->name, &old);
         own = vxc_fsm_name_owner(fsm, command->name);
         if (own.is_retired && (!known || vxc_slice_equal(own.user, command->name))) {
@@ -564,7 +566,7 @@ static void describe_lists(const struct vxc_user_lists *lists, struct vxc_json *
     uint32_t count = 0;
 
     describe_grants(lists->grants, json);
-    (void)vxc_list_read_head(lists->tokens, &count, &rest); /* 0 when it cannot be read */
+    (void)vxc_list_read_head(lists->tokens, &count, &rest); /* count stays 0 if malformed */
     vxc_json_u64(json, "tokens", count);
     vxc_json_array_open(json, "certificates");
     if (vxc_list_read_head(lists->certificates, &count, &rest) != 0) {
@@ -583,7 +585,7 @@ int vxc_user_describe_row(struct vxc_slice key, struct vxc_slice body, struct vx
     struct vxc_user_view view;
 
     if (key.data[0] == CERTIFICATE_TAG) {
-        return VXC_ENOTFOUND; /* the user's row says it too */
+        return VXC_ENOTFOUND; /* the user's row shows these names */
     }
     if (key.data[0] != USER_TAG || !row_decode(body, &view)) {
         return VXC_ECORRUPT;

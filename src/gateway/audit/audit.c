@@ -10,18 +10,19 @@
 #include <string.h>
 
 enum {
-    WHAT_SIZE = 32,           /* bytes: more than the name of any request */
-    DETAILS_SIZE = 1150,      /* bytes that a log line has left besides two user names */
-    GRANT_NAME_SIZE_MAX = 128 /* bytes of a namespace or prefix: one escaped grant fits into that */
+    WHAT_SIZE = 32,      /* bytes; fits any request name */
+    DETAILS_SIZE = 1150, /* bytes left in a log line after two user names */
+    /* bytes logged of a namespace or prefix, so that a grant fits in a line */
+    GRANT_NAME_SIZE_MAX = 128
 };
 
-enum branch { ALWAYS, THEN, ELSE, DESTROYED /* a join destroyed ephemeral objects */ };
+enum branch { ALWAYS, THEN, ELSE, DESTROYED /* only if a join destroyed ephemeral objects */ };
 
 struct line {
     struct line *next;
     enum branch branch;
     char what[WHAT_SIZE];
-    const char *details; /* further fields, each behind a space; in `name`'s allocation */
+    const char *details; /* more fields, each after a space; shares `name`'s allocation */
     char name[];
 };
 
@@ -30,9 +31,9 @@ struct vxc_audit_record {
     char *user;
     char *address;
     const char *source; /* static; NULL = a client */
-    uint64_t member;    /* replaces the name; 0 = it does not */
+    uint64_t member;    /* if nonzero, logged instead of the name */
     bool has_namespace;
-    bool has_cursor; /* of a prune */
+    bool has_cursor; /* a prune request had a cursor */
     char space[VXC_AUDIT_TEXT_SIZE];
 };
 
@@ -91,7 +92,8 @@ static int add_line(struct vxc_audit_record *record, enum branch branch, const c
         return VXC_ENOMEM;
     }
     *line = (struct line){.branch = branch};
-    for (size_t i = 0; what[i] != '\0' && i < WHAT_SIZE - 1; i++) { /* "map clear" is map_clear */
+    for (size_t i = 0; what[i] != '\0' && i < WHAT_SIZE - 1; i++) {
+        /* "map clear" becomes map_clear */
         line->what[i] = what[i] == ' ' || what[i] == '-' ? '_' : what[i];
     }
     memcpy(line->name, name, name_size);
@@ -103,7 +105,7 @@ static int add_line(struct vxc_audit_record *record, enum branch branch, const c
 
 /* ---- operator requests ---- */
 
-/* The fields of a request. Those that do not fit into one line continue on the next. */
+/* Builds a request's extra fields, on several lines if necessary. */
 struct details {
     struct vxc_audit_record *record;
     const char *what;
@@ -132,7 +134,7 @@ static void end_line(struct details *d)
     d->lines++;
 }
 
-/* The syntax of vxc user set --grant. */
+/* Uses the syntax of `vxc user set --grant`. */
 static void format_grant(struct vxc_slice item, char text[DETAILS_SIZE])
 {
     static const char *const levels[] = {
@@ -174,16 +176,16 @@ static void format_certificate(struct vxc_slice item, char text[DETAILS_SIZE])
     }
 }
 
-/* key="first second" */
+/* Appends key="first second". */
 static void put_list(struct details *d, const char *key, struct vxc_list list,
                      void (*format)(struct vxc_slice item, char text[DETAILS_SIZE]))
 {
-    enum { FRAME_SIZE = 48 }; /* bytes for this key and its quotes, and an empty list behind it */
+    enum { FRAME_SIZE = 48 }; /* bytes for this key, its quotes and a following empty list */
     struct vxc_slice item;
     bool is_open = false;
 
     if (list.raw.size > VXC_USER_SIZE_MAX) {
-        return; /* the request fails */
+        return; /* the request will fail */
     }
     if (list.count == 0) {
         put(d, " %s=\"\"", key);
@@ -216,7 +218,7 @@ static void put_user(struct details *d, const struct vxc_msg_user_set *set)
         put(d, " old_tokens=%s", (set->flags & VXC_USER_KEEP_TOKENS) != 0 ? "kept" : "revoked");
     }
     if (!vxc_user_name_is_valid(set->name)) {
-        return; /* the request fails, and the escaped name may need the line */
+        return; /* the request will fail, and its escaped name may fill the line */
     }
     if ((set->flags & VXC_USER_KEEP_GRANTS) == 0) {
         put_list(d, "grants", set->grants, format_grant);
@@ -354,7 +356,7 @@ static int add_list(struct vxc_pending *r, uint64_t namespace_id, struct vxc_sli
     return rv;
 }
 
-/* One line for each pattern. A list that is too long is rejected when it is applied. */
+/* Adds one line per pattern. An overlong list is rejected when it is applied. */
 static int add_ephemeral(struct vxc_pending *r, const struct vxc_command *join)
 {
     struct vxc_command pattern = {0};
@@ -405,7 +407,7 @@ static const char *found_field(uint16_t kind, const struct vxc_result *result)
          kind != VXC_KIND_SESSION_EXPIRE && kind != VXC_KIND_NAMESPACE_REMOVE)) {
         return "";
     }
-    /* The result of a user_set says that the user is new. */
+    /* For user_set, `found` means that the user was created. */
     return result->found != (kind == VXC_KIND_USER_SET) ? " found=yes" : " found=no";
 }
 
@@ -432,8 +434,8 @@ static void log_line(const struct vxc_pending *r, const struct line *line,
                      outcome(result->code), rest);
 }
 
-/* A prune is logged once, not for each step. The client chooses the cursor, so a connection's first
- * step in a namespace counts as a beginning whatever its cursor is. */
+/* A prune is logged once, not per step. The client chooses the cursor, so a connection's first step
+ * in a namespace is always logged. */
 static bool begins_prune(struct vxc_caller *caller, bool has_cursor)
 {
     const bool begins = !has_cursor || caller->pruned_namespace_id != caller->namespace_id;
@@ -473,8 +475,8 @@ void vxc_audit_abandon(struct vxc_pending *r)
 
 /* ---- reads ---- */
 
-/* A listing is logged once, not for each page. The client chooses the cursor, so the first page of
- * a connection counts as a beginning whatever its cursor is. */
+/* A listing is logged once, not per page. The client chooses the cursor, so a connection's first
+ * page is always logged. */
 static bool begins_listing(bool *has_listed, bool has_cursor)
 {
     const bool begins = !*has_listed || !has_cursor;
@@ -491,7 +493,7 @@ static bool is_audited(struct vxc_caller *caller, const struct vxc_message *m, i
     case VXC_KIND_USER_LIST:
         return code != 0 || begins_listing(&caller->has_listed_users, m->user_list.cursor.present);
     case VXC_KIND_SNAPSHOT_GET:
-    case VXC_KIND_SNAPSHOT_READ: /* only the connection that began it can read it */
+    case VXC_KIND_SNAPSHOT_READ: /* the same connection's snapshot_begin was logged */
         return code != 0 && code != VXC_EBUSY;
     default:
         return vxc_op_info(vxc_message_op(m->kind))->audit != VXC_AUDIT_NO;

@@ -1,13 +1,14 @@
 /* The audit log: operator requests, clears and destroys (audit.c), and refused requests
  * (denial.c). Its lines are written at every log level.
  *
- *     audit node=1 user=ops address=10.0.0.7:51234 what=user_remove name=shop result=ok index=9 …
+ *     audit node=1 user=ops address=10.0.0.7:51234 what=user_remove name=shop result=ok ...
  *
  * Parsers rely on the order of the fields, so new ones go at the end. No field holds a token, its
  * hash, a session's secret, a key or a value.
  *
  * A write is logged when its outcome is known. By then the message is gone and the connection may
- * be closed, so all else is kept in a record that belongs to the request. Loop thread only. */
+ * be closed, so the request keeps the other fields in a record. Loop thread only.
+ */
 #ifndef VXC_GATEWAY_AUDIT_AUDIT_H
 #define VXC_GATEWAY_AUDIT_AUDIT_H
 
@@ -24,51 +25,52 @@ struct vxc_pending;
 struct vxc_result;
 
 enum {
-    /* bytes of a name that are shown: two escaped names and a user's fit into a log line */
+    /* bytes logged of a name, so that two escaped names and a user fit in a line */
     VXC_AUDIT_NAME_SIZE_MAX = 160,
     VXC_AUDIT_TEXT_SIZE = 4 * VXC_AUDIT_NAME_SIZE_MAX + sizeof "...",
-    /* Clients whose denials are rate-limited separately, of the authenticated ones and again of the
-     * others. It bounds the lines per second; further clients share one limit. */
+    /* Clients whose denials are rate-limited separately, once for authenticated and once for other
+     * clients. This bounds the lines per second; further clients share one limit. */
     VXC_AUDIT_CLIENTS_MAX = 256,
-    /* Hosts of one authenticated user, or names claimed by one host, among them. */
+    /* Separate limits for the hosts of one authenticated user, or the names that one host
+     * claims. */
     VXC_AUDIT_VARIANTS_MAX = 8,
 };
 
 /* ---- writes ---- */
 
-/* Starts the record if the message needs the admin or operator permission. VXC_ENOMEM. */
+/* Starts an audit record if the message needs admin or operator permission. 0 or VXC_ENOMEM. */
 int vxc_audit_request(struct vxc_pending *request, const struct vxc_message *message);
-/* Starts the record if the command clears or destroys objects. VXC_ENOMEM. */
+/* Starts an audit record if the command clears or destroys objects. 0 or VXC_ENOMEM. */
 int vxc_audit_prepare(struct vxc_pending *request, const struct vxc_command *command);
-/* Names the member of a member_add whose id the node has chosen. */
+/* Logs this member id, which the node has chosen, as the request's object. */
 void vxc_audit_name_member(struct vxc_pending *request, uint64_t id);
 /* Logs and frees the record, if the request has one. */
 void vxc_audit_result(struct vxc_pending *request, const struct vxc_result *result);
-/* The same for a request that ends without a result: refused, or abandoned by its client. */
+/* Logs and frees the record of a refused or abandoned request. */
 void vxc_audit_abandon(struct vxc_pending *request);
 
 /* ---- reads ---- */
 
-/* Logs dumps, user lists and snapshots. `snapshot`: its id, 0 = none. */
+/* Logs dumps, user lists and snapshots. `snapshot` is an id, or 0. */
 void vxc_audit_read(struct vxc_caller *caller, const struct vxc_message *message, uint64_t snapshot,
                     int code);
 
-/* ---- refusals: one line per second and client, the rest is counted ---- */
+/* ---- denials: rate-limited to one line per second and client ---- */
 
-/* The caller may not make this request, or this hello has failed to authenticate it. For a
- * transaction, `object` is the name that is not permitted; size 0 = take it from the message. */
+/* Logs a denied request or failed hello. `object` is the denied name within a transaction; size 0 =
+ * take it from the message. */
 void vxc_audit_denied(struct vxc_caller *caller, const struct vxc_message *message,
                       struct vxc_slice object);
 /* Audits a hello if its authentication failed. An anonymous one is audited only by the primary,
  * when the connection closes without another hello. */
 void vxc_audit_hello(struct vxc_caller *caller, const struct vxc_message *message);
 void vxc_audit_disconnect(struct vxc_caller *caller);
-/* A refusal for another reason: a resume, or a limit of the user. `session`: 0 = none. */
+/* Logs a refused resume or an exceeded user limit. `session` may be 0. */
 void vxc_audit_refused(struct vxc_caller *caller, uint16_t kind, uint64_t session, int code,
                        const char *cause);
-/* Logs what was counted for clients that have been quiet for a second. Part of each turn. */
+/* Logs the suppressed denials of clients whose last line is a second old. Called in each turn. */
 void vxc_audit_turn(struct vxc_gateway *gateway, uint64_t now_ms);
-/* Logs all that was counted, and frees the counters. */
+/* Logs all suppressed denials and frees the counters. */
 void vxc_audit_flush(struct vxc_gateway *gateway);
 
 /* ---- fields ---- */
@@ -76,7 +78,7 @@ void vxc_audit_flush(struct vxc_gateway *gateway);
 /* Writes at most `size_max` bytes of the name as one word that cannot be mistaken for another
  * field. `size_max` is at most VXC_AUDIT_NAME_SIZE_MAX. */
 void vxc_audit_escape(struct vxc_slice name, size_t size_max, char text[VXC_AUDIT_TEXT_SIZE]);
-/* The same for what a request is about: its object, user, member or session; "-" = nothing. */
+/* Writes the request's object, user, member or session, escaped; "-" = none. */
 void vxc_audit_object(const struct vxc_message *message, char text[VXC_AUDIT_TEXT_SIZE]);
 void vxc_audit_namespace(const struct vxc_gateway *gateway, uint64_t id,
                          char text[VXC_AUDIT_TEXT_SIZE]);

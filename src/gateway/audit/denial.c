@@ -6,7 +6,8 @@
  * a count.
  *
  * A client is a user at a host. An unauthenticated one chooses its name, and a user may have many
- * hosts, so both variations are bounded: nobody can take all counters or fill the log. */
+ * hosts, so both are limited: no client can take all counters or fill the log.
+ */
 #include "base/memory.h"
 #include "gateway/internal.h"
 
@@ -16,7 +17,7 @@
 
 enum {
     ADDRESS_SIZE = 64,    /* bytes of "[IPv6]:port" */
-    CAUSE_SIZE_MAX = 200, /* bytes that a log line has left besides a user and two escaped names */
+    CAUSE_SIZE_MAX = 200, /* bytes left in a log line after a user and two escaped names */
 };
 
 struct denial {
@@ -31,12 +32,12 @@ struct denial {
     char cause[CAUSE_SIZE_MAX + 1];
 };
 
-/* "*" is the group or variant of all clients that got no counter of their own. */
+/* A client's denial counter. Clients without their own share the group or variant "*". */
 struct vxc_audit_client {
     struct vxc_audit_client *next;
     bool is_authenticated;
     char group[VXC_USER_NAME_SIZE_MAX + 1];   /* the user if authenticated, else the host */
-    char variant[VXC_USER_NAME_SIZE_MAX + 1]; /* the other of the two */
+    char variant[VXC_USER_NAME_SIZE_MAX + 1]; /* the host if authenticated, else the user */
     struct vxc_logger_rate_limit pace;
     struct denial last;
 };
@@ -63,8 +64,8 @@ static void log_denial(const struct vxc_gateway *g, const struct denial *d, uint
 /* ---- counters ---- */
 
 struct census {
-    unsigned clients;  /* that are as authenticated as the one looked for */
-    unsigned variants; /* of its group */
+    unsigned clients;  /* counters with the same is_authenticated */
+    unsigned variants; /* counters in the same group */
 };
 
 static struct vxc_audit_client *find(const struct vxc_gateway *g, bool is_authenticated,
@@ -86,7 +87,7 @@ static struct vxc_audit_client *find(const struct vxc_gateway *g, bool is_authen
     return NULL;
 }
 
-/* NULL: out of memory. */
+/* Returns NULL if out of memory. */
 static struct vxc_audit_client *client_of(struct vxc_gateway *g, bool is_authenticated,
                                           const char *user, const char *address)
 {
@@ -118,7 +119,8 @@ static struct vxc_audit_client *client_of(struct vxc_gateway *g, bool is_authent
     return c;
 }
 
-/* Logs the counts of the clients that have been quiet for long enough, and frees their counters. */
+/* Logs the suppressed denials of clients whose last line is `quiet_ms` old, and frees idle
+ * counters. */
 static void sweep(struct vxc_gateway *g, uint64_t now_ms, uint64_t quiet_ms)
 {
     struct vxc_audit_client **at = &g->denied;
@@ -150,13 +152,13 @@ void vxc_audit_flush(struct vxc_gateway *g)
 
 /* ---- denials ---- */
 
-/* What a denial is about, besides the object. All borrowed. */
+/* The fields of a denial other than its object. All borrowed. */
 struct context {
     const char *user, *address, *source, *what, *cause;
     bool is_authenticated;
     int code;
     bool has_namespace;
-    uint64_t namespace_id; /* VXC_NAMESPACE_NONE: known by its name */
+    uint64_t namespace_id; /* VXC_NAMESPACE_NONE = use namespace_name */
     struct vxc_slice namespace_name;
 };
 
@@ -168,7 +170,7 @@ static void describe(const struct vxc_gateway *g, const struct context *x, const
     (void)snprintf(d->name, sizeof d->name, "%s", name);
     (void)snprintf(d->cause, sizeof d->cause, "%s", x->cause != NULL ? x->cause : "");
     for (char *at = d->cause; (at = strpbrk(at, "\"\\")) != NULL; at++) {
-        *at = '\''; /* it may quote a certificate */
+        *at = '\''; /* the cause may quote a certificate */
     }
     d->what = x->what;
     d->source = x->source;

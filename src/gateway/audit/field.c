@@ -1,4 +1,4 @@
-/* Names as fields of an audit line. */
+/* Formats names as fields of an audit line. */
 #include "base/text/unicode.h"
 #include "fsm/tenants/user.h"
 #include "gateway/internal.h"
@@ -9,7 +9,7 @@
 
 void vxc_audit_escape(struct vxc_slice name, size_t size_max, char text[VXC_AUDIT_TEXT_SIZE])
 {
-    /* A character that the limit splits has at most three bytes behind it. */
+    /* Truncate at a UTF-8 boundary, which is at most three bytes back. */
     size_t size = name.size < size_max ? name.size : size_max;
     bool is_text;
 
@@ -42,7 +42,7 @@ void vxc_audit_namespace(const struct vxc_gateway *g, uint64_t id, char text[VXC
     }
 }
 
-/* Only these fields of a request are shown: any other may hold data or a secret. */
+/* Only these request fields are logged: any other may hold data or a secret. */
 static bool names_object(const struct vxc_field_schema *field)
 {
     static const char *const names[] = {
@@ -68,7 +68,7 @@ static bool first_of(struct vxc_list list, struct vxc_message *operation)
            vxc_message_decode(kind, payload, operation) == 0;
 }
 
-/* False unless the request encloses others. */
+/* Returns false unless the request has nested operations. */
 static bool first_operation(const struct vxc_message *m, struct vxc_message *operation)
 {
     if (m->kind == VXC_KIND_FENCED_WRITE) {
@@ -96,7 +96,7 @@ static void put_field(const struct vxc_message *m, const struct vxc_field_schema
     }
     memcpy(&name, at, sizeof name);
     if (vxc_message_schema(m->kind)->right == VXC_LEVEL_BIT(VXC_LEVEL_OPERATOR) &&
-        vxc_user_name_is_valid(name)) { /* the name of a user is never cut */
+        vxc_user_name_is_valid(name)) { /* a user name is never truncated */
         (void)snprintf(text, VXC_AUDIT_TEXT_SIZE, "%.*s", (int)name.size, (const char *)name.data);
     } else if (name.size > 0) {
         vxc_audit_escape(name, VXC_AUDIT_NAME_SIZE_MAX, text);

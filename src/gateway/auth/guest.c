@@ -1,6 +1,7 @@
-/* Who is served when clients have taken all connections: an operator who comes to see why, and to
- * make room. vxc says in its hello that it is one; what it may ask then takes no part in the
- * clients' work. Everybody else hears the reason, and comes again. */
+/* Guest connections, which are accepted above the connection limit. A guest whose hello names the
+ * `vxc` tool may send a few administrative requests, so that an operator can diagnose the problem
+ * and free connections. Other guests are closed.
+ */
 #include "gateway/internal.h"
 
 #include <string.h>
@@ -32,7 +33,7 @@ bool vxc_guest_is_served(struct vxc_caller *caller, const struct vxc_frame *fram
         (vxc_message_has(frame->kind, VXC_TRAIT_GUEST) || (frame->flags & VXC_FRAME_PING) != 0)) {
         return true;
     }
-    if (caller->operates) { /* it asks again, and has a place as soon as one is free */
+    if (caller->operates) { /* the client retries, and gets the next free slot */
         vxc_pending_refuse_frame(caller, frame, VXC_EBUSY, reason);
         return false;
     }

@@ -1,13 +1,12 @@
-/* Who a caller is.
+/* Authentication: determines a caller's user.
  *
- * It is who its token names, else who its certificate names, else the local operator, who may do
- * everything. What follows from that is worked out in permission.c.
+ * The token decides, or else the certificate. Without either, the caller is the local operator,
+ * with all permissions. permission.c authorizes requests, and revocation.c handles identity
+ * changes.
  *
- * Who is not known, or whose token is wrong, is answered hello like anybody, and each request
- * behind it with EDENIED: so clients that do not know that code, too, tell their caller why. The
- * same is true for a certificate that an operator has refused; a token does not help then.
- *
- * revocation.c handles the changes of an identity.
+ * If authentication fails, hello still succeeds and later requests get EDENIED, so that clients
+ * that do not know this code still report the reason. A revoked certificate fails even with a valid
+ * token.
  */
 #include "base/memory.h"
 #include "fsm/tenants/user.h"
@@ -17,21 +16,20 @@
 #include <stdio.h>
 #include <string.h>
 
-static char somebody[] = "?"; /* whose name cannot be shown */
+static char somebody[] = "?"; /* replaces an invalid user name */
 
-/* What is kept of a certificate, to authenticate it again after a change of users. */
+/* The parts of a certificate needed to reauthenticate it after a user change. */
 struct vxc_caller_certificate {
-    char refused_as[sizeof VXC_USER_REFUSED + 64]; /* the user whose existence refuses it */
-    char key_name[sizeof VXC_USER_KEY + 64];       /* the name by which its key is refused */
-    const char *problem;                           /* as in vxc_certificate_shown */
+    char refused_as[sizeof VXC_USER_REFUSED + 64]; /* it is revoked if this user exists */
+    char key_name[sizeof VXC_USER_KEY + 64];       /* the name under which its key can be revoked */
+    const char *problem;                           /* as in vxc_client_certificate */
     char names[];
 };
 
-/* The result of authentication. */
 struct identity {
     bool is_admin;
     struct vxc_slice user; /* borrowed */
-    const char *refusal;   /* NULL: it is that user */
+    const char *refusal;   /* NULL = authenticated */
 };
 
 static void forget_user(struct vxc_caller *caller)
@@ -51,7 +49,7 @@ static void enlist(struct vxc_caller *caller)
     }
 }
 
-/* The log index at which the caller's user was changed last; 0 = there is no such user. */
+/* The log index of the last change to the caller's user; 0 = no such user. */
 static uint64_t user_index(const struct vxc_caller *caller)
 {
     struct vxc_user_view view;
@@ -61,14 +59,14 @@ static uint64_t user_index(const struct vxc_caller *caller)
                : 0;
 }
 
-/* Nobody can be told apart without memory: the client comes again. */
+/* Closes a connection that cannot be authenticated for lack of memory, and returns the reason. */
 static const char *run_out(struct vxc_caller *caller)
 {
     vxc_conn_cut(caller->conn, VXC_ENOMEM, "out of memory", false);
     return "out of memory";
 }
 
-/* Notes who the caller says that it is. `refusal`: why it is not believed, static; NULL: it is. */
+/* Sets the caller's claimed user. `refusal` is why authentication failed (static), or NULL. */
 static void become(struct vxc_caller *caller, struct vxc_slice name, const char *refusal)
 {
     char *copy = vxc_user_name_is_valid(name) ? vxc_malloc(name.size + 1) : somebody;
@@ -92,7 +90,7 @@ static void become(struct vxc_caller *caller, struct vxc_slice name, const char 
     }
 }
 
-/* Is the secret one of the user's? Every hash is compared, and each in constant time. */
+/* Whether the secret matches one of the user's tokens. Compares every hash, in constant time. */
 static bool has_token(const struct vxc_user_view *view, struct vxc_slice secret)
 {
     uint8_t hash[VXC_USER_HASH_SIZE];
@@ -144,7 +142,7 @@ static void take_token(struct vxc_caller *caller, struct vxc_slice token)
     }
 }
 
-/* The next of some names with blanks between; size 0 = that was all. */
+/* Returns the next name of a space-separated list; size 0 at the end. */
 static struct vxc_slice next_name(const char **names)
 {
     struct vxc_slice name;
@@ -172,7 +170,7 @@ static bool has_name(const char *names, struct vxc_slice wanted)
     return false;
 }
 
-/* Whose a name in a certificate is: of the user to whom it was given, or whose name it is. */
+/* Returns the user to which a certificate name is assigned, or else the user of that name. */
 static struct vxc_name_owner owner_of(const struct vxc_gateway *g, struct vxc_slice name)
 {
     struct vxc_name_owner owner = {0};
@@ -188,8 +186,8 @@ static struct vxc_name_owner owner_of(const struct vxc_gateway *g, struct vxc_sl
     return vxc_user_is_refusal(owner.user) ? (struct vxc_name_owner){0} : owner;
 }
 
-/* One of the names is that of the administrator, or belongs to a user. A retired name still counts
- * for its last user, so that a removal cannot resolve a conflict in favour of another one. */
+/* Maps a certificate's names to the administrator or a user. A retired name still counts for its
+ * last user, so that a removal cannot resolve a conflict in favor of another user. */
 static struct identity identity_of_names(const struct vxc_gateway *g, const char *names)
 {
     const char *rest = names;
@@ -217,7 +215,7 @@ static struct identity identity_of_names(const struct vxc_gateway *g, const char
     if (owner.user.size > 0 && !owner.is_retired) {
         return (struct identity){.user = owner.user};
     }
-    /* A node's name gives what every user has, so it is no escalation after a removal. */
+    /* The node name grants only what every user has, so a removal cannot escalate privileges. */
     if (g->options.node_name != NULL &&
         has_name(names, vxc_slice_of_string(g->options.node_name)) &&
         (owner.user.size == 0 || is_named(owner.user, g->options.node_name))) {
@@ -229,7 +227,7 @@ static struct identity identity_of_names(const struct vxc_gateway *g, const char
                                  "assign one with: vxc user set USER --certificate NAME"};
 }
 
-/* ---- certificates that are refused ---- */
+/* ---- revoked certificates ---- */
 
 static bool is_refused(const struct vxc_caller *caller)
 {
@@ -257,7 +255,7 @@ static struct identity identity_of_certificate(const struct vxc_caller *caller)
                : identity_of_names(caller->gateway, names);
 }
 
-/* ---- the beginning and the end ---- */
+/* ---- connection life cycle ---- */
 
 static void look_at(struct vxc_caller *caller, const struct vxc_certificate_shown *shown)
 {
@@ -284,8 +282,8 @@ static void look_at(struct vxc_caller *caller, const struct vxc_certificate_show
     }
 }
 
-/* A user without any grant can still ask for the status, but keeps no client slot. That includes
- * the generic client certificate under --require-auth, which every tenant has. */
+/* A user without grants can still request the status, but keeps no client slot. That includes the
+ * generic client certificate under --require-auth, which every tenant has. */
 static void limit_if_powerless(struct vxc_caller *caller)
 {
     if (!vxc_conn_is_local(caller->conn) && vxc_permissions_are_none(caller) &&
@@ -311,7 +309,7 @@ void vxc_identity_begin(struct vxc_caller *caller)
             "authentication required: use a client certificate (--tls) or a token (--token-file)");
     }
     caller->legacy = vxc_levels_in(caller, vxc_slice(NULL, 0));
-    caller->levels = caller->legacy; /* until it enters another one */
+    caller->levels = caller->legacy; /* until it selects another namespace */
     limit_if_powerless(caller);
     vxc_slot_take(caller);
 }
@@ -327,7 +325,7 @@ void vxc_identity_hello(struct vxc_caller *caller, struct vxc_slice token)
         limit_if_powerless(caller);
         vxc_slot_take(caller);
         caller->legacy = vxc_levels_in(caller, vxc_slice(NULL, 0));
-        /* Nothing of the previous identity stays, even if this hello then fails. */
+        /* No permission of the previous identity remains, even if this hello fails. */
         caller->levels = caller->namespace_id == VXC_NAMESPACE_NONE
                              ? vxc_levels_in(caller, vxc_slice(caller->namespace_name,
                                                                caller->namespace_name_size))

@@ -7,7 +7,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-enum { NAME_SHOWN_MAX = 200 }; /* bytes of a namespace's name in an error */
+enum { NAME_SHOWN_MAX = 200 }; /* bytes of a namespace name in an error message */
 
 static const char text_user_connections[] = "the user has reached its connection limit";
 
@@ -125,7 +125,7 @@ void vxc_slot_take(struct vxc_caller *caller)
     }
 }
 
-/* The session that the request continues; 0 = none, or its secret is wrong. */
+/* Returns the session that the request resumes or rejoins; 0 = none, or a wrong secret. */
 static uint64_t continued_session(struct vxc_fsm *fsm, const struct vxc_message *m)
 {
     struct vxc_session_view view;
@@ -141,7 +141,7 @@ static uint64_t continued_session(struct vxc_fsm *fsm, const struct vxc_message 
     return view.id;
 }
 
-/* Its client must learn that, or it would retry for as long as no slot is free. */
+/* Such a resume is admitted, or its client would retry until a slot is free. */
 static bool resumes_ended_session(struct vxc_fsm *fsm, const struct vxc_message *m)
 {
     struct vxc_session_view view;
@@ -186,7 +186,8 @@ bool vxc_slot_admit(struct vxc_caller *caller, const struct vxc_frame *frame,
     if (session != 0 && inherit_slot(caller, session)) {
         return true;
     }
-    /* Without the feature, a client abandons its session unless the error is a temporary one. */
+    /* Without VXC_FEATURE_RESUME_LIMIT, a client abandons its session unless the error is
+     * temporary. */
     const bool needs_busy =
         m->kind == VXC_KIND_SESSION_RESUME && (caller->features & VXC_FEATURE_RESUME_LIMIT) == 0;
 

@@ -14,33 +14,32 @@
 struct vxc_caller;
 struct vxc_user_slots;
 
-/* Part of a caller; zero at first. */
+/* A caller's slot; zero-initialized. */
 struct vxc_slot {
-    struct vxc_user_slots *user; /* whose slot it holds; NULL = none */
+    struct vxc_user_slots *user; /* NULL = holds no slot */
     bool is_excess;
 };
 
-/* Part of the gateway. */
 struct vxc_slots {
-    struct vxc_user_slots *users; /* hash by name, of those with connections */
+    struct vxc_user_slots *users; /* users with connections, hashed by name */
     uint64_t rejections_total[VXC_RESOURCE_END];
 };
 
-/* Takes a slot for the caller's current identity, in place of any that it held before. */
+/* Takes a slot for the caller's current identity, and releases any previous one. */
 void vxc_slot_take(struct vxc_caller *caller);
 void vxc_slot_release(struct vxc_caller *caller);
-/* For a request on an excess connection. False: it has been rejected. */
+/* Checks a request on an excess connection. Returns false after rejecting it. */
 bool vxc_slot_admit(struct vxc_caller *caller, const struct vxc_frame *frame,
                     const struct vxc_message *message);
 
-/* If `text` says that a limit rejected the caller's request, counts and audits that, and returns a
- * text with the name and the figures, written to `buffer`. Otherwise returns `text`. */
+/* If `text` is a tenant limit error, counts and audits it, and returns a message with the name and
+ * usage, written to `buffer`. Otherwise returns `text`. */
 const char *vxc_limit_explain(struct vxc_caller *caller, uint16_t kind, const char *text,
                               char *buffer, size_t size);
 
 /* Fills in the usage of a connection limit, which only this node knows. */
 void vxc_limit_complete(const struct vxc_gateway *gateway, struct vxc_limit_view *view);
-/* Calls `each` for every limit, completed. */
+/* Calls `each` for every limit, including its usage. */
 void vxc_gateway_each_limit(struct vxc_gateway *gateway,
                             void (*each)(void *data, const struct vxc_limit_view *view),
                             void *data);

@@ -1,9 +1,8 @@
-/* What a caller may do (identity.c: who it is).
+/* Authorization: decides which requests an authenticated caller (identity.c) may send.
  *
- * Its rights in the namespace that it has entered are worked out when it enters: hello,
- * use_namespace, resume. A request is then judged by one AND of bits (gateway.c). Only who has
- * grants for names with a prefix pays for comparing names, here. Rights are judged here alone,
- * before the log.
+ * Permissions are computed when hello, use_namespace or a resume selects a namespace, so most
+ * checks are one bitwise AND (gateway.c). Only prefix grants need name comparisons. Permissions are
+ * checked only in the gateway, before the Raft log.
  */
 #include "base/planted.h"
 #include "fsm/tenants/user.h"
@@ -29,10 +28,10 @@ static bool next_grant(struct grants *grants, struct vxc_grant *grant)
         return false;
     }
     grants->count--;
-    return vxc_grant_decode(item, grant) == 0; /* apply looked at all of them */
+    return vxc_grant_decode(item, grant) == 0; /* validated when they were applied */
 }
 
-/* The grants of the caller's user; none when there is no such user any more. */
+/* Empty if authentication failed or the user does not exist. */
 static struct grants grants_of(const struct vxc_caller *caller)
 {
     struct grants grants = {.count = 0};
@@ -46,7 +45,7 @@ static struct grants grants_of(const struct vxc_caller *caller)
     return grants;
 }
 
-/* A namespace, by its number or by its name. */
+/* A namespace, identified by id or by name. */
 struct place {
     bool has_number;
     uint64_t number;
@@ -77,7 +76,7 @@ static void add(struct vxc_levels *levels, const struct vxc_grant *grant)
     }
 }
 
-/* Before any grant counts. */
+/* The caller's levels without any grants. */
 static struct vxc_levels least(const struct vxc_caller *caller)
 {
     const struct vxc_gateway_options *o = &caller->gateway->options;
@@ -123,7 +122,7 @@ struct vxc_levels vxc_levels_at(const struct vxc_caller *caller, uint64_t namesp
 
 /* ---- requests ---- */
 
-/* Where its requests look for objects. */
+/* The namespace that the caller's requests use. */
 static struct place place_of(const struct vxc_caller *caller, bool legacy)
 {
     struct place place = {.has_number = false}; /* the default namespace */
@@ -136,7 +135,7 @@ static struct place place_of(const struct vxc_caller *caller, bool legacy)
     return place;
 }
 
-/* Who may not do what, as a sentence. */
+/* Writes the error text for a denied request. */
 static void say_denied(const struct vxc_caller *caller, const struct vxc_message_schema *schema,
                        char *text, size_t size)
 {
@@ -161,7 +160,8 @@ static void say_denied(const struct vxc_caller *caller, const struct vxc_message
         struct vxc_slice name = place.name;
 
         if (place.has_number) {
-            (void)vxc_gateway_namespace_name(caller->gateway, place.number, &name); /* else empty */
+            /* empty if unknown */
+            (void)vxc_gateway_namespace_name(caller->gateway, place.number, &name);
         }
         if (name.size > 0) {
             (void)snprintf(where, sizeof where, " in namespace \"%.*s\"",
@@ -192,7 +192,7 @@ static void deny(struct vxc_caller *caller, const struct vxc_frame *frame,
     vxc_caller_drain(caller);
 }
 
-/* May it do that with objects of this name? */
+/* Whether a grant gives the caller this permission for the named object. */
 static bool may_at(const struct vxc_caller *caller, struct place place, struct vxc_slice name,
                    uint8_t right)
 {
@@ -214,7 +214,8 @@ static bool may_with(struct vxc_caller *caller, bool legacy, struct vxc_slice na
     return may_at(caller, place_of(caller, legacy), name, right);
 }
 
-/* Requests about one object have its name first. Lists, members and registrations have none. */
+/* Extracts the object name, which is the first field. False for lists, members and
+ * registrations. */
 static bool name_of(const struct vxc_message *m, const struct vxc_message_schema *schema,
                     struct vxc_slice *name)
 {
@@ -228,7 +229,7 @@ static bool name_of(const struct vxc_message *m, const struct vxc_message_schema
     return true;
 }
 
-/* *name: the last one that was checked. */
+/* Checks every nested operation. Sets *name to the last name checked. */
 static bool may_all(struct vxc_caller *caller, struct vxc_list list, struct vxc_slice *name)
 {
     struct vxc_slice payload;
@@ -253,7 +254,7 @@ static bool may_all(struct vxc_caller *caller, struct vxc_list list, struct vxc_
     return true;
 }
 
-/* For who has grants for some names only. *denied: the name at which a transaction fails. */
+/* Checks a request against prefix grants. Sets *denied to the name at which a transaction fails. */
 static bool may_by_name(struct vxc_caller *caller, const struct vxc_message *m,
                         const struct vxc_message_schema *schema, struct vxc_slice *denied)
 {
@@ -261,7 +262,7 @@ static bool may_by_name(struct vxc_caller *caller, const struct vxc_message *m,
 
     switch (m->kind) {
     case VXC_KIND_SESSION_OPEN:
-    case VXC_KIND_WATCH_REMOVE: /* of its own session */
+    case VXC_KIND_WATCH_REMOVE: /* affects only the caller's session */
         return true;
     case VXC_KIND_SESSION_GET:
         return m->session_get.session != 0 && m->session_get.session == vxc_caller_session(caller);
@@ -305,8 +306,8 @@ bool vxc_permissions_allow(struct vxc_caller *caller, const struct vxc_frame *fr
 
 struct review {
     const struct vxc_caller *caller;
-    uint64_t namespace_id;    /* of the last holding … */
-    struct vxc_levels levels; /* … and the caller's levels there */
+    uint64_t namespace_id;    /* namespace of the last item checked */
+    struct vxc_levels levels; /* the caller's levels in that namespace */
 };
 
 static bool allows(void *data, const struct vxc_holding *holding)

@@ -1,15 +1,13 @@
-/* What a change of users does to open connections.
+/* Applies user changes to open connections. A change takes effect exactly at its log index:
  *
- * A change takes effect at its log index, exactly:
- *
- * - While it is in the log, the writes of the connections that it concerns wait. They would be
+ * - While it is in flight, writes of the affected connections wait. Otherwise they would be
  *   authorized by the old permissions and applied under the new ones. On a new primary they also
  *   wait until the entries of earlier terms are applied.
  * - When it is applied, those connections become outdated. Their sessions are detached, so no later
- *   event is queued, and no request is begun or looks at the state any more. Replies and events
- *   from before are sent, and the connection is closed.
+ *   event is queued, and no further request begins or reads the state. Earlier replies and events
+ *   are sent, and the connection is closed.
  * - The client reconnects, authenticates again and resumes its session, which session.c allows only
- *   if the user is permitted all that the session owns.
+ *   if the user has permission for all that the session owns.
  *
  * A connection that is outdated, failed authentication or has no permissions is closed after
  * DENIED_CLOSE_MS at the latest, so that clients of any release reread their credentials. Until
@@ -20,19 +18,19 @@
 #include "fsm/tenants/user.h"
 #include "gateway/internal.h"
 
-/* With more changes than this in the log, the writes of all users wait, so that the check of one
- * write stays cheap. */
+/* With more user changes in flight, the writes of all users wait, so that checking a write stays
+ * cheap. */
 enum { CHANGES_COMPARED_MAX = 16 };
 
-/* Long enough for a client to learn why it is denied, and it limits the reconnects of clients that
- * have no backoff. */
+/* Long enough for a client to learn why it is denied. Also throttles clients that reconnect without
+ * backoff. */
 enum { DENIED_CLOSE_MS = 1000 };
 
 struct vxc_user_change {
     const struct vxc_pending *request;
     TAILQ_ENTRY(vxc_user_change) link;
-    struct vxc_slice name;        /* of the user; both slices point into `bytes` */
-    struct vxc_list certificates; /* names that it assigns */
+    struct vxc_slice name;        /* the changed user; both slices point into `bytes` */
+    struct vxc_list certificates; /* certificate names that the change assigns */
     uint8_t bytes[];
 };
 
@@ -99,7 +97,7 @@ uint64_t vxc_denied_turn(struct vxc_gateway *g)
     return UINT64_MAX;
 }
 
-/* ---- changes that are in the log ---- */
+/* ---- changes in flight ---- */
 
 static bool concerns(const struct vxc_user_change *change, const struct vxc_caller *caller)
 {
@@ -156,7 +154,8 @@ bool vxc_user_change_holds(const struct vxc_caller *caller, const struct vxc_mes
         (caller->user == NULL && caller->certificate == NULL && claimed.size == 0)) {
         return false;
     }
-    /* Hello does not wait for a new primary: the status of one that is stuck must be available. */
+    /* Hello does not wait for a new primary to be ready, so that a stuck one still reports its
+     * status. */
     if (g->access.change_count > CHANGES_COMPARED_MAX ||
         (hello == NULL && !g->leading && vxc_gateway_serves(g) == 0)) {
         return true;
@@ -176,7 +175,7 @@ bool vxc_user_change_must_wait(const struct vxc_gateway *g)
            (g->access.change_count > 0 || !g->leading);
 }
 
-/* ---- changes that are applied ---- */
+/* ---- applied changes ---- */
 
 static void outdate(struct vxc_caller *caller, const char *why)
 {
@@ -193,7 +192,7 @@ static void outdate(struct vxc_caller *caller, const char *why)
     vxc_caller_leave_because(caller, VXC_EDENIED, why);
 }
 
-/* `only`: the one change since the last call; NULL = any. */
+/* `only` is the single change since the last call, or NULL to check all callers. */
 static void review_callers(struct vxc_gateway *g, const struct vxc_user_change *only)
 {
     struct vxc_caller *next;
@@ -234,7 +233,7 @@ void vxc_user_change_returned(const struct vxc_pending *r)
     TAILQ_REMOVE(&g->access.changes, change, link);
     g->access.change_count--;
     vxc_free(change);
-    g->rounds.yielded = true; /* the writes that waited */
+    g->rounds.yielded = true; /* retries the writes that waited */
 }
 
 void vxc_user_changes_free(struct vxc_gateway *g)

@@ -1,6 +1,7 @@
-/* Watchers that fall behind. Their events wait in the feed, up to the backlog budget. Above it, the
- * connections that keep producing events are not read until the watchers catch up, so a burst slows
- * its writer and disconnects nobody. Other clients and the log are not affected.
+/* Flow control for watchers that fall behind. Their events wait in the feed, up to the backlog
+ * budget. Above it, the connections that keep producing events are not read until the watchers
+ * catch up, so a burst slows its writer instead of disconnecting watchers. Other clients and the
+ * log are not affected.
  *
  * A watcher may throttle producers only for a limited time, and the backlog has a hard limit. A
  * watcher that is disconnected resumes its session, and gets a replay or a resync.
@@ -68,7 +69,7 @@ static uint64_t oldest_sequence(const struct vxc_gateway *g)
     return oldest;
 }
 
-/* Why the watcher must be disconnected; NULL when it need not. */
+/* Returns the reason to disconnect the watcher, or NULL. */
 static const char *judge(struct vxc_caller *caller, bool slowest, uint64_t now_ms)
 {
     const struct vxc_gateway *g = caller->gateway;
@@ -78,7 +79,7 @@ static const char *judge(struct vxc_caller *caller, bool slowest, uint64_t now_m
         return "slow watcher: its unread events exceed the memory limit";
     }
     if (!o->awaits_room) {
-        return NULL; /* it waits for this node, not for its reader */
+        return NULL; /* the delay is this node's, not the client's */
     }
     const uint64_t acknowledged = vxc_conn_acknowledged_bytes(caller->conn);
 
@@ -112,8 +113,8 @@ static void judge_all(struct vxc_gateway *g, uint64_t now_ms)
     g->backlog.looked_ms = now_ms;
 }
 
-/* A response cannot overtake events, because caches rely on that order. So a watcher that is far
- * behind can have its events or its responses, and a resync is the smaller loss. */
+/* A response cannot overtake events, because caches rely on that order. A watcher that is far
+ * behind must lose either events or responses, and a resync is the smaller loss. */
 void vxc_backlog_check_calls(struct vxc_caller *caller, uint64_t now_ms)
 {
     const struct vxc_gateway *g = caller->gateway;

@@ -1,12 +1,12 @@
-/* Delivery: moves events from the feed (fsm/events/feed.h) to connections, in turns and within a work
- * limit, and only as fast as each socket takes them.
+/* Moves events from the feed (fsm/events/feed.h) to connections, round-robin and within a work
+ * limit per turn, and only as fast as each socket accepts them.
  *
  * A reply must not overtake the events that precede it. While a connection has such events, its
  * replies are queued in groups:
  *
  *   sequence u64 | is_join u8 | frames (u32 length + bytes)
  *
- * A group leaves after the events up to its sequence. Consecutive replies to registration changes
+ * A group is sent after the events up to its sequence. Consecutive replies to registration changes
  * share one group, so that their lists can be coalesced. The reply to a join contains the member
  * list, so it is encoded only when it is sent; its group holds a struct vxc_join_reply.
  */
@@ -14,12 +14,12 @@
 #include "gateway/internal.h"
 
 enum {
-    GROUP_IS_JOIN = 8, /* offsets in a group */
+    GROUP_IS_JOIN = 8, /* byte offsets in a group header */
     GROUP_SIZE = 9,
     GROUP_HEAD_SIZE = 13,
-    WRITE_WORK = 32,       /* units for the write to a socket */
-    VISIT_WORK_MIN = 256,  /* so that the write is a small part of a visit */
-    WORK_UNIT_BYTES = 256, /* of output, which is checksummed and copied twice */
+    WRITE_WORK = 32,       /* work units per socket write */
+    VISIT_WORK_MIN = 256,  /* work units per connection; amortizes the socket write */
+    WORK_UNIT_BYTES = 256, /* output bytes per work unit; they are checksummed and copied twice */
 };
 
 /* ---- subscribers ---- */
@@ -182,7 +182,7 @@ static int send_group(struct vxc_caller *caller, struct vxc_buffer *out)
 
 /* ---- sending ---- */
 
-/* Appends the next event or group of replies, if one step finds it. */
+/* Takes one feed step, and appends the next event or group of replies if one is due. */
 static enum vxc_feed_status send_next(struct vxc_caller *caller, struct vxc_buffer *out, int *rv)
 {
     struct vxc_outbound *o = &caller->outbound;
@@ -192,7 +192,8 @@ static enum vxc_feed_status send_next(struct vxc_caller *caller, struct vxc_buff
         o->subscriber, has_replies ? vxc_load_u64(o->replies.data + o->replies_sent) : UINT64_MAX,
         &delivery);
 
-    /* The event was permitted at its index, but such a list is built from the current state. */
+    /* The event was authorized at its index, but a registration list is built from the current
+     * state. */
     if (status == VXC_FEED_EVENT && o->predates_identity && delivery.as_list &&
         delivery.event->kind == VXC_WATCH_REGISTRATIONS) {
         *rv = VXC_EDENIED;
@@ -206,7 +207,7 @@ static enum vxc_feed_status send_next(struct vxc_caller *caller, struct vxc_buff
     return status;
 }
 
-/* Fills the connection's output until it has no space, or `work_max` is used. */
+/* Appends queued output until the connection is full or `work_max` is used up. */
 static enum vxc_feed_status fill(struct vxc_caller *caller, uint64_t work_max)
 {
     struct vxc_gateway *g = caller->gateway;
@@ -243,7 +244,7 @@ static enum vxc_feed_status fill(struct vxc_caller *caller, uint64_t work_max)
     return status;
 }
 
-/* Sends what is queued for one connection, and arranges for the rest. */
+/* Sends one connection's queued output, and schedules the rest. */
 static void visit(struct vxc_caller *caller, uint64_t work_max)
 {
     struct vxc_outbound *o = &caller->outbound;
@@ -270,7 +271,7 @@ static void visit(struct vxc_caller *caller, uint64_t work_max)
         vxc_subscriber_set_ready(o->subscriber, false);
     }
     if (vxc_caller_is_paused(caller, VXC_PAUSE_REPLIES)) {
-        vxc_subscriber_set_ready(o->subscriber, false); /* for its deferred reads */
+        vxc_subscriber_set_ready(o->subscriber, false); /* so that its deferred reads continue */
         vxc_caller_set_pause(caller, VXC_PAUSE_REPLIES, vxc_delivery_is_full(caller));
     }
 }
@@ -300,13 +301,13 @@ void vxc_delivery_on_room(struct vxc_caller *caller)
     }
 }
 
-/* Visits each ready connection at most once. Returns true while some are still ready. */
+/* Serves each ready connection at most once. Returns true if some are still ready. */
 static bool deliver(struct vxc_gateway *g)
 {
     const struct vxc_feed_stats *feed = vxc_feed_stats(g->options.fsm);
     const size_t ready = feed->ready;
 
-    g->delivery.work = 0; /* replies of this turn had a limit of their own */
+    g->delivery.work = 0; /* this turn's replies had a separate work limit */
     for (size_t i = 0; i < ready && feed->ready > 0 && work_left(g) > 0; i++) {
         struct vxc_caller *caller = vxc_feed_take_ready(g->options.fsm);
         const uint64_t share = vxc_max_u64(work_left(g) / (ready - i), VISIT_WORK_MIN);

@@ -1,12 +1,14 @@
-/* Events of the state machine become frames. The frames of one event differ only in their watch id,
- * so it is encoded once and copied for each further watcher. */
+/* Encodes state machine events as frames. The frames of one event differ only in their watch id, so
+ * the event is encoded once and copied for each watcher.
+ */
 #include "base/check.h"
 #include "base/memory.h"
 #include "gateway/internal.h"
 
 enum {
-    WATCH_OFFSET = VXC_FRAME_HEADER_SIZE + 8 + 4, /* after index and ordinal */
-    FRAME_BYTES_MAX = 8 * VXC_MIB, /* of the cache: the lists of a large deployment */
+    /* offset of the watch id, after index and ordinal */
+    WATCH_OFFSET = VXC_FRAME_HEADER_SIZE + 8 + 4,
+    FRAME_BYTES_MAX = 8 * VXC_MIB, /* cache limit; fits the lists of a large deployment */
     FRAME_BYTES_IDLE = 1 * VXC_MIB,
 };
 
@@ -169,7 +171,7 @@ static int encode(struct vxc_gateway *g, const struct vxc_delivery *delivery,
     return rv != 0 ? rv : frame_event(&m, out);
 }
 
-/* ---- the cache of frames ---- */
+/* ---- frame cache ---- */
 
 void vxc_push_clear(struct vxc_gateway *g)
 {
@@ -191,7 +193,7 @@ void vxc_push_trim(struct vxc_gateway *g)
     }
 }
 
-/* Distinguishes the encodings of one event. An event with a detail is never a list. */
+/* Distinguishes the encodings of one event: list, or detail level. The two never combine. */
 static uint8_t form_of(const struct vxc_delivery *delivery)
 {
     return delivery->as_list ? 1 : (uint8_t)delivery->detail;
@@ -207,7 +209,7 @@ static size_t slot_of(const struct vxc_delivery *delivery)
            VXC_EVENT_FRAMES;
 }
 
-/* The frame of a watch's event with watch id 0, borrowed until the next call. */
+/* Returns a watch event's frame with watch id 0, borrowed until the next call. */
 static int cached_frame(struct vxc_gateway *g, const struct vxc_delivery *delivery,
                         struct vxc_slice *bytes)
 {
@@ -248,7 +250,7 @@ int vxc_push_encode(struct vxc_gateway *g, const struct vxc_delivery *delivery,
     int rv;
 
     if (delivery->event->kind == 0) {
-        return encode(g, delivery, out); /* it has one recipient */
+        return encode(g, delivery, out); /* session events have one recipient, so are not cached */
     }
     rv = cached_frame(g, delivery, &frame);
     rv = rv != 0 ? rv : vxc_buffer_append(out, frame.data, frame.size);
@@ -259,10 +261,10 @@ int vxc_push_encode(struct vxc_gateway *g, const struct vxc_delivery *delivery,
     return rv;
 }
 
-/* ---- what the gateway itself does about an event ---- */
+/* ---- session events ---- */
 
-/* A legacy node hears only of its lock grants: the second kind-36 frame with the same request id.
- */
+/* A legacy node receives only its lock grants, as a second kind-36 frame with the acquire's request
+ * id. */
 static void push_legacy(struct vxc_lease *lease, const struct vxc_event *e)
 {
     struct vxc_message m = vxc_message_of(VXC_KIND_LEGACY_LOCK_ACQUIRE_REPLY);

@@ -1,11 +1,12 @@
-/* Sends the member list to clients when it changes, and likewise the hello reply.
+/* Sends the member list and the hello reply to clients when they change.
  *
  * A client that makes only blocking calls cannot poll while it is idle. The event waits in its
- * socket, so it still learns of a new site if this node is lost before the next call. */
+ * socket, so it still learns of a new site if this node is lost before the next call.
+ */
 #include "base/crc.h"
 #include "gateway/internal.h"
 
-/* A pass over the members is too expensive for every turn of a busy node. */
+/* Interval between checks; scanning the members in every turn is too expensive. */
 enum { CHECK_MS = 100 };
 
 void vxc_topology_subscribe(struct vxc_caller *caller)
@@ -26,7 +27,7 @@ void vxc_topology_unsubscribe(struct vxc_caller *caller)
     }
 }
 
-/* Covers what a client routes by: ids, addresses and sites. */
+/* Covers the fields that clients route by: ids, addresses and sites. */
 static uint32_t checksum_of_members(const struct vxc_gateway *g)
 {
     struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];

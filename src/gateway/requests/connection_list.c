@@ -79,8 +79,8 @@ void vxc_connection_stats_sample(struct vxc_connection_stats *stats, const struc
 
     stats->previous = stats->last;
     stats->last = now;
-    /* Every request after the first second would have taken a sample, so the connection has been
-     * idle since, and the idle time must not dilute the rate of its next requests. */
+    /* Any request after the first second would have taken a sample, so the connection has been
+     * idle. That time must not dilute the rate of its next requests. */
     if (now_us >= stats->previous.time_us + 2 * (uint64_t)VXC_RATE_SAMPLE_US) {
         const uint64_t bytes_per_sample = (now.bytes - stats->previous.bytes) /
                                           ((now_us - stats->previous.time_us) / VXC_RATE_SAMPLE_US);
@@ -96,7 +96,7 @@ void vxc_connection_stats_sample(struct vxc_connection_stats *stats, const struc
 struct row {
     const struct vxc_caller *caller;
     uint64_t requests_per_second, bytes_per_second;
-    uint64_t rank; /* higher ones come first */
+    uint64_t rank; /* sort key, descending */
 };
 
 static struct row row_of(struct vxc_caller *caller, enum order order, uint64_t now_us)
@@ -132,7 +132,8 @@ static int compare_rows(const void *left, const void *right)
     return (a->caller->id > b->caller->id) - (a->caller->id < b->caller->id);
 }
 
-/* A connection is visible like a session. One that is in no namespace is not a tenant's. */
+/* Connections have the same visibility as sessions. Only operators see those without a
+ * namespace. */
 static bool is_visible(const struct vxc_caller *viewer, const struct vxc_caller *caller)
 {
     const bool has_namespace = caller->greeted && caller->namespace_id != VXC_NAMESPACE_NONE;
@@ -174,7 +175,7 @@ static int put_row(const struct row *row, uint64_t now_us, struct vxc_buffer *ou
     return rv != 0 ? rv : vxc_record_put(&m, out);
 }
 
-/* Answers with the first of the sorted rows. The cursor is the id of the last one. */
+/* Sends one page of the sorted rows. The cursor is the last row's connection id. */
 static int answer_rows(struct vxc_caller *viewer, uint32_t request_id,
                        const struct vxc_msg_connection_list *request, const struct row *rows,
                        size_t count)

@@ -1,8 +1,9 @@
-/* Per-connection statistics, and the request that lists them: who is connected to this node, and
- * how much load each connection causes. Nothing here is replicated.
+/* Per-connection statistics, and the request that lists this node's clients and their load. Nothing
+ * here is replicated.
  *
  * Rates need no timer. A request or a listing takes a sample if the last one is a second old, and a
- * rate covers the time since the sample before the last. */
+ * rate covers the time since the sample before the last.
+ */
 #ifndef VXC_GATEWAY_REQUESTS_CONNECTION_LIST_H
 #define VXC_GATEWAY_REQUESTS_CONNECTION_LIST_H
 

@@ -1,14 +1,13 @@
-/* Kinds 1–74: the original protocol, with behaviour behind every kind.
+/* Handles requests of the legacy protocol, kinds 1-74.
  *
- * A node of that protocol is a node id. Join makes an implicit session for it (one per node id,
- * however many connections), which owns its locks and its place in the registry and dies when none
- * of its connections was heard for TIMEOUT + PING_INTERVAL. Objects live in the default namespace
- * and come into being by their first write or their Create. Lists are answered whole, up to the
- * frame limit.
+ * Join creates one implicit session per node id, shared by all of that node's connections. The
+ * session owns the node's locks and registry entry, and expires when all its connections are silent
+ * for TIMEOUT + PING_INTERVAL. Objects are in the default namespace, and are created by their first
+ * write or by Create. Lists are not paginated, and must fit in a frame.
  *
- * LockAcquire answers at once: acquired, or the position in the queue (then with the flag MORE),
- * and the grant comes later as a second kind-36 frame with the same request id. The owner asking
- * again is told that it holds the lock.
+ * LockAcquire is answered immediately: acquired, or the queue position with the MORE flag. The
+ * grant follows as a second kind-36 frame with the same request id. An acquire by the current
+ * holder succeeds.
  */
 #include "base/check.h"
 #include "gateway/internal.h"
@@ -55,7 +54,7 @@ void vxc_legacy_join(struct vxc_pending *r, struct vxc_slice node_id)
     vxc_pending_propose(r, &open);
 }
 
-/* A lock needs a node that owns it: this connection must have joined. */
+/* Proposes a lock command. The connection must have joined, because a node owns the lock. */
 static void lock_command(struct vxc_pending *r, struct vxc_command *c)
 {
     struct vxc_caller *caller = r->caller;
@@ -88,7 +87,7 @@ static void leave(struct vxc_pending *r, struct vxc_slice node_id)
     vxc_pending_propose(r, &close);
 }
 
-/* The reply repeats the sync id. */
+/* Saves the sync id, which the reply repeats. */
 static void state_sync(struct vxc_pending *r, const struct vxc_msg_state_sync *sync)
 {
     struct vxc_command c;
@@ -120,7 +119,7 @@ void vxc_legacy_request(struct vxc_caller *caller, const struct vxc_frame *frame
         lock_command(r, &c);
     } else if (m->kind == VXC_KIND_STATE_SYNC) {
         state_sync(r, &m->state_sync);
-    } else if (vxc_pending_keep(r, c.name) != 0) { /* Create answers with the name */
+    } else if (vxc_pending_keep(r, c.name) != 0) { /* Create's reply repeats the name */
         refuse(r, "out of memory");
     } else {
         vxc_pending_propose(r, &c);
@@ -165,7 +164,7 @@ static void answer_created(struct vxc_pending *r)
     vxc_reply_message(r->caller, r->request_id, 0, &m);
 }
 
-/* Join: the session is there, now the node; then the answer. */
+/* After a join's session has opened, proposes its node entry; after that, replies. */
 static bool joined(struct vxc_pending *r, const struct vxc_result *result)
 {
     struct vxc_caller *caller = r->caller;
@@ -231,7 +230,7 @@ bool vxc_legacy_result(struct vxc_pending *r, const struct vxc_result *result)
             m.state_sync_ack.sync_id = vxc_load_u64(r->payload);
             vxc_reply_message(caller, r->request_id, 0, &m);
             break;
-        default: /* {code} */
+        default: /* the reply has only a success code */
             vxc_reply_message(caller, r->request_id, 0, &m);
             break;
         }
@@ -241,8 +240,7 @@ bool vxc_legacy_result(struct vxc_pending *r, const struct vxc_result *result)
 
 /* ---- reads ---- */
 
-/* A whole multimap or a whole key of it, page by page. `out` gets the items one after the other;
- * pairs stay pairs. */
+/* Reads all pages of a multimap, or of one key, into a single list of items or pairs. */
 struct whole {
     struct vxc_command query;
     bool pairs;
@@ -287,7 +285,7 @@ static int read_whole(struct vxc_caller *caller, struct whole *w, struct vxc_buf
     return 0;
 }
 
-/* Pairs sorted by key become key → set. */
+/* Groups pairs that are sorted by key into each key and its values. */
 static int group(struct vxc_list pairs, struct vxc_buffer *out, uint32_t *groups)
 {
     struct vxc_slice last = {0};
@@ -383,7 +381,7 @@ static void answer_nodes(struct vxc_caller *caller, uint32_t request_id)
     vxc_buffer_free(&names);
 }
 
-/* Which of the locks that a node believes to hold it does hold. */
+/* Reports which of the locks that a node claims are really held by it. */
 static void answer_lock_sync(struct vxc_caller *caller, uint32_t request_id,
                              const struct vxc_msg_lock_sync *sync)
 {
@@ -418,7 +416,7 @@ static void answer_lock_sync(struct vxc_caller *caller, uint32_t request_id,
     vxc_buffer_free(&lists[1]);
 }
 
-/* The response to a read of one value, number or truth. */
+/* Answers a read of a single value, number or Boolean. */
 static void answer_simple(struct vxc_caller *caller, uint32_t request_id,
                           const struct vxc_message *m)
 {

@@ -1,17 +1,17 @@
-/* The members of the cluster: kinds 270–278 and 290.
+/* Handles cluster membership requests: kinds 270-278 and 290.
  *
- * What changes them is begun when its turn has come, blocks its connection meanwhile, and is alone:
- * a second one, from whatever connection, is told EBUSY. Each takes two steps, in the order in
- * which a failure between them does no harm and asking again goes on:
+ * A change begins at the front of its FIFO and blocks its connection. Only one runs at a time;
+ * others get EBUSY. Adding and removing take two steps, ordered so that a failure between them is
+ * harmless and a retry continues:
  *
- *   member_add       its row in the member table (no incarnation yet) → the configuration
- *   member_remove    the configuration → the row says that it never comes back
+ *   member_add      write the member's row (no incarnation yet), then change the configuration
+ *   member_remove   change the configuration, then mark the row as permanently removed
  *
- * The primary that removes itself, or loses its place in between, leaves the second step of a
- * removal to the next one, which forgets at its beginning whoever is a member no more.
+ * If the primary removes itself or steps down between the steps of a removal, the next primary
+ * completes it.
  *
- * member_transfer is held until the role changes, or two election timeouts have passed: one for
- * the target to catch up, and one for its election. A step of site_switchover is one such change.
+ * member_transfer is held until the role changes or two election timeouts have passed: one for the
+ * target to catch up, and one for its election. Each step of site_switchover is one change.
  */
 #include "base/check.h"
 #include "base/text/endpoint.h"
@@ -24,15 +24,14 @@
 
 enum { IDLE_MS = 1000 };
 
-/* ---- who they are ---- */
+/* ---- the member list ---- */
 
 struct vxc_slice vxc_membership_address(const struct vxc_gateway *g, uint64_t id)
 {
     struct vxc_member_view view;
     const char *known = NULL;
 
-    if (id ==
-        g->options.node_id) { /* the cluster knows better once others have reached this node */
+    if (id == g->options.node_id) { /* prefer the address at which peers have reached this node */
         known = g->options.address_of != NULL ? g->options.address_of(g->options.data, id) : "";
         return vxc_slice_of_string(known[0] != '\0' ? known : g->options.address);
     }
@@ -115,14 +114,14 @@ void vxc_membership_list(struct vxc_caller *caller, uint32_t request_id, uint8_t
     vxc_reply_message(caller, request_id, flags, &reply);
 }
 
-/* ---- how they change ---- */
+/* ---- changes ---- */
 
 bool vxc_membership_is_change(uint16_t kind)
 {
     return vxc_message_has(kind, VXC_TRAIT_MEMBERSHIP) || kind == VXC_KIND_CHECKPOINT;
 }
 
-/* It was answered, one way or the other; its caller's frames are taken again. */
+/* Audits an answered change, and allows the next one. */
 static void release(struct vxc_pending *r, int code, uint64_t index)
 {
     struct vxc_gateway *g = r->caller->gateway;
@@ -140,7 +139,7 @@ static void fail(struct vxc_pending *r, int code, const char *text)
     release(r, code, 0);
 }
 
-/* The number that keep_id() has kept. */
+/* Replies with the number that save_number() stored. */
 static void answer_number(struct vxc_pending *r, uint64_t index, bool found)
 {
     struct vxc_message m = vxc_message_of(VXC_KIND_NUMBER_REPLY);
@@ -165,7 +164,8 @@ static void answer_done(struct vxc_pending *r, uint64_t index)
     release(r, 0, index);
 }
 
-/* A step was handed to the replica, or refused by it: true when its result will come. */
+/* Takes the replica's response to a step. Fails the request, or returns true if a result will
+ * follow. */
 static bool stepped(struct vxc_pending *r, int rv, const struct vxc_error *err)
 {
     if (rv != 0) {
@@ -176,7 +176,7 @@ static bool stepped(struct vxc_pending *r, int rv, const struct vxc_error *err)
     return true;
 }
 
-/* What a later step needs: the id. */
+/* Saves a member id or step count for later stages. On failure, fails the request. */
 static bool keep_id(struct vxc_pending *r, uint64_t id)
 {
     uint8_t bytes[8];
@@ -189,7 +189,8 @@ static bool keep_id(struct vxc_pending *r, uint64_t id)
     return true;
 }
 
-/* An id that no member ever had, or the one that an earlier attempt noted for this address. */
+/* Search for a member id: the one reserved for this address by an earlier attempt, or else an
+ * unused one. */
 struct choice {
     const struct vxc_gateway *gateway;
     struct vxc_slice address;
@@ -230,7 +231,7 @@ static bool is_address(struct vxc_slice address)
            memchr(address.data, '\0', address.size) == NULL;
 }
 
-/* Whether a new member can be at this address, given those of the others. */
+/* Checks a new member's address against those of the other members. */
 static int check_address(const struct vxc_gateway *g, struct vxc_slice address,
                          struct vxc_error *err)
 {
@@ -308,14 +309,14 @@ static void begin_remove(struct vxc_pending *r, uint64_t id)
         return;
     }
     if (!is_member(g, id) && vxc_fsm_member(g->options.fsm, id, &view) == 0 && !view.gone) {
-        r->stage = 1; /* an earlier attempt came so far */
+        r->stage = 1; /* an earlier attempt completed the first step */
         (void)stepped(r, propose_forget(g, id, &r->proposal), NULL);
         return;
     }
     (void)stepped(r, vxc_replica_remove(g->options.replica, id, &r->proposal, &err), &err);
 }
 
-/* It needs the state format with the topology record, without which discovery would undo it. */
+/* Needs the state format with the topology record, or discovery would undo the demotion. */
 static void begin_demote(struct vxc_pending *r, uint64_t id)
 {
     struct vxc_gateway *g = r->caller->gateway;
@@ -358,7 +359,7 @@ static void begin_switchover(struct vxc_pending *r, struct vxc_slice name)
     struct vxc_error err = {0};
     int rv;
 
-    vxc_site_copy(site, name); /* it is in the payload that keep_id() replaces */
+    vxc_site_copy(site, name); /* `name` is in the payload, which save_number() replaces */
     if (!keep_id(r, 0)) {
         return;
     }
@@ -437,7 +438,7 @@ void vxc_membership_begin(struct vxc_pending *r, const struct vxc_message *m)
     }
 }
 
-/* The row is there: now the configuration. */
+/* After the member's row is written, adds it to the configuration; after that, replies. */
 static bool added(struct vxc_pending *r, const struct vxc_result *result)
 {
     struct vxc_gateway *g = r->caller->gateway;
@@ -454,7 +455,7 @@ static bool added(struct vxc_pending *r, const struct vxc_result *result)
         &err);
 }
 
-/* It is out of the configuration: now it never comes back. */
+/* After the member has left the configuration, marks its row as removed; after that, replies. */
 static bool removed(struct vxc_pending *r, const struct vxc_result *result)
 {
     struct vxc_gateway *g = r->caller->gateway;
@@ -464,7 +465,7 @@ static bool removed(struct vxc_pending *r, const struct vxc_result *result)
         r->stage = 1;
         rv = propose_forget(g, vxc_load_u64(r->payload), &r->proposal);
     }
-    if (rv == VXC_ENOTPRIMARY) { /* all done, or the next primary does the rest */
+    if (rv == VXC_ENOTPRIMARY) { /* complete, or left to the next primary */
         answer_done(r, result->index);
         return false;
     }
@@ -488,14 +489,14 @@ bool vxc_membership_result(struct vxc_pending *r, const struct vxc_result *resul
     }
 }
 
-/* ---- a new primary, a transfer ---- */
+/* ---- role changes ---- */
 
 static void forget_removed(void *data, const struct vxc_member_view *view)
 {
     struct vxc_gateway *g = data;
 
     if (!view->gone && view->incarnation != 0 && !is_member(g, view->id)) {
-        (void)propose_forget(g, view->id, NULL); /* refused: the next primary does it */
+        (void)propose_forget(g, view->id, NULL); /* if refused, the next primary retries */
     }
 }
 
@@ -504,7 +505,7 @@ void vxc_membership_lead(struct vxc_gateway *g)
     vxc_fsm_each_member(g->options.fsm, forget_removed, g);
 }
 
-/* The transfer that is held, if there is one, has come to its end. */
+/* Answers the held transfer request. */
 static void end_transfer(struct vxc_gateway *g, int code)
 {
     struct vxc_pending *r = g->change;

@@ -1,23 +1,23 @@
-/* Requests that only look: what they need before they may be answered, and the answer. */
+/* Read requests: ReadIndex rounds, the work limit per turn, and query execution. */
 #include "base/check.h"
 #include "base/minmax.h"
 #include "base/planted.h"
 #include "fsm/expiry/expiry.h"
 #include "gateway/internal.h"
 
-/* A read below this fraction of a turn's work is not counted: socket read sizes limit those. */
+/* A read that costs less than 1/N of a turn's work is not counted; socket read sizes limit such
+ * reads. */
 enum { CHEAP_READS_PER_TURN = 1024 };
 
-/* True for reads that say nothing about the replicated state, or that may say what is past: any
- * node answers them at once. */
+/* True for reads that any node answers immediately: local ones, and stale reads of the state. */
 static bool is_answered_anywhere(uint16_t kind, uint8_t flags)
 {
     return vxc_message_has(kind, VXC_TRAIT_LOCAL) ||
            ((flags & VXC_FRAME_STALE) != 0 && kind >= VXC_KIND_ERROR_REPLY);
 }
 
-/* A pong renews the lease in the client, so a deposed primary must not send one. Clients before
- * 0.3.0 count the member list and snapshot reads too. */
+/* A pong renews the client's lease, so a deposed primary must not send one. Clients before 0.3.0
+ * also renew on member list and snapshot responses. */
 static bool needs_round(const struct vxc_caller *caller, uint16_t kind, uint8_t flags)
 {
     if (vxc_caller_session(caller) != 0 && kind != VXC_KIND_STATUS &&
@@ -69,7 +69,7 @@ static bool query_of(struct vxc_caller *caller, const struct vxc_message *m,
     return true;
 }
 
-/* Whether it may have to wait for the events of expired entries. */
+/* Whether the read may have to wait for the events of expired map entries. */
 static bool may_be_late(const struct vxc_gateway *g, uint16_t op)
 {
     return vxc_fsm_expiry_is_behind(g->options.fsm) && vxc_op_info(op)->object == VXC_OBJECT_MAP &&
@@ -78,7 +78,7 @@ static bool may_be_late(const struct vxc_gateway *g, uint16_t op)
            !VXC_PLANTED(late_entry_is_read);
 }
 
-/* Whether it may have to pass any number of rows that it does not return, or to wait. */
+/* Whether the read may have to wait, or to skip any number of rows. */
 static bool is_unbounded(const struct vxc_gateway *g, uint16_t op)
 {
     return op == VXC_OP_MULTIMAP_CONTAINS_VALUE || vxc_fsm_scan_may_wait(g->options.fsm, op) ||
@@ -100,7 +100,7 @@ static bool may_be_long(const struct vxc_gateway *g, uint16_t kind)
 
 enum readiness { READY, NEXT_TURN, NEXT_ENTRY };
 
-/* Does a part of a long read's work in advance. READY if the rest fits one turn. */
+/* Does part of a long read's work in advance. Returns READY if the rest fits in one turn. */
 static enum readiness prepare(struct vxc_caller *caller, uint16_t kind, struct vxc_slice payload)
 {
     struct vxc_gateway *g = caller->gateway;
@@ -128,8 +128,8 @@ static enum readiness prepare(struct vxc_caller *caller, uint16_t kind, struct v
     return readiness;
 }
 
-/* A read behind a proposed write cannot yield if another write follows. So either it is made short,
- * or that write waits for it. */
+/* A read between two proposed writes cannot yield. So either its rows are prefetched now, or the
+ * second write waits for it. */
 static void prepare_between_writes(struct vxc_caller *caller, const struct vxc_message *m)
 {
     struct vxc_gateway *g = caller->gateway;
@@ -145,7 +145,7 @@ static void prepare_between_writes(struct vxc_caller *caller, const struct vxc_m
         caller->scans++;
     } else if (vxc_op_is_on_data(op) && !vxc_fsm_skip_prefetch(g->options.fsm) &&
                query_of(caller, m, &query)) {
-        (void)vxc_cold_prefetch(caller, &query, &progress); /* one item takes one step */
+        (void)vxc_cold_prefetch(caller, &query, &progress); /* one step suffices for a single row */
     }
 }
 
@@ -156,7 +156,7 @@ bool vxc_read_may_look(struct vxc_caller *caller, uint16_t kind, struct vxc_slic
     struct vxc_gateway *g = caller->gateway;
     const bool is_data = vxc_op_is_on_data(vxc_message_op(kind));
 
-    /* The list of connections costs in proportion to their number, so it shares a turn's work. */
+    /* Listing connections costs in proportion to their number, so it counts as a turn's work. */
     if (is_answered_anywhere(kind, 0) &&
         (kind != VXC_KIND_CONNECTION_LIST || VXC_PLANTED(connection_list_is_free))) {
         return true;
@@ -164,7 +164,7 @@ bool vxc_read_may_look(struct vxc_caller *caller, uint16_t kind, struct vxc_slic
     if (vxc_gateway_has_state(g) && !vxc_fsm_can_read(g->options.fsm, is_data)) {
         return false;
     }
-    /* A read with a write behind it cannot yield: it shows the state before that write. */
+    /* A read followed by a proposed write cannot yield: it must see the state before that write. */
     if (caller->proposed > 0) {
         return true;
     }
@@ -187,7 +187,7 @@ bool vxc_read_may_look(struct vxc_caller *caller, uint16_t kind, struct vxc_slic
 static void answer(struct vxc_caller *caller, uint32_t request_id, const struct vxc_message *m)
 {
     struct vxc_gateway *g = caller->gateway;
-    VXC_UNINITIALIZED struct vxc_pending asked; /* what the reply to a read needs of it is set */
+    VXC_UNINITIALIZED struct vxc_pending asked; /* only the fields that the reply needs are set */
     VXC_UNINITIALIZED struct vxc_command query;
     VXC_UNINITIALIZED struct vxc_result result;
     const char *text = NULL;
@@ -254,7 +254,7 @@ void vxc_read_answer(struct vxc_pending *r)
 {
     struct vxc_message m;
 
-    /* it was decoded once before it was kept */
+    /* cannot fail: it was decoded on arrival */
     vxc_check(vxc_message_decode(r->kind, vxc_slice(r->payload, r->payload_size), &m) == 0);
     read_now(r->caller, r->request_id, &m);
 }
@@ -269,13 +269,14 @@ void vxc_read_expect(const struct vxc_caller *caller, uint16_t kind, struct vxc_
         struct vxc_reader reader = vxc_reader(payload);
         struct vxc_command query = {.op = op, .namespace_id = caller->namespace_id};
 
-        query.name = vxc_reader_bytes(&reader); /* all begin with name and key; a counter's ends */
+        /* all such reads start with a name and, except for counters, a key */
+        query.name = vxc_reader_bytes(&reader);
         query.key = vxc_reader_bytes(&reader);
         vxc_fsm_expect(fsm, &query);
     }
 }
 
-/* A stale read that exceeds the connection's limit becomes a linearizable one. */
+/* A stale read becomes linearizable if the lag exceeds the connection's limit. */
 static uint8_t flags_of(const struct vxc_caller *caller, const struct vxc_frame *frame)
 {
     const struct vxc_replica *replica = caller->gateway->options.replica;
@@ -314,7 +315,7 @@ bool vxc_read_request(struct vxc_caller *caller, const struct vxc_frame *frame,
     }
     r = vxc_pending_add_waiting(caller, frame, m->kind);
     if (r == NULL) {
-        return true; /* the connection is cut */
+        return true; /* out of memory; the connection is closed */
     }
     r->flags = flags;
     r->round = round;
@@ -325,7 +326,7 @@ bool vxc_read_request(struct vxc_caller *caller, const struct vxc_frame *frame,
         vxc_pending_refuse(r, rv, NULL);
     }
     if (caller->head == r) {
-        if (round == 0) { /* it waits for a later turn: a queue behind it would only take memory */
+        if (round == 0) { /* it waits for a later turn; queuing more would only use memory */
             vxc_caller_block(caller);
         }
         vxc_caller_drain(caller);
@@ -357,10 +358,11 @@ void vxc_rounds_on_frame(struct vxc_caller *caller, const struct vxc_frame *fram
 
     /* Responses keep their order, so a delayed pong would delay this request. */
     if (caller->round_spacing_ms != 0 && caller->head != NULL) {
-        (void)vxc_rounds_ask(caller->gateway, 0, &round); /* or the ping is refused too */
+        (void)vxc_rounds_ask(caller->gateway, 0, &round); /* on failure, the ping is refused too */
     }
     caller->round_spacing_ms = 0;
-    /* A client that pings again as soon as it has the pong is measuring the round trip. */
+    /* Space only the rounds of idle sessions: a client that pings again immediately is measuring
+     * the round trip. */
     if (frame->kind == VXC_KIND_PING && caller->head == NULL &&
         idle_ms >= 2 * (uint64_t)VXC_PING_ROUND_SPACING_MS) {
         caller->round_spacing_ms = (uint8_t)vxc_min_u64(VXC_PING_ROUND_SPACING_MS,
@@ -369,7 +371,7 @@ void vxc_rounds_on_frame(struct vxc_caller *caller, const struct vxc_frame *fram
 }
 
 /* Resumes the waiting connections in order. Those that must wait again keep that order, except that
- * the one that has used up the turn's work goes last. */
+ * the one that exhausted the turn's work moves last. */
 static void run_waiting(struct vxc_gateway *g)
 {
     struct vxc_caller *c, *heavy = NULL;
@@ -415,7 +417,7 @@ void vxc_rounds_end_turn(struct vxc_gateway *g)
     if (g->rounds.yielded) {
         g->rounds.yielded = false;
         run_waiting(g);
-        g->rounds.work = 0; /* reads that arrive in the next turn have a limit of their own */
+        g->rounds.work = 0; /* the next turn's reads have a separate work limit */
     }
 }
 

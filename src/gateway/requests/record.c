@@ -1,5 +1,6 @@
-/* Records: what the state machine says of sessions, locks and registrations, as wire records; and
- * the reads that need more than the state machine: status, who is connected. */
+/* Converts the state machine's session, lock, registration, user and limit records to wire records,
+ * and answers reads that need more than a query, such as status and snapshots.
+ */
 #include "gateway/internal.h"
 
 #include "base/planted.h"
@@ -9,13 +10,13 @@
 
 /* ---- sessions ---- */
 
-/* The second word of a session record. */
+/* The namespace id is a session record's second u64. */
 static uint64_t namespace_of(struct vxc_slice record)
 {
     return record.size < 16 ? 0 : vxc_load_u64(record.data + 8);
 }
 
-/* A session record of the state machine (src/fsm/sessions/session.c) → session_info. */
+/* Converts a session record (src/fsm/sessions/session.c) to session_info. */
 static int session_info(struct vxc_gateway *g, struct vxc_slice record, struct vxc_message *m)
 {
     struct vxc_reader r = vxc_reader(record);
@@ -63,7 +64,7 @@ int vxc_record_put(struct vxc_message *record, struct vxc_buffer *out)
 
 /* ---- locks ---- */
 
-/* Whom people know as the owner: its node id, else the name of its client. */
+/* The owner's display name: its node id, or else its client name. */
 static struct vxc_slice owner_of(struct vxc_reader *r)
 {
     struct vxc_slice node_id = vxc_reader_bytes(r);
@@ -72,7 +73,7 @@ static struct vxc_slice owner_of(struct vxc_reader *r)
     return node_id.size > 0 ? node_id : name;
 }
 
-/* A lock record (src/fsm/objects/lock.c) → lock_info without waiters. */
+/* Converts a lock record (src/fsm/objects/lock.c) to lock_info, without waiters. */
 static int lock_info(struct vxc_slice name, struct vxc_slice record, struct vxc_message *m)
 {
     struct vxc_reader r = vxc_reader(record);
@@ -91,7 +92,7 @@ static int lock_info(struct vxc_slice name, struct vxc_slice record, struct vxc_
     return vxc_reader_ok(&r) ? 0 : VXC_ECORRUPT;
 }
 
-/* A waiter record → lock_waiter, appended as an item. */
+/* Converts a waiter record to lock_waiter, and appends it as an item. */
 static int put_waiter(struct vxc_slice record, struct vxc_buffer *out)
 {
     struct vxc_reader r = vxc_reader(record);
@@ -108,7 +109,7 @@ static int put_waiter(struct vxc_slice record, struct vxc_buffer *out)
     return vxc_reader_ok(&r) ? vxc_record_put(&m, out) : VXC_ECORRUPT;
 }
 
-/* The list of LOCK_INFO: the lock, then its queue → lock_info with waiters (of the first page). */
+/* Converts a list of a lock record and the first page of its waiters to lock_info. */
 static int lock_with_queue(struct vxc_slice name, struct vxc_slice value,
                            struct vxc_buffer *waiters, struct vxc_message *m)
 {
@@ -130,8 +131,8 @@ static int lock_with_queue(struct vxc_slice name, struct vxc_slice value,
 
 /* ---- pages of records ---- */
 
-/* Turns one row of the state machine's page into (key, record) appended to `out`; appends nothing
- * when the caller is not to see it. */
+/* Appends one row of a query result to `out` as (key, record), unless it is hidden from the
+ * caller. */
 typedef int (*row_cb)(struct vxc_caller *caller, struct vxc_slice first, struct vxc_slice second,
                       struct vxc_buffer *spare, struct vxc_buffer *out);
 
@@ -188,7 +189,7 @@ static int registration_row(struct vxc_caller *caller, struct vxc_slice first,
 
     (void)caller;
     (void)spare;
-    /* registration_info, without the codec: a list can have 200,000 of them */
+    /* Encodes registration_info by hand, for speed: a list can have 200,000. */
     rv = rv != 0 ? rv : vxc_buffer_put_u32(out, (uint32_t)second.size + 4);
     rv = rv != 0 ? rv : vxc_buffer_append(out, second.data, 8);
     return rv != 0 ? rv : vxc_buffer_put_bytes(out, vxc_slice(second.data + 8, second.size - 8));
@@ -210,7 +211,7 @@ int vxc_reply_registrations(struct vxc_slice view, struct vxc_buffer *out, struc
     return rv;
 }
 
-/* (address, its list) → (address, PAIRS of node id and registration_info) */
+/* Appends an address and its pairs of node id and registration_info. */
 static int address_row(struct vxc_caller *caller, struct vxc_slice first, struct vxc_slice second,
                        struct vxc_buffer *spare, struct vxc_buffer *out)
 {
@@ -224,7 +225,7 @@ static int address_row(struct vxc_caller *caller, struct vxc_slice first, struct
     return rv != 0 ? rv : vxc_buffer_put_bytes(out, vxc_buffer_slice(spare));
 }
 
-/* The state machine encodes usage_info itself. */
+/* Copies a row unchanged, such as usage_info, which the state machine encodes itself. */
 static int plain_row(struct vxc_caller *caller, struct vxc_slice first, struct vxc_slice second,
                      struct vxc_buffer *spare, struct vxc_buffer *out)
 {
@@ -242,7 +243,7 @@ static int namespace_row(struct vxc_caller *caller, struct vxc_slice first, stru
                : 0;
 }
 
-/* A user that was created with the flag to keep a list has no bytes for that list. */
+/* A list is stored as zero bytes if the user was created with the flag to keep it. */
 static int read_user_list(struct vxc_reader *row, struct vxc_list *list)
 {
     const struct vxc_slice bytes = vxc_reader_bytes(row);
@@ -265,7 +266,7 @@ static int user_row(struct vxc_caller *caller, struct vxc_slice first, struct vx
     rv = read_user_list(&r, &m.user_info.grants);
     rv = rv != 0 ? rv : read_user_list(&r, &tokens);
     rv = rv != 0 ? rv : read_user_list(&r, &m.user_info.certificates);
-    m.user_info.tokens = tokens.count; /* the hashes stay where they are */
+    m.user_info.tokens = tokens.count; /* the hashes are never sent */
     rv = rv != 0 ? rv : vxc_buffer_put_bytes(out, first);
     return rv != 0 ? rv : vxc_record_put(&m, out);
 }
@@ -324,7 +325,8 @@ static void answer_own_limits(struct vxc_caller *caller, uint32_t request_id)
     vxc_buffer_free(&out);
 }
 
-/* Runs the query and answers its page, row by row; `pairs` says which list the result is. */
+/* Runs the query and sends its page, converting each row. `pairs` = the result has pairs, not
+ * items. */
 static void answer_page(struct vxc_caller *caller, uint32_t request_id, const struct vxc_message *m,
                         bool pairs, row_cb row)
 {
@@ -375,7 +377,7 @@ static void answer_page(struct vxc_caller *caller, uint32_t request_id, const st
     vxc_buffer_free(&out);
 }
 
-/* One record as the value of a value_reply; absent when the state machine has none. */
+/* Sends a session or lock record as a value_reply; absent if there is none. */
 static void answer_record(struct vxc_caller *caller, uint32_t request_id,
                           const struct vxc_message *m)
 {
@@ -431,7 +433,7 @@ static void answer_status(struct vxc_caller *caller, uint32_t request_id)
     vxc_buffer_free(&json);
 }
 
-/* A node that is not there is an absent value, not an error. */
+/* An unknown node is an absent value, not an error. */
 static void answer_node(struct vxc_caller *caller, uint32_t request_id, const struct vxc_message *m)
 {
     struct vxc_message reply = vxc_message_of(VXC_KIND_VALUE_REPLY);

@@ -1,5 +1,6 @@
-/* Results of the state machine become the replies that message.def names. Replies are appended to
- * the caller's connection and leave with its one write at the end of the turn. */
+/* Converts state machine results to the replies that message.def specifies. They are appended to
+ * the connection's output, which is written once at the end of the turn.
+ */
 #include "base/check.h"
 #include "gateway/internal.h"
 
@@ -31,7 +32,7 @@ void vxc_reply_message(struct vxc_caller *caller, uint32_t request_id, uint8_t f
         out = vxc_delivery_catch_up(caller) ? connection_output(caller) : &queued;
     }
     if (out == NULL) {
-        return; /* it was cut in this turn */
+        return; /* the connection was closed in this turn */
     }
     rv = vxc_message_frame(message, flags, request_id, out);
     if (rv == VXC_ETOOBIG && (flags & VXC_FRAME_EVENT) == 0 &&
@@ -72,7 +73,7 @@ void vxc_reply_kept(struct vxc_caller *caller, struct vxc_slice frames)
     vxc_conn_touch(caller->conn);
 }
 
-/* Says who is primary, in the dialect of the kind. */
+/* Builds a redirect to the primary: leader_redirect for legacy kinds, otherwise an error text. */
 static void refuse_as_backup(struct vxc_caller *caller, uint16_t kind, struct vxc_message *m,
                              char *text, size_t room)
 {
@@ -153,7 +154,7 @@ int vxc_state_pairs(struct vxc_slice encoded, struct vxc_list *pairs)
     return rv;
 }
 
-/* Keys alone or values alone become pairs with the other side empty. */
+/* Converts a list of keys, or of values, to pairs whose other element is empty. */
 static int pairs_of_items(struct vxc_slice encoded, bool keys, struct vxc_buffer *out,
                           struct vxc_list *rows)
 {
@@ -174,7 +175,7 @@ static int pairs_of_items(struct vxc_slice encoded, bool keys, struct vxc_buffer
     return rv;
 }
 
-/* Which side of a page's rows an items list of the state machine fills: 0 = it is pairs already. */
+/* Whether a query result holds pairs, or only the keys or values of a page's rows. */
 enum side { SIDE_PAIRS, SIDE_KEYS, SIDE_VALUES };
 
 static enum side page_side(const struct vxc_pending *r)
@@ -251,7 +252,7 @@ static void fill_reply(uint16_t reply, const struct vxc_result *result, struct v
                       .bytes = result->value}};
         break;
     default:
-        vxc_check(reply == VXC_KIND_TRUTH_REPLY); /* only simple kinds come here */
+        vxc_check(reply == VXC_KIND_TRUTH_REPLY); /* aborts on any other reply kind */
     }
 }
 
@@ -267,7 +268,7 @@ int vxc_reply_transaction(const struct vxc_pending *r, const struct vxc_result *
     int rv = vxc_list_read_items(result->value, &list);
 
     if (rv == 0 && list.count != (result->found ? then_count : else_count)) {
-        return VXC_ESEQUENCE; /* the reply kept for this sequence was to another request */
+        return VXC_ESEQUENCE; /* the cached reply belongs to a different request */
     }
     vxc_buffer_clear(scratch);
     m->kind = VXC_KIND_TRANSACTION_REPLY;
@@ -364,7 +365,7 @@ void vxc_reply_result(struct vxc_caller *caller, const struct vxc_pending *r,
     }
     if (rv == 0) {
         vxc_reply_message(caller, r->request_id, flags, &m);
-    } else if (rv == VXC_ENOMEM && !vxc_message_is_read(r->kind)) { /* it has been applied */
+    } else if (rv == VXC_ENOMEM && !vxc_message_is_read(r->kind)) { /* the write has been applied */
         vxc_reply_error(caller, r->kind, r->request_id, VXC_EUNKNOWN,
                         "out of memory for the response; the write may have taken effect");
     } else {

@@ -5,13 +5,12 @@
 
 #include <string.h>
 
-/* An absent cursor begins at the beginning. */
 static struct vxc_slice optional(struct vxc_opt_bytes given)
 {
     return given.present ? given.bytes : vxc_slice(NULL, 0);
 }
 
-/* Where each argument of message.def goes in the command. */
+/* Maps each argument name in message.def to a command field. */
 #define SET_name(c, v)         ((c)->name = (v))
 #define SET_key(c, v)          ((c)->key = (v))
 #define SET_value(c, v)        ((c)->value = (v))
@@ -38,7 +37,7 @@ static struct vxc_slice optional(struct vxc_opt_bytes given)
 #define SET_rows(c, v)         ((c)->b |= (uint64_t)(v) << 32)
 #define SET_bytes(c, v)        ((c)->b |= (v))
 
-/* Sets the operation, and the arguments unless the request is special. */
+/* Sets the operation, and the arguments that VXC_REQUEST_MAP lists. */
 static void fill(const struct vxc_message *m, struct vxc_command *c)
 {
     memset(c, 0, sizeof *c);
@@ -50,7 +49,7 @@ static void fill(const struct vxc_message *m, struct vxc_command *c)
 #define C(NAME, name, arguments)                                                                   \
     case VXC_KIND_##NAME: {                                                                        \
         const struct vxc_msg_##name *fields = &m->name;                                            \
-        (void)fields; /* there may be none */                                                      \
+        (void)fields; /* unused if there are no arguments */                                       \
         arguments break;                                                                           \
     }
         VXC_REQUEST_MAP(C, R, S, A)
@@ -71,7 +70,7 @@ static int invalid(const char **text, const char *reason)
 
 /* ---- special requests ---- */
 
-/* The whole own set, as a list of encoded commands. */
+/* Encodes the session's full set of registrations as a list of commands. */
 static int registration_resync(const struct vxc_message *m, struct vxc_buffer *scratch,
                                struct vxc_command *c, const char **text)
 {
@@ -113,7 +112,7 @@ static int node_start(const struct vxc_msg_node_start *start, struct vxc_buffer 
     return rv;
 }
 
-/* The lists are on the wire as they are in the state: u32 count, then the items. */
+/* Appends a list with its u32 size. Wire and state share the format: u32 count, then items. */
 static int put_list(struct vxc_list list, struct vxc_buffer *out)
 {
     int rv = vxc_buffer_put_u32(out, (uint32_t)list.raw.size + 4);
@@ -136,7 +135,7 @@ static int user_set(const struct vxc_msg_user_set *set, struct vxc_buffer *scrat
     return rv;
 }
 
-/* The command is that of the enclosed write, with a fence. */
+/* Builds the enclosed write's command, with a fence. */
 static int fenced_write(const struct vxc_msg_fenced_write *fenced, struct vxc_command *c,
                         const char **text)
 {
@@ -240,7 +239,7 @@ static int route_transaction(const struct vxc_msg_transaction *t, struct vxc_buf
     return rv;
 }
 
-/* kinds = u16 count of then, then its kinds, then those of else. */
+/* Format: u16 number of then-operations, their u16 kinds, then those of the else-operations. */
 int vxc_route_transaction_kinds(const struct vxc_message *m, struct vxc_buffer *kinds)
 {
     struct vxc_list lists[2] = {m->transaction.then_operations, m->transaction.else_operations};
@@ -307,7 +306,8 @@ bool vxc_route_may_create(const struct vxc_message *m, const struct vxc_command 
            any_creates_implicitly(m->transaction.else_operations);
 }
 
-/* Not inlined, so that a get does not pay for its stack frame. */
+/* Validates and completes the command. Not inlined, so that a get does not pay for its stack
+ * frame. */
 __attribute__((noinline)) static int complete(const struct vxc_message *m,
                                               struct vxc_buffer *scratch, struct vxc_command *c,
                                               const char **text)

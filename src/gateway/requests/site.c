@@ -28,7 +28,8 @@ void vxc_site_refuse_outdated(struct vxc_caller *caller, const struct vxc_frame 
                              "a site failover has started a new epoch; reconnect");
 }
 
-/* A member that is too old would otherwise show up as an unknown site. */
+/* Checks the site name and the members' versions. An old member would otherwise appear as an
+ * unknown site. */
 static int check_request(const struct vxc_gateway *g, struct vxc_slice name,
                          char site[VXC_SITE_TEXT_SIZE], struct vxc_error *err)
 {
@@ -61,7 +62,7 @@ static int check_request(const struct vxc_gateway *g, struct vxc_slice name,
     return 0;
 }
 
-/* The steps go by the sites in the state, which follow the members' options by a moment. */
+/* A switchover uses the sites recorded in the state, which briefly lag the members' options. */
 static int check_recorded(const struct vxc_gateway *g, struct vxc_error *err)
 {
     struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];

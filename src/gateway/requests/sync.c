@@ -1,18 +1,17 @@
-/* State sync (kind 73): what another server of the original protocol did, as one command.
+/* Converts a legacy state sync (kind 73), which lists another server's changes, into one command.
  *
- * Its operations on maps, sets, counters and multimaps, and the making and destroying of locks,
- * become commands of the same meaning in one list: one entry of the log, applied wholly or not at
- * all, and once per sync id. A counter is set by destroying it and adding. Who holds a lock and who
- * is a node belongs to sessions here, and every node speaks for itself (Join, LockAcquire): a lock
- * that was acquired comes into being, and lock_released, node_joined, node_left and the two about
- * connections are taken and do nothing.
+ * Its map, set, counter and multimap operations, and the creation and destruction of locks, become
+ * equivalent commands in one log entry, applied atomically and once per sync id. A counter is set
+ * by destroying it and adding the value. Lock ownership and node membership belong to sessions, and
+ * change only by a node's own Join or LockAcquire. So lock_acquired only creates the lock, and
+ * lock_released, node_joined, node_left and the two connection operations are ignored.
  */
 #include "gateway/internal.h"
 #include "wire/operations.h"
 
 #include <string.h>
 
-/* Operations become at most two commands each. */
+/* An operation becomes at most two commands. */
 struct sync_commands {
     struct vxc_command commands[2];
     uint32_t count;
@@ -95,7 +94,7 @@ static void route_operation(const struct vxc_sync_operation *o, struct sync_comm
     case VXC_SYNC_LOCK_DELETED:
         put(s, VXC_OP_LOCK_DESTROY, o->lock_deleted.lock_name, none, none);
         break;
-    default: /* of sessions, which speak for themselves */
+    default: /* operations on session state are ignored */
         break;
     }
 }

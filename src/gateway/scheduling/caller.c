@@ -1,20 +1,18 @@
-/* The caller: the FIFO of one connection's requests, and how much of it there may be.
+/* A connection's request FIFO and its flow control.
  *
- * A request is answered when it is at the front and waits for nothing else. What it waits for has
- * three forms: its result from the log, its round (reads), or nothing but its turn. A request that
- * decides what later ones mean, or that takes several steps, is begun when it is at the front, and
- * no frames are taken meanwhile.
+ * A request is answered when it is at the front and has what it waits for: its result from the log
+ * or, for a read, its round. A blocking request (vxc_pending_is_blocking) begins at the front, and
+ * no frames are read until it completes.
  *
- * Results come in the order of the log, and a read in front of a write may still wait for its round
- * then. So a read looks at the state before the write behind it is applied, and its reply is kept
- * until the round is confirmed; so is the result of the write. Where no write follows, or no round
- * is needed, nothing is kept: the read looks when it is answered.
+ * Results arrive in log order, possibly while a read in front of the write still awaits its round.
+ * So that read executes before the write is applied, and both replies are buffered until the round
+ * is confirmed. If no write follows or no round is needed, the read executes when it is answered.
  *
- * While an entry is paused, most reads cannot look. They do so as soon as it is complete, before
+ * While an entry is paused, most reads cannot execute. They do so as soon as it completes, before
  * any later entry is applied.
  *
- * Reads in front of a proposed write cannot yield to the work limit. A write is therefore left in
- * the connection's input, unproposed, if the reads in front of it could exceed that limit.
+ * Reads in front of a proposed write cannot yield to the work limit. A write therefore stays
+ * unproposed in the connection's input if the reads in front of it could exceed that limit.
  */
 #include "base/check.h"
 #include "base/memory.h"
@@ -51,7 +49,7 @@ void vxc_caller_update_pause(struct vxc_caller *caller)
     if (caller->conn == NULL) {
         return;
     }
-    /* Hysteresis: a connection that has reached a limit stays paused down to half of it. */
+    /* Hysteresis: a connection that has reached a limit stays paused until it is down to half. */
     if (is_over(caller)) {
         caller->pause_reasons |= VXC_PAUSE_IN_FLIGHT;
     } else if (caller->requests <= VXC_CONN_INFLIGHT_REQUESTS_MAX / 2 &&
@@ -100,7 +98,7 @@ struct vxc_pending *vxc_pending_add(struct vxc_caller *caller, const struct vxc_
     r->flags = frame->flags;
     r->sequence = frame->sequence;
     r->arrived_us = vxc_gateway_turn_us(g);
-    r->cost = frame->size + (uint32_t)sizeof *r; /* a ping, too, takes memory */
+    r->cost = frame->size + (uint32_t)sizeof *r; /* even a ping uses memory */
     if (caller->tail != NULL) {
         caller->tail->next = r;
     } else {
@@ -141,7 +139,7 @@ static void forget_payload(struct vxc_pending *r)
     r->payload = NULL;
 }
 
-/* Back to the pool; the request is out of its FIFO already. */
+/* Returns an unlinked request to the pool. */
 static void recycle(struct vxc_pending *r)
 {
     struct vxc_caller *caller = r->caller;
@@ -178,7 +176,7 @@ static void pop_head(struct vxc_caller *caller)
     recycle(r);
 }
 
-/* From anywhere behind the head. */
+/* Unlinks and recycles a request that is not the head. */
 static void take_out(struct vxc_pending *r)
 {
     struct vxc_caller *caller = r->caller;
@@ -216,8 +214,8 @@ static void stop_deferring(struct vxc_caller *caller)
     caller->deferred = 0;
 }
 
-/* What is left waits until the client has taken earlier replies. That is for reads with no write
- * behind them: a read shows the state before the writes that follow it. */
+/* Defers the remaining requests until the client has read earlier replies. Returns false above the
+ * budget, or if a write is proposed: a read must see the state before later writes. */
 static bool defer(struct vxc_caller *caller)
 {
     struct vxc_gateway *g = caller->gateway;
@@ -233,9 +231,9 @@ static bool defer(struct vxc_caller *caller)
     return true;
 }
 
-/* ---- what comes before its turn ---- */
+/* ---- early execution and write admission ---- */
 
-/* The reply is kept with its request, in the place of the payload, and counts as it did. */
+/* Buffers the reply in place of the request's payload, and counts it as in-flight bytes. */
 static void keep_reply(struct vxc_pending *r, struct vxc_buffer *reply)
 {
     struct vxc_caller *caller = r->caller;
@@ -258,8 +256,8 @@ static void await(struct vxc_caller *caller)
     }
 }
 
-/* Reads from here on up to the next write in the log's hands look at the state now, for that write
- * changes it: it may be applied before their round is confirmed. False: some could not. */
+/* Executes the reads from `r` up to the next proposed write, which may be applied before their
+ * round is confirmed. Returns false if some could not execute. */
 static bool look_early(struct vxc_pending *r)
 {
     for (; r != NULL && r->state != VXC_PENDING_PROPOSED; r = r->next) {
@@ -368,7 +366,7 @@ static void stop_awaiting(struct vxc_caller *caller)
     }
 }
 
-/* ---- what is at the front ---- */
+/* ---- the front of the FIFO ---- */
 
 static bool looks_at_state(const struct vxc_pending *r)
 {
@@ -376,25 +374,25 @@ static bool looks_at_state(const struct vxc_pending *r)
            (r->state == VXC_PENDING_WAITING && !vxc_pending_begins(r->kind));
 }
 
-/* True for a request that an outdated caller never gets an answer to. Its client sends it again on
- * the next connection. */
+/* True for a request that is never answered because its caller is outdated. The client resends it
+ * on its next connection. */
 static bool is_dropped(const struct vxc_caller *caller, const struct vxc_pending *r)
 {
     return caller->is_outdated &&
            (r->state == VXC_PENDING_WAITING || r->state == VXC_PENDING_BEGUN);
 }
 
-/* `r` has yet to begin. */
+/* `r` must not have begun. */
 static bool awaits_user_change(const struct vxc_caller *caller, const struct vxc_pending *r)
 {
     struct vxc_message m;
 
-    /* it was decoded once before it was kept */
+    /* cannot fail: it was decoded on arrival */
     vxc_check(vxc_message_decode(r->kind, vxc_slice(r->payload, r->payload_size), &m) == 0);
     return vxc_user_change_holds(caller, r->kind == VXC_KIND_HELLO ? &m : NULL);
 }
 
-/* Does it wait for more than its turn? */
+/* Whether the request at the front must still wait. If so, arranges for it to be resumed. */
 static bool must_wait(struct vxc_caller *caller, const struct vxc_pending *r)
 {
     const struct vxc_gateway *g = caller->gateway;
@@ -440,7 +438,6 @@ static void refuse_now(struct vxc_caller *caller, const struct vxc_pending *r)
     }
 }
 
-/* Its turn has come. */
 static void answer(struct vxc_caller *caller, struct vxc_pending *r)
 {
     int rv = r->state == VXC_PENDING_READY && r->round == 0 ? 0 : vxc_read_refusal(r);
@@ -465,15 +462,15 @@ static void answer(struct vxc_caller *caller, struct vxc_pending *r)
     }
 }
 
-/* The message points into the payload, and vxc_pending_keep() would overwrite or free that. So the
- * request gives it up first. */
+/* The decoded message points into the payload, which vxc_pending_save_payload() would overwrite or
+ * free. So the payload is detached from the request first. */
 static void begin(struct vxc_pending *r)
 {
     uint8_t small[sizeof r->small];
     uint8_t *payload = r->payload == r->small ? memcpy(small, r->small, sizeof small) : r->payload;
     struct vxc_message m;
 
-    /* it was decoded once before it was kept */
+    /* cannot fail: it was decoded on arrival */
     vxc_check(vxc_message_decode(r->kind, vxc_slice(payload, r->payload_size), &m) == 0);
     r->payload = NULL;
     r->payload_size = 0;
@@ -483,8 +480,7 @@ static void begin(struct vxc_pending *r)
     }
 }
 
-/* Closes the connection once all its replies are sent, so that the client looks for the new
- * primary, or says hello again. */
+/* Closes a leaving connection once all its replies are sent, so that the client reconnects. */
 static void leave_when_idle(struct vxc_caller *caller)
 {
     if (vxc_caller_is_paused(caller, VXC_PAUSE_LEAVING) &&
@@ -518,10 +514,10 @@ uint64_t vxc_caller_limit_index(const struct vxc_caller *caller, uint64_t index)
                : index;
 }
 
-/* Looks ahead of the front while a row of reads is answered. */
+/* Prefetch position ahead of the front, while consecutive reads are answered. */
 struct outlook {
-    struct vxc_pending *furthest; /* looked at; NULL: none that is still in the FIFO */
-    uint32_t distance;            /* from the front */
+    struct vxc_pending *furthest; /* last request prefetched; NULL = none in the FIFO */
+    uint32_t distance;            /* requests between the front and `furthest` */
 };
 
 static void look_ahead(struct vxc_caller *caller, struct outlook *o)
@@ -565,12 +561,12 @@ void vxc_caller_drain(struct vxc_caller *caller)
             if (defer(caller)) {
                 break;
             }
-            may_defer = false; /* it is cut when this becomes too much */
+            may_defer = false; /* answer anyway; excessive output closes the connection */
         }
         if (caller->conn != NULL && vxc_conn_out(caller->conn) != NULL) {
             if (r->state == VXC_PENDING_WAITING && vxc_pending_begins(r->kind)) {
                 begin(r);
-                continue; /* what became of it is looked at */
+                continue; /* recheck the request in its new state */
             }
             answer(caller, r);
         }
@@ -584,7 +580,7 @@ void vxc_caller_drain(struct vxc_caller *caller)
     leave_when_idle(caller);
 }
 
-/* ---- what the log answers ---- */
+/* ---- proposals and results ---- */
 
 /* In a session, a refusal waits for a round. A deposed primary does not know whether a retried
  * write has been applied, and clients before 0.3.0 renew their lease with any response. */
@@ -607,7 +603,7 @@ void vxc_pending_proposed(struct vxc_pending *r)
     struct vxc_caller *caller = r->caller;
 
     if (r->state == VXC_PENDING_PROPOSED) {
-        return; /* its next stage */
+        return; /* a later stage is already counted */
     }
     r->state = VXC_PENDING_PROPOSED;
     r->begun_us = vxc_gateway_turn_us(caller->gateway);
@@ -616,7 +612,7 @@ void vxc_pending_proposed(struct vxc_pending *r)
     caller->scans = 0;
 }
 
-/* Its payload is not kept, and an operator wants to know what was slow. */
+/* Saves the object name for the slow request log, because a write's payload is not kept. */
 static void note_name(struct vxc_pending *r, struct vxc_slice name)
 {
     r->name_size = name.size < sizeof r->name ? (uint32_t)name.size : (uint32_t)sizeof r->name;
@@ -653,8 +649,8 @@ bool vxc_pending_continue(struct vxc_pending *r, const struct vxc_command *comma
     return rv == 0;
 }
 
-/* Are writes before it still on their way? Results come in the order of the log, but for those of
- * commands that were given up before they reached it. */
+/* Whether this result precedes those of earlier writes. Only commands that failed before reaching
+ * the log return out of order. */
 static bool is_overtaking(const struct vxc_pending *r, const struct vxc_result *result)
 {
     const struct vxc_pending *before = r->caller->head;
@@ -665,22 +661,24 @@ static bool is_overtaking(const struct vxc_pending *r, const struct vxc_result *
     return result->code != 0 && before != r;
 }
 
-/* Reads in front may still wait for their round: then the reply is kept. */
+/* The reply is buffered if reads in front still await their round. */
 void vxc_pending_returned(struct vxc_pending *r, const struct vxc_result *result,
                           bool (*reply)(struct vxc_pending *, const struct vxc_result *))
 {
     struct vxc_caller *caller = r->caller;
     struct vxc_buffer early = {0};
     bool front = caller->head == r;
-    /* Its entry did not reach the log. */
+    /* Rejected for lack of space or memory before it reached the log. */
     const bool is_refused =
         vxc_is_lack(result->code) && result->index == 0 && r->sequence != 0 && caller->conn != NULL;
 
-    if (r->audit != NULL && !vxc_membership_is_change(r->kind)) { /* those take several steps */
+    if (r->audit != NULL && !vxc_membership_is_change(r->kind)) {
+        /* those are audited after their last step */
         vxc_audit_result(r, result);
     }
     if (result->code == VXC_EUNKNOWN && (r->flags & VXC_FRAME_SEQUENCED) != 0) {
-        /* the next primary knows the answer: the client asks there again, under this sequence */
+        /* The next primary knows the outcome, and the client retries there with the same sequence
+         * number. */
         vxc_caller_leave(caller);
     } else if (is_refused) {
         vxc_pending_refuse(r, result->code, result->text);
@@ -706,7 +704,7 @@ void vxc_pending_returned(struct vxc_pending *r, const struct vxc_result *result
         vxc_caller_drain(caller);
         return;
     }
-    if (caller->conn == NULL) { /* it never left for the log, while those before it did */
+    if (caller->conn == NULL) { /* it failed before the log, ahead of earlier proposals */
         take_out(r);
         return;
     }

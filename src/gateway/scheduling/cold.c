@@ -3,7 +3,7 @@
 #include "base/minmax.h"
 #include "gateway/internal.h"
 
-enum { RECENT_STALLS = 256 }; /* several bursts of a disk with 500 IOPS */
+enum { RECENT_STALLS = 256 }; /* stalls averaged; covers several bursts of a 500 IOPS disk */
 
 static void enqueue(struct vxc_caller *caller)
 {
@@ -29,7 +29,8 @@ void vxc_cold_charge(struct vxc_caller *caller, uint64_t stalled_us)
     if (stalled_us == 0) {
         return;
     }
-    /* A disk with an IOPS limit completes many reads at once, and then delays one for all. */
+    /* An IOPS-limited disk completes many reads quickly and then delays one, so charge at least the
+     * average. */
     cold->recent_us += stalled_us - cold->recent_us / RECENT_STALLS;
     stalled_us = vxc_max_u64(stalled_us, cold->recent_us / RECENT_STALLS);
     cold->stalled_us += vxc_min_u64(stalled_us, VXC_STALL_US_PER_STEP);

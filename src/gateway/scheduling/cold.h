@@ -1,11 +1,12 @@
-/* Connections whose requests read the state from the disk.
+/* Schedules connections whose requests read the state from disk.
  *
  * Such a read blocks the event loop. A connection that has stalled it for VXC_STALL_US_PER_STEP is
  * paused, and each turn resumes the one that has waited longest. A connection that uses only cached
  * rows is in that queue only between the steps of a long range.
  *
  * The rows of a write are prefetched before it is proposed. Its own connection then waits for the
- * disk, instead of all later writes in the Raft log. */
+ * disk, instead of all later writes in the Raft log.
+ */
 #ifndef VXC_GATEWAY_SCHEDULING_COLD_H
 #define VXC_GATEWAY_SCHEDULING_COLD_H
 
@@ -17,17 +18,18 @@ struct vxc_caller;
 struct vxc_gateway;
 
 struct vxc_cold_share {
-    uint64_t stalled_us; /* since it was last resumed */
-    bool is_prefetched;  /* the write that was put back */
+    uint64_t stalled_us; /* loop stall caused since the connection was last resumed */
+    bool is_prefetched;  /* the rows of the put-back write are prefetched */
     struct vxc_prefetch read, write;
     TAILQ_ENTRY(vxc_caller) of_paused; /* valid with VXC_PAUSE_COLD */
 };
 
 struct vxc_cold {
     TAILQ_HEAD(, vxc_caller) paused;
-    /* In this turn. A request counts one step at most, so that one slow read excludes nobody. */
+    /* Stall time in this turn. A request counts one step at most, so that one slow read does not
+     * block other connections. */
     uint64_t stalled_us;
-    uint64_t recent_us; /* a moving sum of the stalls of recent requests */
+    uint64_t recent_us; /* moving sum of recent requests' stalls */
 };
 
 /* Whether all requests that could stall must wait for the next turn. */
@@ -36,16 +38,18 @@ static inline bool vxc_cold_turn_is_full(const struct vxc_cold *cold)
     return cold->stalled_us >= VXC_READ_WORK_PER_TURN / VXC_WORK_PER_STALLED_US;
 }
 
-/* The connection has a request that must wait for that. If it has stalled at all, it is paused. */
+/* Defers a request that could stall to a later turn. Pauses the connection if it has stalled the
+ * loop at all. */
 void vxc_cold_yield(struct vxc_caller *caller);
-/* A request of this connection has stalled the loop. */
+/* Charges a stall of the loop to the connection, and pauses it after a full step. */
 void vxc_cold_charge(struct vxc_caller *caller, uint64_t stalled_us);
-/* A step of vxc_fsm_prefetch(), charged to the connection. If it returns false, that is paused. */
+/* Runs one step of vxc_fsm_prefetch(), charged to the connection. If incomplete, pauses it and
+ * returns false. */
 bool vxc_cold_prefetch(struct vxc_caller *caller, const struct vxc_command *command,
                        struct vxc_prefetch *progress);
-/* The connection is closed. */
+/* Called when the connection closes. */
 void vxc_cold_forget(struct vxc_caller *caller);
-/* Once per turn. */
+/* Resumes the connection that has waited longest. Called once per turn. */
 void vxc_cold_turn(struct vxc_gateway *gateway);
 
 #endif

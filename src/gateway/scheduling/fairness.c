@@ -6,12 +6,11 @@
 
 enum {
     PERIOD_MS = 2000,
-    WRITE_OVERHEAD = 2 * VXC_PROPOSAL_OVERHEAD, /* bytes in the queue beyond those of a request */
+    WRITE_OVERHEAD = 2 * VXC_PROPOSAL_OVERHEAD, /* queue bytes in addition to the request's size */
     /* A row can cost an LMDB page, so many small writes weigh more than their bytes. */
     ROW_WEIGHT = 1024,
-    FREE_BYTES_MAX =
-        32 * 1024,   /* between two checks of the queue; few enough rows for any commit */
-    SCHEDULE_MS = 5, /* between checks of the paused connections while the queue is full */
+    FREE_BYTES_MAX = 32 * 1024, /* admitted between queue checks; few enough rows for any commit */
+    SCHEDULE_MS = 5, /* interval for checking paused connections while the queue is full */
 };
 
 /* ---- priorities ---- */
@@ -149,7 +148,7 @@ uint64_t vxc_fairness_turn(struct vxc_gateway *g)
     f->free_bytes = f->credits = 0;
     const bool is_full = f->paused_count > 0 && space_for(g, VXC_PRIORITY_LOW) == 0;
 
-    /* A heavy writer must not come to look light because it is paused. */
+    /* Usage does not decay while the queue is full, or a paused heavy writer would seem light. */
     if (now_ms - f->period_ms >= PERIOD_MS && !is_full) {
         f->period++;
         f->period_ms = now_ms;

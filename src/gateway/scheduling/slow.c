@@ -7,9 +7,9 @@
 #include <stdio.h>
 
 enum {
-    LOOK_US = 5000,      /* between two looks at what holds up the log */
-    LONG_TURN_MS = 20,   /* more is the node's own work, or nobody gave it a processor */
-    TOLD_EVERY_MS = 1000 /* as vxc_logger_rate_limit has it */
+    LOOK_US = 5000,      /* between samples of the wait cause */
+    LONG_TURN_MS = 20,   /* a longer turn counts as this node's work or CPU starvation */
+    TOLD_EVERY_MS = 1000 /* as in vxc_logger_rate_limit */
 };
 
 #define AS_CONFIGURED UINT64_MAX
@@ -21,9 +21,9 @@ void vxc_slow_request_bound(uint64_t ms)
     atomic_store(&override_ms, ms);
 }
 
-/* ---- what holds up the log ---- */
+/* ---- wait causes ---- */
 
-/* What the oldest entry waits for that is not yet applied; without one, what reads wait for. */
+/* Returns what the oldest unapplied entry waits for or, without one, what reads wait for. */
 static enum vxc_wait look(const struct vxc_gateway *g)
 {
     struct vxc_replica_status status;
@@ -40,7 +40,7 @@ static enum vxc_wait look(const struct vxc_gateway *g)
     if (status.commit_index >= next) {
         return VXC_WAIT_APPLY;
     }
-    /* one that is not in the log yet waits for the flushes before it */
+    /* An entry that is not appended yet waits for earlier flushes. */
     return status.durable_index < next ? VXC_WAIT_FLUSH : VXC_WAIT_MAJORITY;
 }
 
@@ -53,11 +53,11 @@ static void begin_span(struct vxc_slow *s, uint64_t since_us, enum vxc_wait wait
     }
 }
 
-/* What took most of the time between the two. */
+/* Returns the cause that accounts for most of the interval. */
 static enum vxc_wait longest_wait(const struct vxc_slow *s, uint64_t from_us, uint64_t to_us)
 {
     uint64_t sums[VXC_WAITS_COUNT] = {0};
-    enum vxc_wait longest = VXC_WAIT_CLIENT; /* nothing else held it up */
+    enum vxc_wait longest = VXC_WAIT_CLIENT; /* the default if nothing else delayed it */
 
     for (uint64_t i = s->spans_total; i > 0 && s->spans_total - i < VXC_SLOW_SPANS; i--) {
         const size_t at = (i - 1) % VXC_SLOW_SPANS;
@@ -77,7 +77,7 @@ static enum vxc_wait longest_wait(const struct vxc_slow *s, uint64_t from_us, ui
 
 /* ---- requests ---- */
 
-/* The object of a write was noted; a read still has its payload. */
+/* Copies the object name: saved for a write, and decoded from the payload for a read. */
 static size_t name_of(const struct vxc_pending *r, char name[VXC_SLOW_NAME_SIZE])
 {
     struct vxc_message m;
@@ -121,9 +121,9 @@ void vxc_slow_judge(const struct vxc_pending *r)
                    r->caller->conn != NULL ? vxc_conn_address(r->caller->conn) : "-");
 }
 
-/* ---- the line ---- */
+/* ---- logging ---- */
 
-/* A text for quotes: it ends where they do. */
+/* Copies text for a quoted field, replacing quotes and zero bytes with '?'. */
 static void copy_text(char *out, size_t size, struct vxc_slice text)
 {
     const size_t count = text.size < size - 1 ? text.size : size - 1;

@@ -1,9 +1,8 @@
-/* Requests that take longer than they should: told in the log, with what they waited for, and
- * counted.
+/* Counts slow requests, and logs them with what they waited for.
  *
- * One a second is told, the longest of those that were answered meanwhile. What a request waited
- * for is found out by looking, at the end of turns, at what holds up the oldest entry that is not
- * yet applied. Private to src/gateway but for the bound.
+ * Only the longest of each second is logged. The cause is found by sampling, at the end of turns,
+ * what delays the oldest unapplied entry. Private to src/gateway, except for
+ * vxc_slow_set_threshold().
  */
 #ifndef VXC_GATEWAY_SCHEDULING_SLOW_H
 #define VXC_GATEWAY_SCHEDULING_SLOW_H
@@ -11,8 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Requests that take this long or longer are slow, for all nodes of the process, from now on; 0:
- * none is. Overrides slow_request_ms of their gateways. Any thread. */
+/* Overrides slow_request_ms for all nodes in the process; 0 = no request is slow. Thread-safe. */
 void vxc_slow_request_bound(uint64_t ms);
 
 /* ---- for the gateway ---- */
@@ -22,17 +20,17 @@ struct vxc_pending;
 
 enum vxc_wait {
     VXC_WAIT_NOTHING,
-    VXC_WAIT_CLIENT,   /* it does not take its replies */
-    VXC_WAIT_FLUSH,    /* of this node's log */
-    VXC_WAIT_MAJORITY, /* the others */
-    VXC_WAIT_APPLY,    /* the work of this node */
+    VXC_WAIT_CLIENT,   /* the client does not read its replies */
+    VXC_WAIT_FLUSH,    /* this node's log flush */
+    VXC_WAIT_MAJORITY, /* acknowledgments from a quorum */
+    VXC_WAIT_APPLY,    /* this node's apply and other work */
     VXC_WAITS_COUNT
 };
 
 enum { VXC_SLOW_SPANS = 64, VXC_SLOW_NAME_SIZE = 48 };
 
 struct vxc_slow {
-    /* What held up the log, of late: each span begins where the one before it ends. */
+    /* Ring of recent wait causes. Each span ends where the next begins. */
     struct {
         uint64_t since_us;
         enum vxc_wait wait;
@@ -40,8 +38,8 @@ struct vxc_slow {
     uint64_t spans_total;
     uint64_t looked_us;
 
-    uint64_t total; /* slow requests, since the start */
-    uint64_t told;  /* of them: told, or counted by a line */
+    uint64_t total; /* slow requests since startup */
+    uint64_t told;  /* slow requests logged, or counted in a logged line */
     uint64_t told_ms;
     struct {
         uint16_t kind;
@@ -50,12 +48,12 @@ struct vxc_slow {
         size_t name_size;
         char name[VXC_SLOW_NAME_SIZE];
         char address[64];
-    } longest; /* of those that are not told yet */
+    } longest; /* the longest request not logged yet */
 };
 
-/* The request is over, answered or not. */
+/* Records a finished request, answered or not, if it was slow. */
 void vxc_slow_judge(const struct vxc_pending *request);
-/* At the end of each turn. */
+/* Samples the wait cause and logs if due. Called at the end of each turn. */
 void vxc_slow_turn(struct vxc_gateway *gateway);
 
 #endif

@@ -1,17 +1,16 @@
 /* The primary's side of the lease protocol (docs/reference/leases.md).
  *
- * The primary judges by its own monotonic clock: a session that was silent for its timeout is
- * proposed for expiry. All leases begin anew when a primary takes over, a gap of the loop over a
- * second (a stopped process, a long stall) is added to every lease, sockets are read before
- * anything is judged, and a client that is only delayed counts as in contact (renewal.c): expiry
- * may be late, never early. Sessions of legacy nodes are opened with PING_INTERVAL on top, for they
- * ping at their own pace.
+ * The primary proposes a session's expiry once it has been silent for its timeout, by the monotonic
+ * clock. Expiry may be late but never early: a new primary restarts all leases, a long gap in the
+ * event loop (a stopped process, a stall) is added to every lease, sockets are read before leases
+ * are checked, and a client that is only delayed counts as in contact (renewal.c). Legacy sessions
+ * get PING_INTERVAL in addition, because their nodes ping on their own schedule.
  *
- * A client may say that its session is to end soon after it has closed the connection, as the
- * system does for a process that was killed (close_grace_ms). Only this primary knows of it: a new
- * one waits for the whole timeout, until the session is resumed and says so again. The same holds
- * for the earlier withdrawal of its registrations, for the exemption of a lock holder, and for the
- * marks in its node's info, from which other clients learn of the close.
+ * A client can request that its session expire soon after its connection closes, as happens when
+ * its process is killed (close_grace_ms). This is not replicated: a new primary waits for the full
+ * timeout, unless a resume repeats the request. The same holds for the earlier withdrawal of
+ * registrations, the exemption of lock holders, and the marks in the node's info, from which other
+ * clients learn of the close.
  */
 #include "base/check.h"
 #include "base/memory.h"
@@ -25,7 +24,7 @@ _Static_assert(LOOK_MS_MAX < VXC_LEASE_PAUSE_MS, "an idle loop must not count as
 /* The marks are white space, so that an info in JSON stays valid for clients that ignore them. */
 enum { MARK_CLOSED = ' ', MARK_OUTLASTED = '\t' };
 
-/* For how long the event loop has not run; 0 unless that is unusually long. */
+/* Returns the time since the last turn if that is unusually long, otherwise 0. */
 static uint64_t loop_gap_ms(const struct vxc_gateway *g, uint64_t now_ms)
 {
     return g->last_turn_ms != 0 ? vxc_loop_gap_pause(g->last_turn_ms, now_ms, VXC_LEASE_PAUSE_MS)
@@ -57,7 +56,7 @@ struct vxc_lease *vxc_lease_add(struct vxc_gateway *g, const struct vxc_session_
     lease->legacy = view->legacy;
     lease->added_ms = lease->heard_ms = vxc_gateway_now_ms(g);
     HASH_ADD(by_session, g->leases, session, sizeof lease->session, lease);
-    g->leases_due_ms = 0; /* a shorter timeout may ask for an earlier look */
+    g->leases_due_ms = 0; /* a shorter timeout may need an earlier check */
     return lease;
 }
 
@@ -125,15 +124,16 @@ void vxc_lease_detach(struct vxc_caller *caller)
     }
 }
 
-/* Other clients do not expect this rule, and reset a connection when they abandon it. */
+/* Applies only to clients that park connections. Others do not expect this rule, and reset a
+ * connection that they abandon. */
 bool vxc_lease_supersedes(const struct vxc_lease *lease, const struct vxc_caller *caller)
 {
     return (caller->features & VXC_FEATURE_PARKING) != 0 && caller->serial < lease->serial_min &&
            !VXC_PLANTED(lease_stale_resume_accepted);
 }
 
-/* Attempts on this connection precede the request, and a ready primary has applied those of earlier
- * terms. */
+/* Only earlier connections can have attempts in flight: those on this one precede the request, and
+ * a ready primary has applied those of earlier terms. */
 bool vxc_lease_may_have_applied(const struct vxc_pending *r)
 {
     const struct vxc_lease *lease = r->caller->lease;
@@ -148,8 +148,9 @@ bool vxc_lease_may_have_applied(const struct vxc_pending *r)
                                                   .sequence = r->sequence});
 }
 
-/* A client that does not park connections closes one that seems silent, although it is alive. It
- * waits for VXC_CLIENT_SILENCE_MS or a quarter of its timeout, and pings after a third. */
+/* Records when a live client that does not park connections may be about to close a silent one.
+ * Such a client waits VXC_CLIENT_SILENCE_MS or a quarter of its timeout, and pings after a
+ * third. */
 static void note_stall(struct vxc_lease *lease, uint64_t now_ms)
 {
     const struct vxc_caller *c = lease->callers;
@@ -225,7 +226,7 @@ void vxc_leases_restart(struct vxc_gateway *g)
 }
 
 /* Clients that share a slow processor advance in step, so all their hellos can precede the first
- * resume. Authenticated ones count as progress too, at most one per inherited session. */
+ * resume. Authenticated hellos therefore count as resumes, at most one per inherited session. */
 void vxc_leases_on_announcement(struct vxc_caller *caller)
 {
     struct vxc_gateway *g = caller->gateway;
@@ -273,7 +274,7 @@ uint64_t vxc_lease_contact_ms(const struct vxc_lease *lease)
     return vxc_max_u64(lease->heard_ms, lease->contact_ms);
 }
 
-/* When a period that starts with the close of the connection ends; UINT64_MAX = never. */
+/* Returns the end of a period that starts when the connection closes; UINT64_MAX = never. */
 static uint64_t after_close_ms(const struct vxc_lease *lease, uint32_t period_ms)
 {
     if (lease->closed_ms == 0 || period_ms == 0) {
@@ -283,8 +284,8 @@ static uint64_t after_close_ms(const struct vxc_lease *lease, uint32_t period_ms
                        lease->stalled_ms != 0 ? lease->stalled_ms + VXC_LEASE_RECONNECT_MS : 0);
 }
 
-/* While other inherited sessions are being resumed, its client may be in the queue of handshakes.
- * Each session extends the wait once, and only with its secret. */
+/* The earliest expiry of an inherited session, whose client may be queued for a handshake while
+ * others resume. Each resumed session extends the wait once, and only with its secret. */
 static uint64_t postponed_ms(const struct vxc_gateway *g, const struct vxc_lease *lease)
 {
     if (!lease->is_inherited || VXC_PLANTED(lease_expiry_not_postponed)) {
@@ -294,7 +295,8 @@ static uint64_t postponed_ms(const struct vxc_gateway *g, const struct vxc_lease
                        lease->heard_ms + lease->timeout_ms + VXC_LEASE_POSTPONE_MS_MAX);
 }
 
-/* Its connection is not read meanwhile, because a response would renew the lease in the client. */
+/* An expiring session's connection is not read, because a response would renew the client's
+ * lease. */
 static void set_expiring(struct vxc_lease *lease, bool expiring)
 {
     lease->expiring = expiring;
@@ -304,7 +306,7 @@ static void set_expiring(struct vxc_lease *lease, bool expiring)
     }
 }
 
-/* After a failure, the next check of the leases retries. */
+/* Proposes an expiry, withdrawal or mark. After a failure, the next lease check retries. */
 static bool propose(struct vxc_gateway *g, struct vxc_lease *lease,
                     const struct vxc_command *command, char mark)
 {
@@ -362,7 +364,8 @@ static void propose_mark(struct vxc_gateway *g, struct vxc_lease *lease, char ma
     vxc_buffer_free(&info);
 }
 
-/* The session still exists: it was marked or spared, or the command did not reach the log. */
+/* Handles a result that left the session alive: it was marked, withdrawn or spared, or the command
+ * failed. */
 static void on_survival(struct vxc_gateway *g, struct vxc_lease *lease, const struct vxc_pending *r,
                         int code)
 {
@@ -391,7 +394,7 @@ void vxc_lease_on_result(struct vxc_gateway *g, struct vxc_pending *r,
         vxc_check(lease->unsettled.count > 0);
         lease->unsettled.count--;
         if (lease->unsettled.count == 0 && lease->closed_ms != 0) {
-            g->leases_due_ms = 0; /* a mark may have waited */
+            g->leases_due_ms = 0; /* a mark may be waiting for these writes */
         }
     } else if (lease != NULL && result->code != VXC_EUNKNOWN) {
         on_survival(g, lease, r, result->code);
@@ -400,7 +403,7 @@ void vxc_lease_on_result(struct vxc_gateway *g, struct vxc_pending *r,
     }
 }
 
-/* Proposes what is due for a session. Otherwise returns the ms until something can be. */
+/* Proposes the expiry, withdrawal or mark that is due. Returns the ms until the next deadline. */
 static uint64_t check_lease(struct vxc_gateway *g, struct vxc_lease *lease, uint64_t now_ms)
 {
     const struct vxc_grace grace = (vxc_gateway_features(g) & VXC_FEATURE_SHARED_LOCKS) != 0
@@ -432,7 +435,7 @@ static uint64_t check_lease(struct vxc_gateway *g, struct vxc_lease *lease, uint
     return UINT64_MAX;
 }
 
-/* Proposes the expiry of what was silent too long; returns ms until the next one can be due. */
+/* Checks all leases. Returns the ms until the next check. */
 static uint64_t judge(struct vxc_gateway *g, uint64_t now_ms)
 {
     uint64_t next_ms = LOOK_MS_MAX;
@@ -462,7 +465,7 @@ uint64_t vxc_gateway_turn(struct vxc_gateway *g)
         {
             note_stall(lease, now_ms);
             lease->added_ms += gap_ms;
-            lease->heard_ms += gap_ms; /* nobody could be heard meanwhile */
+            lease->heard_ms += gap_ms; /* no frames could be read during the gap */
             lease->contact_ms += gap_ms;
             lease->closed_ms += lease->closed_ms != 0 ? gap_ms : 0;
         }
@@ -492,5 +495,5 @@ uint64_t vxc_gateway_turn(struct vxc_gateway *g)
 void vxc_gateway_judge(struct vxc_gateway *g)
 {
     g->leases_due_ms = 0;
-    (void)vxc_gateway_turn(g); /* the next turn asks again when it wants to come back */
+    (void)vxc_gateway_turn(g); /* the next turn recomputes the timeout */
 }

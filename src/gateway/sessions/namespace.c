@@ -1,10 +1,11 @@
-/* What the removal of a namespace does to connections.
+/* Handles connections whose namespace is removed.
  *
  * A connection caches the id of its namespace, and a name that is created again gets a new id. The
  * state machine sees only sessions, so the primary also refuses a removal while one of its
  * connections is in the namespace. That check misses the connections of other nodes, and those that
- * enter while the removal is in the log. Every node closes these when it has applied the removal,
- * and their clients resolve the name again when they reconnect. */
+ * enter while the removal is in flight. Every node closes these when it has applied the removal,
+ * and their clients resolve the name again when they reconnect.
+ */
 #include "gateway/internal.h"
 
 int vxc_namespace_admit_removal(const struct vxc_pending *r, struct vxc_slice name,

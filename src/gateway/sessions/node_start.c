@@ -1,5 +1,5 @@
-/* When the primary proposes a node_start: a join that destroys the ephemeral objects if the
- * namespace has no application nodes.
+/* Decides when the primary may propose a node_start: a join that destroys the ephemeral objects if
+ * the namespace has no application nodes.
  *
  * A node that has crashed stays registered until its session expires, and a restarted primary gives
  * every session a full timeout. After a power failure, the first new node would therefore find its
@@ -8,7 +8,8 @@
  * a request from it since the new node's session began.
  *
  * Conversely, a partition or a site failover expires the sessions of live nodes, which rejoin as
- * soon as the new node can connect. It gives them VXC_EPHEMERAL_REJOIN_MS to do so. */
+ * soon as the new node can connect. The primary gives them VXC_EPHEMERAL_REJOIN_MS to do so.
+ */
 #include "gateway/internal.h"
 
 static bool is_alive(void *data, uint64_t session)

@@ -1,8 +1,8 @@
-/* The order of a session's writes, for refusals that do not reach the Raft log.
+/* Keeps a session's writes in order when one is refused before it reaches the Raft log.
  *
- * The client retries a write that was refused as busy or redirected. If a later write were
- * accepted meanwhile, the state machine would have to fail that retry (sessions/reply.h). So the
- * later writes are refused too, until the client restarts with its oldest one.
+ * The client retries a write that was refused as busy or redirected. If a later write were accepted
+ * meanwhile, the state machine would have to fail that retry (fsm/sessions/reply.h). So the later
+ * writes are refused too, until the client restarts with its oldest one.
  */
 #include "base/planted.h"
 #include "gateway/internal.h"
@@ -23,7 +23,8 @@ void vxc_order_on_refusal(const struct vxc_pending *request, int code)
     }
 }
 
-/* The floor can pass a queued acquire, whose retry changes nothing and is no restart. */
+/* A sequence number at or below the floor retries a queued acquire, which changes nothing and is
+ * not a restart. */
 bool vxc_order_admits(struct vxc_caller *caller, const struct vxc_frame *frame)
 {
     if (!caller->awaits_restart || frame->sequence <= frame->floor) {

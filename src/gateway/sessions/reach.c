@@ -7,11 +7,11 @@
 
 enum {
     REPORT_MS = 100,
-    /* Healthy connections after which a report stops asking the kernel about retransmissions. It
-     * costs a system call each, and only detects lost responses sooner. */
+    /* A report stops querying the kernel for retransmissions after this many healthy connections.
+     * Each query costs a system call, and only detects lost responses sooner. */
     TCP_CHECKS_MAX = 16,
-    /* A session with rarer pings counts only for this long after each, or it would delay the
-     * transfer. It is the interval of the default timeout. */
+    /* A session counts as served for at most this long after a ping, so that rare pings do not
+     * delay a transfer. This is the default timeout's ping interval. */
     PING_INTERVAL_MS_MAX = 2500,
 };
 
@@ -64,7 +64,7 @@ void vxc_reach_on_request(struct vxc_caller *caller, uint16_t kind)
 
         record(caller, 0,
                vxc_min_u64(interval_ms, PING_INTERVAL_MS_MAX) + VXC_CLIENT_PATH_CHECK_MS);
-    } else if (!vxc_message_has(kind, VXC_TRAIT_GUEST)) { /* those are for monitoring */
+    } else if (!vxc_message_has(kind, VXC_TRAIT_GUEST)) { /* monitoring requests do not count */
         record(caller, 0, VXC_REACH_WINDOW_MS);
     }
 }
@@ -96,7 +96,7 @@ static bool is_new(struct processes *set, uint64_t id)
     return true;
 }
 
-/* Silence says nothing about a client that this node has paused. */
+/* The evidence of a served client does not expire while this node has paused its connection. */
 static bool has_expired(const struct vxc_caller *caller, uint64_t now_ms)
 {
     return now_ms >= caller->reach.until_ms &&
@@ -104,7 +104,8 @@ static bool has_expired(const struct vxc_caller *caller, uint64_t now_ms)
             vxc_conn_is_choked(caller->conn));
 }
 
-/* Counts the processes that report this term, or with 0 those that are served. */
+/* Counts the processes that report `term` as unreachable or, if `term` is 0, those that are
+ * served. */
 static uint32_t count_processes(struct vxc_gateway *g, struct processes *set, uint64_t term,
                                 uint64_t now_ms)
 {

@@ -20,10 +20,10 @@ struct vxc_caller;
 struct vxc_gateway;
 struct vxc_msg_hello;
 
-/* Of one connection. */
+/* Whether one connection's client reaches the primary. */
 struct vxc_reach_evidence {
     uint64_t process_id;       /* 0 = unknown */
-    uint64_t unreachable_term; /* 0 = it is served */
+    uint64_t unreachable_term; /* term reported as unreachable; 0 = the client is served */
     uint64_t until_ms;         /* when the evidence expires; 0 = the connection is not listed */
     LIST_ENTRY(vxc_caller) link;
 };
@@ -31,8 +31,8 @@ struct vxc_reach_evidence {
 struct vxc_reach {
     LIST_HEAD(, vxc_caller) callers;
     uint32_t count;
-    uint64_t due_ms;   /* of the next report */
-    bool has_reported; /* the last figures were not both 0 */
+    uint64_t due_ms;   /* time of the next report */
+    bool has_reported; /* the last report had a nonzero count */
 };
 
 /* Call it after the hello has been authenticated. */

@@ -1,4 +1,5 @@
-/* Contact, unrequested renewals and announced closes (docs/reference/leases.md).
+/* Tracks contact with clients, sends unrequested renewals and announces closes
+ * (docs/reference/leases.md).
  *
  * Pings and pongs are ordered with the data of their connection, so they wait whenever it does.
  * This file samples all connections periodically, which costs nothing per request. It extends the
@@ -56,7 +57,7 @@ static bool output_is_full(const struct vxc_caller *c)
     return vxc_conn_is_choked(c->conn) || vxc_conn_is_writing(c->conn) || c->outbound.awaits_room;
 }
 
-/* True if bytes have arrived that may not have been handled as a frame. */
+/* Samples the received bytes. Returns true if new ones arrived and a frame is still incomplete. */
 static bool sample_input(struct vxc_caller *c, uint64_t now_ms)
 {
     const uint64_t received = vxc_conn_received_bytes(c->conn);
@@ -87,7 +88,8 @@ static bool excuses_silence(struct vxc_caller *c, uint64_t now_ms)
     if (output_is_full(c)) {
         return acknowledged != before;
     }
-    /* The kernel of a stopped process acknowledges too. A live client reconnects in time. */
+    /* The kernel of a stopped process also acknowledges, so the pause is limited. A live client
+     * reconnects in time. */
     if (takes_renewals(c) &&
         now_ms - c->contact.received_ms > (uint64_t)VXC_PAUSE_LEASES_MAX * c->lease->timeout_ms) {
         return false;
@@ -95,7 +97,7 @@ static bool excuses_silence(struct vxc_caller *c, uint64_t now_ms)
     return acknowledged != before || acknowledged == vxc_conn_taken_bytes(c->conn);
 }
 
-/* Updates the last contact. True if the client may be waiting in vain for a pong. */
+/* Updates the last contact. Returns true if the client's pong may be delayed. */
 static bool sample(struct vxc_caller *c, uint64_t now_ms)
 {
     const struct vxc_contact before = c->contact;
@@ -114,7 +116,7 @@ static bool sample(struct vxc_caller *c, uint64_t now_ms)
 
 /* ---- announced closes ---- */
 
-/* If memory is short, the client only counts a grace period that does not run. */
+/* If this fails for lack of memory, the client only assumes a grace period needlessly. */
 static void put_closing(struct vxc_buffer *out)
 {
     const struct vxc_message m = vxc_message_of(VXC_KIND_EVENT_CLOSING);
@@ -151,7 +153,8 @@ void vxc_gateway_announce_stop(struct vxc_gateway *g)
 
 /* ---- renewals ---- */
 
-/* A client that waits for a hello or a resume must not be kept waiting: its lease is running. */
+/* Not during a hello or resume: a renewal would keep the client waiting while its lease runs
+ * out. */
 static bool may_renew(const struct vxc_caller *c)
 {
     if (!takes_renewals(c) || vxc_caller_is_paused(c, VXC_PAUSE_LEAVING) || c->is_outdated ||
@@ -165,7 +168,8 @@ static bool may_renew(const struct vxc_caller *c)
            (c->head->kind != VXC_KIND_HELLO && c->head->kind != VXC_KIND_SESSION_RESUME);
 }
 
-/* The contents are fixed before the round begins, because it proves nothing about later times. */
+/* A renewal is built before its round begins, because the round proves nothing about later
+ * times. */
 static void prepare(struct vxc_caller *c, uint64_t now_ms)
 {
     const uint64_t contact_ms = c->lease != NULL ? vxc_lease_contact_ms(c->lease) : now_ms;
@@ -187,12 +191,12 @@ static void send_renewal(struct vxc_caller *c)
 
     m.event_renewal = c->contact.renewal;
     if (out != NULL && c->waives_grace) {
-        put_closing(out); /* the renewal may have replaced it */
+        put_closing(out); /* the renewal may have replaced a queued event_closing */
     }
     if (VXC_PLANTED(renewal_waits_for_events)) {
         vxc_reply_message(c, 0, VXC_FRAME_EVENT, &m);
     } else if (out != NULL && vxc_message_frame(&m, VXC_FRAME_EVENT, 0, out) == 0) {
-        vxc_conn_touch(c->conn); /* if memory is short, the next renewal replaces it */
+        vxc_conn_touch(c->conn); /* on failure, the next renewal makes up for it */
     }
 }
 
@@ -237,7 +241,8 @@ uint64_t vxc_renewals_turn(struct vxc_gateway *g, uint64_t now_ms)
     for (struct vxc_caller *c = LIST_FIRST(&g->renewals.callers); c != NULL;
          c = LIST_NEXT(c, of_renewals)) {
         wait_ms = vxc_min_u64(wait_ms, interval_ms(c));
-        /* The shortest interval sets the pace. Half of its own keeps a caller from being late. */
+        /* The shortest interval drives this loop. Sampling after half of a caller's own interval
+         * keeps it from being late. */
         if (now_ms - c->contact.sampled_ms < interval_ms(c) / 2) {
             continue;
         }

@@ -1,5 +1,6 @@
-/* Hello, namespaces and sessions: the requests that decide what later ones of a connection mean.
- * They are begun in their turn and block their caller until they are answered. */
+/* Handles hello, use_namespace, session_open and session_resume. These affect a connection's later
+ * requests, so they begin at the front of its FIFO and block it until they are answered.
+ */
 #include "base/check.h"
 #include "base/memory.h"
 #include "base/minmax.h"
@@ -43,7 +44,7 @@ static void date_connection(struct vxc_caller *caller)
     }
 }
 
-/* Also of a node whose state is being repaired, which knows no more than who it is. */
+/* Also works without a state, such as during a repair. */
 static void answer_hello(struct vxc_caller *caller, uint32_t request_id, uint8_t flags)
 {
     static const uint8_t no_cluster[16];
@@ -62,8 +63,9 @@ static void answer_hello(struct vxc_caller *caller, uint32_t request_id, uint8_t
     m.hello_reply.connection_id = caller->id;
     m.hello_reply.server_version = vxc_slice_of_string(vxc_version());
     m.hello_reply.primary = vxc_gateway_serves(g) == 0;
-    /* A client that stayed without learning the cluster id could not verify the other members, and
-     * so could never fail over to them. One whose resume came too early would have to reconnect. */
+    /* Do not claim the primary role yet. A client that stayed without the cluster id could never
+     * verify other members to fail over to, and one that resumed too early would have to
+     * reconnect. */
     if (m.hello_reply.primary && (!vxc_gateway_has_cluster_id(g) ||
                                   (!g->leading && (caller->features & VXC_FEATURE_SESSION) != 0))) {
         m.hello_reply.primary = false;
@@ -134,10 +136,10 @@ bool vxc_session_find_namespace(struct vxc_caller *caller, struct vxc_slice name
     return true;
 }
 
-/* A backup has not got it, or not yet; or the caller has no right to it. */
+/* Remembers only the name of a namespace that this node lacks or the caller may not access. */
 static int leave_namespace_open(struct vxc_caller *caller, struct vxc_slice name)
 {
-    uint8_t *copy = vxc_malloc(name.size + 1); /* the default one has no name */
+    uint8_t *copy = vxc_malloc(name.size + 1); /* the default namespace's name is empty */
 
     if (copy == NULL) {
         return VXC_ENOMEM;
@@ -152,7 +154,7 @@ static int leave_namespace_open(struct vxc_caller *caller, struct vxc_slice name
     return 0;
 }
 
-/* The web UI only reads, so it must not create a namespace again that was removed a moment ago. */
+/* The web UI only reads, so it must not recreate a namespace that was just removed. */
 static bool is_admin_port(const struct vxc_caller *caller)
 {
     const char *source = vxc_conn_source(caller->conn);
@@ -161,9 +163,9 @@ static bool is_admin_port(const struct vxc_caller *caller)
            !VXC_PLANTED(web_ui_creates_namespace);
 }
 
-/* hello and use_namespace: the namespace exists in the state before the answer. An existing one
- * needs no log entry, because its removal closes the connection (namespace.c). A backup answers
- * hello too: the client learns the primary from it, or sends stale reads. */
+/* Selects the namespace for hello or use_namespace, creating it first if necessary. An existing one
+ * needs no log entry, because its removal closes the connection (namespace.c). A follower answers
+ * hello too, so that the client can find the primary or send stale reads. */
 static void enter_namespace(struct vxc_pending *r, struct vxc_slice name)
 {
     struct vxc_caller *caller = r->caller;
@@ -178,7 +180,7 @@ static void enter_namespace(struct vxc_pending *r, struct vxc_slice name)
         vxc_pending_refuse(r, VXC_EDENIED, "the user has no permission in this namespace");
         return;
     }
-    /* one that is not his looks to him like one that is not there */
+    /* A namespace without permission appears not to exist. */
     found = vxc_levels_are_some(levels) && vxc_session_find_namespace(caller, name);
     if (!found && vxc_levels_may_write(levels) && vxc_gateway_serves(g) == 0 &&
         !vxc_user_change_holds(caller, NULL) && !is_admin_port(caller)) {
@@ -231,7 +233,8 @@ void vxc_session_opened(struct vxc_gateway *g, uint64_t session)
     struct vxc_session_view view;
 
     if (vxc_fsm_session(g->options.fsm, session, &view) == 0) {
-        (void)vxc_lease_add(g, &view); /* out of memory: it lives until a restart judges it */
+        /* if out of memory, a resume or the next primary adds the lease */
+        (void)vxc_lease_add(g, &view);
     }
 }
 
@@ -267,8 +270,8 @@ static void cut_others(struct vxc_lease *lease, const struct vxc_caller *caller)
     }
 }
 
-/* A session's missed events and cached replies belong to the user who opened it. Another user who
- * has its secret may continue the session, but was perhaps never permitted that history. Sessions
+/* A session's missed events and cached replies belong to the user who opened it. Another user with
+ * its secret may continue the session, but may never have had permission for that history. Sessions
  * opened before state format 3 have no owner. */
 static bool may_see_history(const struct vxc_caller *caller, uint64_t session)
 {
@@ -280,7 +283,7 @@ static bool may_see_history(const struct vxc_caller *caller, uint64_t session)
            vxc_permissions_cover_all(caller, VXC_LEVEL_READ);
 }
 
-/* The connection takes the session over; another connection of it is closed. */
+/* Moves the session to this connection, and closes its previous one. */
 static void take_over(struct vxc_lease *lease, struct vxc_caller *caller)
 {
     const struct vxc_gateway *g = caller->gateway;
@@ -312,7 +315,8 @@ static struct vxc_grace grace_of(const struct vxc_msg_session_resume *resume)
                               .mark_ms = resume->mark_ms};
 }
 
-/* Who asks for his session lives. True: its expiry is not under way, nor will it be soon. */
+/* Counts a valid resume as contact. Returns true if the resume is valid and no expiry is in
+ * flight. */
 static bool hear(const struct vxc_caller *caller, const struct vxc_msg_session_resume *resume)
 {
     struct vxc_gateway *g = caller->gateway;
@@ -333,9 +337,9 @@ static bool hear(const struct vxc_caller *caller, const struct vxc_msg_session_r
     return !lease->expiring;
 }
 
-/* Resume only reads the state, as soon as it is certain that nobody else is primary. An expiry that
- * is under way comes first: then a command that changes nothing takes a place in the log behind
- * it. That is the expiry of no session, which a full disk admits too. */
+/* A resume is normally a linearizable read. If an expiry may be in flight, a no-op is proposed
+ * instead, so that the log orders the two. The no-op expires session 0, which is accepted even with
+ * a full disk. */
 static void resume_session(struct vxc_pending *r, const struct vxc_msg_session_resume *resume)
 {
     struct vxc_command command = {.op = VXC_OP_SESSION_EXPIRE};
@@ -369,13 +373,14 @@ void vxc_session_note_permitted(const struct vxc_caller *caller)
     struct vxc_lease *lease = caller->lease;
 
     vxc_free(lease->permitted_user);
-    lease->permitted_user = vxc_strdup(vxc_identity_name(caller)); /* NULL costs a resync */
+    /* if NULL, the resume gets a resync */
+    lease->permitted_user = vxc_strdup(vxc_identity_name(caller));
     lease->permitted.after = vxc_max_u64(caller->user_index, caller->withheld_index);
     lease->permitted.until = caller->gateway->result_index;
 }
 
-/* The user's present permissions say nothing about events before its last change. Those are
- * replayed only if its connection had the session, and so was permitted them, at that time. */
+/* The user's current permissions do not cover events before its last change. Those are replayed
+ * only if the same user's connection had the session, and thus the permission, at that time. */
 static bool may_replay(const struct vxc_caller *caller, const struct vxc_lease *lease,
                        uint64_t last_index)
 {
@@ -390,8 +395,8 @@ static bool may_replay(const struct vxc_caller *caller, const struct vxc_lease *
     return !vxc_session_may_have_events(caller->gateway->options.fsm, lease->session, unknown);
 }
 
-/* A session gains only what its user is permitted, so a result holds until the user changes or
- * another one resumes it. */
+/* Returns a session item that the caller lacks permission for, or NULL. A session gains only what
+ * its user may have, so the result is cached until the user changes or another resumes it. */
 static const char *review(struct vxc_caller *caller, struct vxc_lease *lease)
 {
     const char *user = vxc_identity_name(caller);
@@ -399,15 +404,15 @@ static const char *review(struct vxc_caller *caller, struct vxc_lease *lease)
     if (lease->review.user == NULL || lease->review.user_index != caller->user_index ||
         strcmp(lease->review.user, user) != 0) {
         vxc_lease_forget_review(lease);
-        lease->review.user = vxc_strdup(user); /* NULL costs another check */
+        lease->review.user = vxc_strdup(user); /* if NULL, the check is repeated */
         lease->review.user_index = caller->user_index;
         lease->review.forbidden = vxc_permissions_forbid_session(caller, lease->session);
     }
     return lease->review.forbidden;
 }
 
-/* False: the resume has been refused. The session then expires with its lease, not at once, because
- * the client may still rely on a lock. */
+/* Checks the permissions for a resume, or refuses it and returns false. The session then expires
+ * with its lease, not immediately, because the client may still rely on a lock. */
 static bool permit_resume(const struct vxc_pending *r, struct vxc_lease *lease)
 {
     struct vxc_caller *caller = r->caller;
@@ -433,7 +438,8 @@ static bool permit_resume(const struct vxc_pending *r, struct vxc_lease *lease)
     return what == NULL;
 }
 
-/* True while writes of another user may still add something that the caller is not permitted. */
+/* True while another user's writes in flight may add something that the caller lacks permission
+ * for. */
 static bool is_unsettled(const struct vxc_lease *lease, const struct vxc_caller *caller)
 {
     return lease->unsettled.count > 0 &&
@@ -467,8 +473,7 @@ void vxc_session_resumed(struct vxc_pending *r)
     bool resync;
 
     if (vxc_fsm_session(g->options.fsm, session, &view) == 0 && !view.legacy) {
-        lease =
-            vxc_lease_add(g, &view); /* the one that it has; anew if there was no memory for it */
+        lease = vxc_lease_add(g, &view); /* creates the lease if that failed earlier */
     }
     if (lease == NULL) {
         refuse_unknown(r, session);
@@ -509,7 +514,7 @@ void vxc_session_resumed(struct vxc_pending *r)
         vxc_reply_message(caller, 0, VXC_FRAME_EVENT, &m);
     }
     (void)vxc_fsm_session(g->options.fsm, session,
-                          &view); /* still there: nothing was applied since */
+                          &view); /* cannot fail: nothing was applied since the lookup */
     answer_session(caller, r->request_id, &view, true, resync);
 }
 
@@ -519,13 +524,13 @@ void vxc_session_begin(struct vxc_pending *r, const struct vxc_message *m)
 
     if (m->kind == VXC_KIND_HELLO && (m->hello.version_min > VXC_PROTOCOL_VERSION ||
                                       m->hello.version_max < VXC_PROTOCOL_VERSION)) {
-        /* in its turn; then the connection is cut */
+        /* the connection is closed after the error is sent */
         vxc_pending_refuse(r, VXC_EVERSION, "this node supports only protocol version 1");
     } else if (rv != 0 && m->kind != VXC_KIND_HELLO &&
                (rv == VXC_EBUSY || m->kind != VXC_KIND_USE_NAMESPACE)) {
         vxc_pending_refuse(r, rv, NULL);
     } else if (m->kind == VXC_KIND_HELLO) {
-        if (r->caller->lease == NULL) { /* the form of a session's events does not change */
+        if (r->caller->lease == NULL) { /* the event format must not change during a session */
             r->caller->features = m->hello.features & VXC_FEATURES;
             vxc_renewal_track(r->caller);
         }

@@ -1,5 +1,3 @@
-/* A thread looks whether a backup is due, makes it, and waits for the folder, for ever perhaps. The
- * node does no more for it than for a client that saves a snapshot. */
 #include "node/backup/backup.h"
 
 #include "node/backup/make.h"
@@ -25,43 +23,44 @@
 #include <sys/stat.h>
 
 enum {
-    TICK_MS_MIN = 50,        /* between looks at what the others do: a twentieth of the time … */
-    TICK_MS_MAX = 30 * 1000, /* … between two backups, within these … */
-    UNREADY_MS = 1000,       /* … or less, while the node has no primary */
-    SCAN_MS = 60 * 1000,     /* between looks at the folder, where others may write */
-    RETRY_MS = 60 * 1000,    /* after a failure, or earlier where backups are more frequent */
+    /* the worker polls every twentieth of the backup interval, within these limits */
+    TICK_MS_MIN = 50,
+    TICK_MS_MAX = 30 * 1000,
+    UNREADY_MS = 1000,          /* longest poll interval while the node is not ready */
+    SCAN_MS = 60 * 1000,        /* directory scan interval; other members may write there */
+    RETRY_MS = 60 * 1000,       /* delay after a failure, at most the backup interval */
     BLOCKED_MS_MIN = 30 * 1000, /* longer than a stalled reader can delay a snapshot */
-    FIRST_LOOK_MS = 2000,       /* a start waits no longer for the folder */
-    LAST_WAIT_MS = 3000,        /* nor does an end */
+    FIRST_LOOK_MS = 2000,       /* how long startup waits for the directory check */
+    LAST_WAIT_MS = 3000,        /* how long shutdown waits for the worker */
 };
 
 struct vxc_backups {
     struct vxc_backup_link link;
     char *path; /* of the backup directory */
-    char *data; /* directory of the node */
+    char *data;
     struct vxc_backup_policy policy;
     struct vxc_backup_report report;
     pthread_t worker;
-    uint64_t configuration_index; /* the last that the driver has seen applied */
-    /* the worker's: */
-    char target[PATH_MAX]; /* where `path` last led */
+    uint64_t configuration_index; /* of the last applied configuration; loop thread only */
+    /* Worker thread only: */
+    char target[PATH_MAX]; /* `path` with its symbolic links resolved */
     struct vxc_backup_dir folder;
     struct vxc_backup_view view;
-    uint64_t retry_ms; /* not before */
+    uint64_t retry_ms; /* earliest time of the next attempt */
     uint64_t failed_unix_ms;
     uint64_t
-        blocked_ms; /* since when others have kept a due backup from starting; 0 = they have not */
-    uint64_t needed_bytes; /* of the next one, perhaps */
-    /* under the lock: */
+        blocked_ms; /* since when a lock or a snapshot has blocked a due backup; 0 = not blocked */
+    uint64_t needed_bytes; /* estimated size of the next backup */
+    /* Protected by the lock: */
     pthread_mutex_t lock;
     pthread_cond_t changed;
-    bool has_looked;        /* the worker, for the first time … */
-    struct vxc_error first; /* … with this result */
+    bool has_looked;        /* the worker has run the initial directory check */
+    struct vxc_error first; /* result of the initial directory check */
     bool has_ended;
-    bool is_abandoned; /* the node is gone: the worker frees this */
+    bool is_abandoned; /* the node is gone, so the worker frees this struct */
 };
 
-/* ---- one backup, with the lock of the directory ---- */
+/* ---- making one backup under the directory lock ---- */
 
 static void on_corrupt_file(void *data, const struct vxc_error *why)
 {
@@ -120,8 +119,8 @@ static bool free_space(struct vxc_backups *b, uint64_t bytes)
     return removed > 0;
 }
 
-/* On the data disk, the retained log is given up before any backup is. Returns 0 if the next
- * attempt can start, VXC_EBUSY if it must wait for the log, and VXC_ENOSPC. */
+/* On the data disk, the retained log is deleted before any backup is. Returns 0 if the next attempt
+ * can start, VXC_EBUSY if it must wait for the log to shrink, or VXC_ENOSPC. */
 static int find_space(struct vxc_backups *b, uint64_t bytes)
 {
     struct vxc_node_stats stats;
@@ -214,7 +213,7 @@ static int take_turn(struct vxc_backups *b, struct vxc_error *err)
     if (rv != 0) {
         return rv;
     }
-    rv = vxc_backup_view_scan(&b->view, err); /* another member may just have made one */
+    rv = vxc_backup_view_scan(&b->view, err); /* another member may have just made a backup */
     if (rv == 0 && vxc_backup_view_wait_ms(&b->view) == 0) {
         rv = make(b, err);
         if (rv == 0) {
@@ -227,14 +226,14 @@ static int take_turn(struct vxc_backups *b, struct vxc_error *err)
     return rv;
 }
 
-/* Others are at it, or the node has no time for it: no trouble of the backups. */
+/* Contention or a temporarily unavailable node, which does not count as a backup failure. */
 static bool is_passing(int code)
 {
     return code == VXC_ELOCKED || code == VXC_EBUSY || code == VXC_ECLOSED ||
            code == VXC_ENOTPRIMARY || code == VXC_ENOQUORUM;
 }
 
-/* A lock or a snapshot that blocks a due backup for a whole interval is a failure after all. */
+/* A lock or a snapshot that blocks a due backup for a whole interval counts as a failure. */
 static bool is_blocked_too_long(struct vxc_backups *b, int code)
 {
     const uint64_t now_ms = vxc_clock_now_ms();
@@ -260,7 +259,7 @@ static void settle(struct vxc_backups *b, int rv, enum vxc_backup_trouble troubl
     }
 }
 
-/* Returns how long nothing will happen. */
+/* Makes a backup if one is due. Returns the milliseconds until the next check is needed. */
 static uint64_t turn(struct vxc_backups *b)
 {
     struct vxc_backup_view *view = &b->view;
@@ -281,7 +280,7 @@ static uint64_t turn(struct vxc_backups *b)
         rv = vxc_backup_view_scan(view, &err);
         settle(b, rv, VXC_BACKUP_TROUBLE_DIRECTORY, &err);
         if (rv == 0) {
-            /* Another member's backup in a shared directory shows that it works again. */
+            /* A newer backup by another member shows that the shared directory works again. */
             vxc_backup_report_success(&b->report, view->found.unix_ms > b->failed_unix_ms
                                                       ? VXC_BACKUP_TROUBLE_MAKING
                                                       : VXC_BACKUP_TROUBLE_DIRECTORY);
@@ -304,7 +303,7 @@ static void free_backups(struct vxc_backups *b)
 {
     vxc_backup_report_free(&b->report);
     vxc_backup_link_destroy(&b->link);
-    (void)pthread_cond_destroy(&b->changed); /* nobody waits */
+    (void)pthread_cond_destroy(&b->changed); /* no thread waits */
     (void)pthread_mutex_destroy(&b->lock);
     vxc_free(b->path);
     vxc_free(b->data);
@@ -349,7 +348,7 @@ static void *work(void *data)
     return NULL;
 }
 
-/* ---- life ---- */
+/* ---- creation and teardown ---- */
 
 static struct vxc_backups *new_backups(struct vxc_node *node)
 {
@@ -382,7 +381,7 @@ static struct vxc_backups *new_backups(struct vxc_node *node)
     return b;
 }
 
-/* The result of the worker's first look, if the folder answers. */
+/* Returns the result of the worker's initial directory check, or 0 on a timeout. */
 static int await_first_look(struct vxc_backups *b, struct vxc_error *err)
 {
     const uint64_t give_up_ms = vxc_clock_now_ms() + FIRST_LOOK_MS;

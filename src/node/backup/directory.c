@@ -22,8 +22,7 @@
 #include <time.h>
 #include <unistd.h>
 
-/* Bytes that have to stay free beside the data: log segments that are to come, and the state's next
- * commits. */
+/* Space that must stay free on the data disk, for future log segments and state commits. */
 #define RESERVE_MIN (16ull * VXC_MIB)
 #define RESERVE_MAX (1024ull * VXC_MIB)
 
@@ -33,7 +32,7 @@ static int failed(struct vxc_error *err, const char *doing, const char *path)
                          strerror(errno));
 }
 
-/* Why a folder cannot be used, as whoever has to mend it would want to hear it. */
+/* Turns errno into a message that tells the operator why the directory is unusable. */
 static int refuse(struct vxc_error *err, const char *path)
 {
     switch (errno) {
@@ -71,7 +70,7 @@ void vxc_backup_dir_write_name(const struct vxc_backup_dir *folder, uint64_t uni
     char tag[9];
 
     tag_of(folder, tag);
-    (void)gmtime_r(&seconds, &parts); /* a year that no calendar has is the year 1900 */
+    (void)gmtime_r(&seconds, &parts); /* an out-of-range time yields the year 1900 */
     (void)strftime(time, sizeof time, "%Y-%m-%dT%H-%M-%SZ", &parts);
     (void)snprintf(name, VXC_BACKUP_NAME_MAX, "vxc-%s-cluster-%s-index-%" PRIu64 ".snap", time, tag,
                    index);
@@ -93,10 +92,10 @@ bool vxc_backup_dir_read_name(const struct vxc_backup_dir *folder, const char *n
                                      .index = strtoull(at + strlen(before_index), NULL, 10)};
     (void)snprintf(file->name, sizeof file->name, "%s", name);
     vxc_backup_dir_write_name(folder, file->unix_ms, file->index, again);
-    return strcmp(name, again) == 0; /* exactly as we write it, and of this cluster */
+    return strcmp(name, again) == 0; /* the round trip checks the format and the cluster id */
 }
 
-/* ---- what is there ---- */
+/* ---- listing and checking files ---- */
 
 bool vxc_backup_dir_has(const struct vxc_backup_dir *folder, const char *name)
 {
@@ -161,7 +160,7 @@ int vxc_backup_dir_list(const struct vxc_backup_dir *folder, struct vxc_backup_l
     if (rv == 0 && errno != 0) {
         rv = failed(err, "read", folder->path);
     }
-    (void)closedir(dir); /* was only read */
+    (void)closedir(dir); /* read-only */
     if (list->count > 0) {
         qsort(list->files, list->count, sizeof *list->files, by_time);
     }
@@ -173,7 +172,7 @@ enum vxc_backup_kind vxc_backup_dir_classify(const struct vxc_backup_dir *folder
 {
     char *path = vxc_format("%s/%s", folder->path, file->name);
     struct vxc_snapshot_metadata *info =
-        vxc_malloc(sizeof *info); /* too large for a stack of ours */
+        vxc_malloc(sizeof *info); /* too large for the thread's stack */
     const int rv =
         path == NULL || info == NULL ? VXC_ENOMEM : vxc_snapshot_read_summary(path, info, NULL);
     enum vxc_backup_kind kind = VXC_BACKUP_FOREIGN;
@@ -182,7 +181,7 @@ enum vxc_backup_kind vxc_backup_dir_classify(const struct vxc_backup_dir *folder
         kind = info->applied_index == file->index ? VXC_BACKUP_GOOD : VXC_BACKUP_CORRUPT;
         file->node_id = info->node_id;
     } else if (rv == VXC_ECORRUPT && !folder->history->is_restored) {
-        kind = VXC_BACKUP_CORRUPT; /* no other cluster has the id in its name */
+        kind = VXC_BACKUP_CORRUPT; /* no other cluster shares the id in the file name */
     }
     vxc_free(info);
     vxc_free(path);
@@ -234,9 +233,9 @@ int vxc_backup_dir_newest(const struct vxc_backup_dir *folder, uint64_t now_ms,
     return rv;
 }
 
-/* ---- one at a time ---- */
+/* ---- locking ---- */
 
-/* A part that nobody has locked is of a member that was killed. */
+/* An unlocked partial file was left by a member that was killed. */
 static void remove_dead_part(const struct vxc_backup_dir *folder, int dir, const char *name)
 {
     char whole[VXC_BACKUP_NAME_MAX + sizeof VXC_ATOMIC_FILE_SUFFIX];
@@ -256,9 +255,9 @@ static void remove_dead_part(const struct vxc_backup_dir *folder, int dir, const
     fd = openat(dir, name, O_RDWR | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
     if (fd >= 0) {
         if (flock(fd, LOCK_EX | LOCK_NB) == 0) {
-            (void)unlinkat(dir, name, 0); /* one that stays is tried again next time */
+            (void)unlinkat(dir, name, 0); /* a failure is retried next time */
         }
-        (void)close(fd); /* gives the lock back */
+        (void)close(fd); /* releases the lock */
     }
 }
 
@@ -271,7 +270,7 @@ static void remove_dead_parts(const struct vxc_backup_dir *folder)
         remove_dead_part(folder, dirfd(dir), entry->d_name);
     }
     if (dir != NULL) {
-        (void)closedir(dir); /* was only read */
+        (void)closedir(dir); /* read-only */
     }
 }
 
@@ -313,7 +312,7 @@ void vxc_backup_dir_leave(struct vxc_backup_dir *folder)
     }
 }
 
-/* ---- room ---- */
+/* ---- disk space ---- */
 
 int vxc_backup_dir_check_room(const char *path, uint64_t bytes, uint64_t stay_free,
                               const char *what, struct vxc_error *err)

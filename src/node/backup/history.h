@@ -17,7 +17,7 @@ struct vxc_backup_history {
     struct vxc_buffer origins; /* per current or former member: node id u64, origin u64 */
 };
 
-/* On the driver of a started node. VXC_ENOMEM. */
+/* Call on the loop thread of a started node. VXC_ENOMEM. */
 int vxc_backup_history_gather(struct vxc_backup_history *history, struct vxc_node *node);
 /* Adds a member with the incarnation of its data directory. VXC_ENOMEM. */
 int vxc_backup_history_add(struct vxc_backup_history *history, uint64_t node_id,

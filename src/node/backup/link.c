@@ -9,13 +9,13 @@
 #include <string.h>
 
 struct line {
-    struct vxc_letter letter; /* first */
+    struct vxc_letter letter; /* must be first */
     const struct vxc_node *node;
     enum vxc_logged event;
     char text[];
 };
 
-/* ---- on the driver ---- */
+/* ---- on the loop thread ---- */
 
 static void gather_stats(void *data)
 {
@@ -118,7 +118,7 @@ void vxc_backup_link_log(struct vxc_backup_link *link, enum vxc_logged event, co
     struct line *line = vxc_malloc(sizeof *line + size);
 
     if (line == NULL) {
-        return; /* the status still reports it */
+        return; /* the status still reports the event */
     }
     line->letter = (struct vxc_letter){.open = log_line};
     line->node = link->node;
@@ -134,7 +134,7 @@ void vxc_backup_link_record_corruption(struct vxc_backup_link *link)
     (void)post(link, &link->corruption); /* fails only when the node stops */
 }
 
-/* Ends early once *flag is set, and clears it. */
+/* Returns early once *flag is set, and clears it. */
 static void sleep_unless(struct vxc_backup_link *link, uint64_t ms, bool *flag)
 {
     const uint64_t until_ms = vxc_clock_now_ms() + ms;

@@ -16,13 +16,13 @@
 
 struct vxc_backup_link {
     struct vxc_node *node;          /* borrowed until `canceled` */
-    struct vxc_mailbox *mailbox;    /* kept */
-    struct vxc_mailbox_call gather; /* asks the driver for the statistics */
-    struct vxc_letter corruption;   /* has the driver count a corrupt backup */
+    struct vxc_mailbox *mailbox;    /* holds a reference */
+    struct vxc_mailbox_call gather; /* requests the statistics from the loop thread */
+    struct vxc_letter corruption;   /* makes the loop thread count a corrupt backup */
     atomic_bool canceled;           /* set under the lock */
     pthread_mutex_t lock;
     pthread_cond_t changed;
-    bool has_change; /* of the members, since the last wait for one; under the lock */
+    bool has_change; /* the membership changed since the last wait; under the lock */
     /* Written by the worker, for vxc_replica_set_backup(). */
     _Atomic uint64_t last_index, space_bytes;
     /* Written during vxc_backup_link_stats(); its caller may read them after a success. */
@@ -39,20 +39,20 @@ void vxc_backup_link_cancel(struct vxc_backup_link *link);
 /* Only after the node's mailbox is closed. */
 void vxc_backup_link_destroy(struct vxc_backup_link *link);
 
-/* Waits until the node is driven and answers. VXC_ECLOSED: the link is canceled; VXC_ENOMEM. One
- * thread. */
+/* Waits until the node's loop responds. VXC_ECLOSED: the link is canceled; VXC_ENOMEM. For one
+ * thread only. */
 int vxc_backup_link_stats(struct vxc_backup_link *link, struct vxc_node_stats *stats,
                           struct vxc_error *err);
 /* Opens a local client with all permissions. VXC_ECLOSED, VXC_ENOMEM. */
 int vxc_backup_link_connect(struct vxc_backup_link *link, struct vxc_local_client **client,
                             struct vxc_error *err);
-/* Has the driver log an event; `text` is a list of key=value. Does not wait. */
+/* Logs an event on the loop thread; `text` is a list of key=value. Does not wait. */
 void vxc_backup_link_log(struct vxc_backup_link *link, enum vxc_logged event, const char *text);
-/* Has the driver count a corrupt backup file (node/data/corruption.h). Does not wait. */
+/* Counts a corrupt backup file on the loop thread (node/data/corruption.h). Does not wait. */
 void vxc_backup_link_record_corruption(struct vxc_backup_link *link);
 /* Sleeps for `ms`, or until the link is canceled. */
 void vxc_backup_link_sleep(struct vxc_backup_link *link, uint64_t ms);
-/* Likewise, or until vxc_backup_link_signal_change(). One thread. */
+/* Sleeps for `ms`, or until a cancel or vxc_backup_link_signal_change(). For one thread only. */
 void vxc_backup_link_await_change(struct vxc_backup_link *link, uint64_t ms);
 void vxc_backup_link_signal_change(struct vxc_backup_link *link);
 

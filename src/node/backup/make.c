@@ -9,7 +9,7 @@
 
 enum {
     RENEW_MS = VXC_BACKUP_BUSY_MS / 3,
-    CHECK_BYTES = 4 * 1024 * 1024, /* between checks of a disk that also holds the node's data */
+    CHECK_BYTES = 4 * 1024 * 1024, /* bytes between free space checks on the data disk */
 };
 
 struct work {
@@ -17,15 +17,15 @@ struct work {
     struct vxc_backup_record *made;
     struct vxc_local_client *client;
     bool keeps_record;
-    uint64_t renewed_ms; /* when the others were last told */
+    uint64_t renewed_ms; /* when the busy flag was last renewed */
     struct vxc_download download;
     char *path;
     struct vxc_atomic_file aside;
-    uint64_t stay_free;    /* bytes of the directory's disk that the node's data needs */
-    struct vxc_error full; /* the directory is; the rest is only counted */
+    uint64_t stay_free;    /* space that must stay free for the node's data */
+    struct vxc_error full; /* set once the directory is full; further bytes are only counted */
 };
 
-/* That others do not know of it costs a backup too many at the most. */
+/* A failure is ignored: at worst, another member makes a redundant backup. */
 static void tell_others(struct work *w)
 {
     const uint64_t now_ms = vxc_clock_now_ms();
@@ -118,7 +118,7 @@ static int on_pause(void *data, unsigned ms, struct vxc_error *err)
     return 0;
 }
 
-/* ---- all of it ---- */
+/* ---- publishing ---- */
 
 static int publish(struct work *w, struct vxc_error *err)
 {
@@ -169,7 +169,7 @@ int vxc_backup_make(struct vxc_backup_job *make, struct vxc_backup_record *made,
     if (vxc_backup_dir_is_beside(make->folder->path, make->data)) {
         w.stay_free = vxc_backup_dir_reserve(make->data);
     }
-    rv = check_space(&w, make->needed_bytes, err); /* what is sure to fail is not begun */
+    rv = check_space(&w, make->needed_bytes, err); /* fail early if it cannot fit */
     vxc_backup_report_answer(make->report);
     make->space_bytes = rv == VXC_ENOSPC ? make->needed_bytes + w.stay_free : 0;
     rv = rv != 0 ? rv : vxc_backup_record_open(make->link, &w.client, &w.keeps_record, err);
@@ -181,9 +181,9 @@ int vxc_backup_make(struct vxc_backup_job *make, struct vxc_backup_record *made,
     if (w.keeps_record && !atomic_load(&make->link->canceled)) {
         if (rv == 0) {
             (void)vxc_backup_record_write(w.client, make->folder->history->cluster_id, made,
-                                          NULL); /* the file says it */
+                                          NULL); /* on failure, the file itself is the record */
         }
-        (void)vxc_backup_record_set_busy(w.client, false, NULL); /* else it is over by itself */
+        (void)vxc_backup_record_set_busy(w.client, false, NULL); /* on failure, the flag expires */
     }
     vxc_local_client_close(w.client);
     return rv;

@@ -39,7 +39,7 @@ bool vxc_backup_membership_has_voter(const struct vxc_backup_membership *m, uint
     return at >= 0 && m->configuration.members[at].role == VXC_MEMBER_VOTER;
 }
 
-/* The removed site can have reached higher indexes than the failover kept. */
+/* The removed site may have reached indexes beyond those that the failover kept. */
 bool vxc_backup_predates_failover(const struct vxc_backup_membership *m, uint64_t node_id,
                                   uint64_t index)
 {

@@ -11,13 +11,13 @@ struct vxc_backup_membership {
     uint64_t failover_index; /* the last entry that the last failover kept; 0 = there was none */
 };
 
-/* On the driver. Leaves *membership unchanged while the state is being repaired. */
+/* Call on the loop thread. Leaves *membership unchanged while the state is being repaired. */
 void vxc_backup_membership_gather(struct vxc_backup_membership *membership,
                                   const struct vxc_node *node);
 bool vxc_backup_membership_equals(const struct vxc_backup_membership *a,
                                   const struct vxc_backup_membership *b);
 bool vxc_backup_membership_has_voter(const struct vxc_backup_membership *membership, uint64_t id);
-/* Whether the backup that this node made at this index is of an earlier epoch. */
+/* Whether the backup that `node_id` made at `index` is from an earlier epoch. */
 bool vxc_backup_predates_failover(const struct vxc_backup_membership *membership, uint64_t node_id,
                                   uint64_t index);
 

@@ -7,7 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The entries "last" and "busy"; the first is JSON, for people who read it by vxc map get. */
+/* Holds the keys "last" and "busy". "last" is JSON, so that operators can read it with `vxc map
+ * get`. */
 static const char map[] = "backups";
 #define LAST_HEAD "{\"cluster\":\"%s\""
 
@@ -30,7 +31,7 @@ static void write_head(const uint8_t cluster_id[16], char head[64])
     (void)snprintf(head, 64, LAST_HEAD, tag);
 }
 
-/* ,"NAME":NUMBER */
+/* Parses ,"NAME":NUMBER and advances *at. */
 static bool take_number(const char **at, const char *name, uint64_t *number)
 {
     const size_t size = strlen(name);
@@ -45,7 +46,7 @@ static bool take_number(const char **at, const char *name, uint64_t *number)
     return true;
 }
 
-/* What somebody else has put there says nothing. */
+/* Ignores a value that is malformed or from another cluster. */
 static void read_last(struct vxc_bytes value, const uint8_t cluster_id[16],
                       struct vxc_backup_record *last)
 {

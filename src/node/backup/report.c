@@ -9,8 +9,8 @@
 #include <stdio.h>
 
 enum {
-    HANGS_MS = 30 * 1000, /* a folder that is silent for so long is told */
-    LOOK_MS = 5 * 1000,   /* between looks at that */
+    HANGS_MS = 30 * 1000, /* a directory call that takes this long is reported */
+    LOOK_MS = 5 * 1000,
 };
 
 void vxc_backup_report_look(struct vxc_backup_report *r, struct vxc_backup_status *seen)
@@ -20,7 +20,7 @@ void vxc_backup_report_look(struct vxc_backup_report *r, struct vxc_backup_statu
     (void)pthread_mutex_unlock(&r->lock);
 }
 
-/* ---- trouble ---- */
+/* ---- failures ---- */
 
 void vxc_backup_report_failure(struct vxc_backup_report *r, enum vxc_backup_trouble trouble,
                                const struct vxc_error *err)
@@ -35,7 +35,7 @@ void vxc_backup_report_failure(struct vxc_backup_report *r, enum vxc_backup_trou
     r->seen.failed_total++;
     (void)snprintf(r->seen.trouble, sizeof r->seen.trouble, "%.255s", err->text);
     (void)pthread_mutex_unlock(&r->lock);
-    if (is_news) { /* again when it becomes another one */
+    if (is_news) { /* log a repeated failure only if its code changes */
         (void)snprintf(text, sizeof text, "why=\"%s\"", err->text);
         vxc_backup_link_log(r->link, VXC_LOGGED_BACKUP_FAILED, text);
     }
@@ -91,7 +91,7 @@ void vxc_backup_report_made(struct vxc_backup_report *r, const char *name,
     vxc_backup_link_log(r->link, VXC_LOGGED_BACKUP_SAVED, text);
 }
 
-/* ---- a folder that does not answer ---- */
+/* ---- watchdog for a hung directory ---- */
 
 void vxc_backup_report_ask(struct vxc_backup_report *r)
 {
@@ -126,7 +126,7 @@ struct vxc_snapshot_progress vxc_backup_report_progress(struct vxc_backup_report
 static void *watch(void *data)
 {
     struct vxc_backup_report *r = data;
-    uint64_t told_ms = 0; /* of which question it was told that it has no answer */
+    uint64_t told_ms = 0; /* start time of the last call reported as hung */
 
     (void)pthread_setname_np(pthread_self(), "vxc-backup");
     while (!atomic_load(&r->link->canceled)) {
@@ -148,7 +148,7 @@ static void *watch(void *data)
     return NULL;
 }
 
-/* ---- life ---- */
+/* ---- creation and teardown ---- */
 
 void vxc_backup_report_init(struct vxc_backup_report *r, struct vxc_backup_link *link,
                             const char *path, uint64_t every_ms)
@@ -169,7 +169,7 @@ int vxc_backup_report_watch(struct vxc_backup_report *r)
 void vxc_backup_report_stop_watching(struct vxc_backup_report *r)
 {
     if (r->is_watched) {
-        (void)pthread_join(r->watcher, NULL); /* it never waits for the folder */
+        (void)pthread_join(r->watcher, NULL); /* the watchdog never accesses the directory */
         r->is_watched = false;
     }
 }

@@ -20,7 +20,7 @@ struct entry {
     enum vxc_backup_kind kind;
     bool is_new;
     bool is_verified;
-    bool is_future; /* its date is wrong, or the clock is */
+    bool is_future; /* dated in the future: its date or the clock is wrong */
     bool is_expired;
 };
 
@@ -38,10 +38,10 @@ struct plan {
     size_t count;
     struct periods days, weeks;
     uint64_t removed;
-    uint64_t needed_bytes; /* to free for the next backup */
+    uint64_t needed_bytes; /* free space that the next backup needs */
 };
 
-/* The periods beyond those that the more frequent backups already cover, which is at least one. */
+/* The periods beyond those that more frequent backups already cover (at least one). */
 static uint64_t further_periods(uint64_t periods, uint64_t covered)
 {
     return periods - vxc_min_u64(periods, vxc_max_u64(covered, 1));
@@ -157,7 +157,7 @@ static size_t select_expired(struct plan *plan, bool with_next)
     return expired + (with_next ? thin_out(plan) : 0);
 }
 
-/* VXC_ECORRUPT: a file that was to stay is now marked as corrupt. */
+/* VXC_ECORRUPT: a file selected to be kept has been marked as corrupt. */
 static int verify_newest(struct plan *plan, struct vxc_error *err)
 {
     const struct vxc_backup_retention *r = plan->retention;
@@ -182,7 +182,7 @@ static int verify_newest(struct plan *plan, struct vxc_error *err)
     return rv == 0 ? 0 : vxc_error_set(err, rv, "%s", why.text);
 }
 
-/* Selects until the newest files that stay have proved to be good. */
+/* Repeats the selection until the newest kept files pass verification. */
 static int decide(struct plan *plan, bool with_next, struct vxc_error *err)
 {
     int rv;
@@ -211,7 +211,7 @@ static void add_entry(struct plan *plan, struct vxc_backup_file *file)
     }
 }
 
-/* Close the plan also after a failure. */
+/* The caller closes the plan even after a failure. */
 static int open_plan(struct plan *plan, const struct vxc_backup_retention *r, struct vxc_error *err)
 {
     const struct vxc_snapshot_progress *progress = r->progress;
@@ -290,7 +290,8 @@ int vxc_backup_retention_free_space(const struct vxc_backup_retention *r, uint64
     int rv = apply(&plan, r, err);
 
     plan.needed_bytes = needed_bytes;
-    /* What the policy keeps today is given up only as a last resort, and not in vain. */
+    /* Backups that the policy still keeps are removed only as a last resort, and only if the next
+     * one then fits. */
     if (rv == 0 && plan.removed == 0 && select_expired(&plan, true) > 0 && would_fit(&plan)) {
         rv = decide(&plan, true, err);
         if (rv == 0 && would_fit(&plan)) {

@@ -12,10 +12,10 @@
 
 /* A backup is kept if any rule selects it. Days and weeks without a backup do not count. */
 struct vxc_backup_policy {
-    uint64_t keep;     /* the newest ones; at least 1 */
-    uint64_t daily;    /* the newest one of each of so many days (UTC) */
-    uint64_t weekly;   /* and of so many weeks, which begin on Monday */
-    uint64_t keep_min; /* a full directory is thinned out down to so many; 0 = it is not */
+    uint64_t keep;     /* number of newest backups; at least 1 */
+    uint64_t daily;    /* number of days (UTC) whose newest backup is kept */
+    uint64_t weekly;   /* number of weeks, from Monday, whose newest backup is kept */
+    uint64_t keep_min; /* minimum kept when a full directory is thinned out; 0 = never thin out */
 };
 
 /* How many files the policy needs space for at this interval, including the next one. */
@@ -25,7 +25,8 @@ struct vxc_backup_retention {
     const struct vxc_backup_dir *dir;
     struct vxc_backup_policy policy;
     uint64_t now_unix_ms;
-    /* Files beyond this index are not from this node's past. They neither count nor are removed. */
+    /* Files beyond this index are not from this node's history, and are neither counted nor
+     * removed. */
     uint64_t index;
     const char *made; /* name of the backup that was just made and verified; NULL = none */
     const struct vxc_snapshot_progress *progress; /* of verification; may be NULL */

@@ -1,7 +1,7 @@
 #include "node/backup/schedule.h"
 
-/* How much longer each place waits than the one before: long enough for a backup of some gigabytes,
- * short beside the time between two. */
+/* Additional delay per rank: long enough for a backup of several gigabytes, but short compared with
+ * the backup interval. */
 enum { PATIENCE_MS_MIN = 2000, PATIENCE_MS_MAX = 10 * 60 * 1000, PATIENCE_PART = 10 };
 
 static uint64_t patience_ms(const struct vxc_backup_schedule *v)
@@ -13,8 +13,8 @@ static uint64_t patience_ms(const struct vxc_backup_schedule *v)
                                     : part;
 }
 
-/* The age of the newest backup. One that is of tomorrow, because a clock was wrong, must not hold
- * up all others until then: what this process remembers counts in its place. */
+/* The age of the newest backup. If a wrong clock dated it far in the future, waited_ms is used
+ * instead, so that it does not block further backups. */
 static uint64_t age_ms(const struct vxc_backup_schedule *v)
 {
     if (v->newest_unix_ms <= v->now_unix_ms) {

@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-enum { BEHIND_ENTRIES_MAX = 10000 }; /* a member that lacks more lets others go first */
+enum { BEHIND_ENTRIES_MAX = 10000 }; /* a member with more unapplied entries makes no backup */
 
 static uint64_t unix_ms(void)
 {
@@ -116,7 +116,7 @@ int vxc_backup_view_ask_members(struct vxc_backup_view *s, struct vxc_error *err
     return rv;
 }
 
-/* ---- the folder ---- */
+/* ---- the directory ---- */
 
 int vxc_backup_view_scan(struct vxc_backup_view *s, struct vxc_error *err)
 {
@@ -147,7 +147,8 @@ void vxc_backup_view_made(struct vxc_backup_view *s, const struct vxc_backup_rec
 uint64_t vxc_backup_view_wait_ms(const struct vxc_backup_view *s)
 {
     const struct vxc_backup_record *newest = newest_of(s);
-    /* A cluster restored from such a backup could reissue the new epoch's fencing tokens. */
+    /* A cluster restored from a backup that predates the failover could reissue the new epoch's
+     * fencing tokens. */
     const bool is_outdated =
         vxc_backup_predates_failover(&s->membership, newest->node_id, newest->index);
     const struct vxc_backup_schedule view = {

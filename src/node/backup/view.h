@@ -1,5 +1,6 @@
-/* What this member knows of the backups: from the node, from the other members, and from the
- * folder. That tells when it is its turn. Of the worker's thread alone. */
+/* What this member knows about backups, from its node, the replicated record and the directory.
+ * This is the input of the backup schedule. Worker thread only.
+ */
 #ifndef VXC_NODE_BACKUP_VIEW_H
 #define VXC_NODE_BACKUP_VIEW_H
 
@@ -11,24 +12,25 @@ struct vxc_backup_view {
     struct vxc_backup_report *report;
     struct vxc_backup_dir *folder;
     uint64_t every_ms;
-    uint64_t watched_ms; /* since this member began to look, made one, or the members changed */
-    uint64_t scanned_ms; /* when the folder was last looked at; 0 = never */
+    /* time of this member's start, its last backup or the last membership change */
+    uint64_t watched_ms;
+    uint64_t scanned_ms; /* time of the last directory scan; 0 = never */
     struct vxc_node_stats stats;
     struct vxc_backup_membership membership;
     bool can_serve;                 /* there is a primary, and this member has a state */
-    bool is_busy;                   /* some member is making one */
-    uint32_t place;                 /* 0 = the primary; then the others, by their ids */
-    struct vxc_backup_record found; /* the newest of the folder */
-    struct vxc_backup_record told;  /* the newest that another voter wrote down */
+    bool is_busy;                   /* some member is making a backup */
+    uint32_t place;                 /* 0 = the primary; the other members follow in id order */
+    struct vxc_backup_record found; /* the newest backup in the directory */
+    struct vxc_backup_record told;  /* the newest backup that another voter recorded */
 };
 
-/* Asks the node, and waits until it is driven. Fails when the node is busy or stops. */
+/* Queries the node, waiting for its loop to run. Fails if the node is busy or stopping. */
 int vxc_backup_view_ask_members(struct vxc_backup_view *view, struct vxc_error *err);
-/* Looks at the folder: others may have written there, and this member before it was restarted. */
+/* Scans the directory for backups, including those of other members and of earlier runs. */
 int vxc_backup_view_scan(struct vxc_backup_view *view, struct vxc_error *err);
-/* This member has made one. */
+/* Records a backup that this member has made. */
 void vxc_backup_view_made(struct vxc_backup_view *view, const struct vxc_backup_record *made);
-/* How long until it is this member's turn; 0 = now, UINT64_MAX = not as things are. */
+/* Time until this member should make a backup; 0 = now, UINT64_MAX = not in the current state. */
 uint64_t vxc_backup_view_wait_ms(const struct vxc_backup_view *view);
 
 #endif

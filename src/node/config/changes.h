@@ -1,4 +1,4 @@
-/* What has changed between two readings of the options. */
+/* Compares two configurations, for a reload. */
 #ifndef VXC_NODE_CONFIG_CHANGES_H
 #define VXC_NODE_CONFIG_CHANGES_H
 

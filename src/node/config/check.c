@@ -1,4 +1,4 @@
-/* Options that have to fit each other: addresses, members, paces. */
+/* Validates options against each other: addresses, members and timeouts. */
 #include "node/config/config.h"
 
 #include "base/limits.h"
@@ -34,7 +34,8 @@ static int check_address(const struct vxc_config *config, struct vxc_error *err)
     return 0;
 }
 
-/* Nodes that talk across a network prove who they are, and say that they know who can listen. */
+/* Members on non-loopback addresses need a secret, and either TLS or explicit consent to
+ * plaintext. */
 static int check_exposure(const struct vxc_config *config, const struct vxc_cluster_spec *spec,
                           struct vxc_error *err)
 {
@@ -42,7 +43,7 @@ static int check_exposure(const struct vxc_config *config, const struct vxc_clus
         const char *address = spec->members[i].address;
         struct vxc_endpoint endpoint = {0};
 
-        (void)vxc_endpoint_parse(address, strlen(address), &endpoint); /* it was parsed before */
+        (void)vxc_endpoint_parse(address, strlen(address), &endpoint); /* already validated */
         if (vxc_host_is_loopback(endpoint.host)) {
             continue;
         }
@@ -72,7 +73,7 @@ int vxc_config_check_own_address(const struct vxc_config *config,
     if (!is_given(config->initial_cluster) || is_given(config->advertise) || address == NULL) {
         return 0;
     }
-    (void)vxc_endpoint_parse(address, strlen(address), &endpoint); /* it was parsed before */
+    (void)vxc_endpoint_parse(address, strlen(address), &endpoint); /* already validated */
     if (config->port != 0 && config->port != strtoull(endpoint.port, NULL, 10)) {
         return vxc_error_set(err, VXC_EINVAL,
                              "--port is %" PRIu64 ", but --initial-cluster lists node %" PRIu64
@@ -203,7 +204,7 @@ int vxc_config_check_admin(const char *address, bool has_tls, struct vxc_error *
     return 0;
 }
 
-/* Judges a value of which others make something: "" is fine. VXC_EINVAL. */
+/* Validates a string option that another module parses; "" is valid. VXC_EINVAL. */
 static int judge_option(const struct vxc_option *o, const struct vxc_config *config,
                         struct vxc_error *err)
 {
@@ -238,14 +239,14 @@ static int judge_option(const struct vxc_option *o, const struct vxc_config *con
     return 0;
 }
 
-/* ---- the pace of elections ---- */
+/* ---- heartbeat and election timeout ---- */
 
 static bool heartbeat_fits(const struct vxc_config *config)
 {
     return config->heartbeat_ms * VXC_HEARTBEATS_PER_ELECTION_MIN <= config->election_timeout_ms;
 }
 
-/* The ratio of the defaults. */
+/* Keeps the ratio of the two defaults. */
 static uint64_t good_heartbeat_ms(uint64_t election_timeout_ms)
 {
     const uint64_t times = VXC_ELECTION_TIMEOUT_MS_DEFAULT / VXC_HEARTBEAT_MS_DEFAULT;

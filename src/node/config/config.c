@@ -101,7 +101,7 @@ const void *vxc_option_field(const struct vxc_config *config, const struct vxc_o
     return (const char *)config + o->offset;
 }
 
-/* What people call the loopback address; it needs no look-up. */
+/* Translates "localhost" without a DNS lookup. */
 static const char *numeric(const char *host)
 {
     return strcmp(host, "localhost") == 0 ? "127.0.0.1" : host;
@@ -112,7 +112,7 @@ bool vxc_option_is_text(const struct vxc_option *o)
     return o->kind == KIND_TEXT || o->kind == KIND_ADDRESS || o->kind == KIND_CHOICE;
 }
 
-/* Is the word one of "this|that"? */
+/* Whether `word` is in a list such as "text|json". */
 static bool is_choice(const char *words, const char *word,
                       int (*compare)(const char *, const char *, size_t))
 {
@@ -210,12 +210,12 @@ struct vxc_config vxc_config_defaults(void)
 
     for (size_t i = 0; i < vxc_option_count; i++) {
         (void)vxc_option_set(&config, &vxc_option_table[i], "default", vxc_option_table[i].initial,
-                             NULL); /* all are good */
+                             NULL); /* the defaults are valid */
     }
     return config;
 }
 
-/* NULL if the option is not a text or has no value. */
+/* NULL if the option is not a string or has no value. */
 static const char **text_field(struct vxc_config *config, const struct vxc_option *o)
 {
     const char **text = (void *)((char *)config + o->offset);

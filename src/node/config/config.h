@@ -1,8 +1,9 @@
 /* Options of a node by name: flag > environment > file > default, for every option alike.
  *
- * The options are defined in options.def. Of each option the value of the highest rank counts, and
- * no other is looked at. An unknown flag or key, or a value out of range, is an error that names
- * the source, the value and the range. */
+ * The options are defined in options.def. Only the highest-ranking value of an option is parsed. An
+ * unknown flag or key, or a value out of range, is an error that names the source, the value and
+ * the range.
+ */
 #ifndef VXC_NODE_CONFIG_CONFIG_H
 #define VXC_NODE_CONFIG_CONFIG_H
 
@@ -13,7 +14,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
-/* bytes of a text with its end: the list of the largest cluster, whose names have any length */
+/* longest string value, with its NUL; fits the member list of the largest cluster */
 #define VXC_CONFIG_TEXT_MAX 8192
 /* rows of the option table: sizes the arrays that have one element per option */
 #define VXC_OPTIONS_MAX 64
@@ -27,23 +28,24 @@ typedef enum vxc_log_level vxc_option_LEVEL;
 /* The complete configuration of a node, with one field for each row of options.def; opaque in the
  * public header. The node reads it from its own copy, node->options.
  *
- * Texts are never NULL, except that a NULL host means that the node does not listen; "" = not
+ * Strings are never NULL, except that a NULL host means that the node does not listen; "" = not
  * given. They point into `texts` or at constants, so a copy by assignment only borrows them:
- * vxc_config_assign() makes an independent one. */
+ * vxc_config_assign() makes an independent one.
+ */
 struct vxc_config {
 #define X(section, field, name, value, KIND, ...) vxc_option_##KIND field;
 #include "node/config/options.def"
 #undef X
 
     /* Not options. */
-    char *texts;                       /* owned: one allocation with all text values */
+    char *texts;                       /* owned: one allocation with all string values */
     uint8_t given_by[VXC_OPTIONS_MAX]; /* enum vxc_given_rank of each row of the table */
-    bool lacks_unit[VXC_OPTIONS_MAX];  /* the row was given as digits only */
+    bool lacks_unit[VXC_OPTIONS_MAX];  /* the option was given as digits only */
     /* Set by vxcd, which serves `admin`, handles --help and --version, owns the format of stderr
      * and never changes its working directory. */
     bool is_vxcd;
     const char *peers_refusal; /* why this node must be the only member; NULL = it need not be */
-    bool file_is_empty;        /* that of --config has no byte: something may have cut it off */
+    bool file_is_empty;        /* the --config file is empty, perhaps by truncation */
     bool help;
     bool version;
     void *data_of_log;
@@ -53,10 +55,10 @@ struct vxc_config {
 /* The defaults. They own no memory. */
 struct vxc_config vxc_config_defaults(void);
 
-/* Replaces *to with a copy of *from that owns its texts; those of *from may point into *to.
+/* Replaces *to with a copy of *from that owns its strings. The strings of *from may point into *to.
  * VXC_ENOMEM leaves *to unchanged. */
 int vxc_config_assign(struct vxc_config *to, const struct vxc_config *from, struct vxc_error *err);
-/* Frees the texts. */
+/* Frees the strings. */
 void vxc_config_release(struct vxc_config *config);
 
 /* Initializes a logger for messages about this node that come from outside it. */
@@ -70,7 +72,7 @@ int vxc_config_resolve_path(struct vxc_config *config, const char *name, struct 
 int vxc_config_resolve_paths(struct vxc_config *config, struct vxc_error *err);
 
 /* Replaces *config, which is zeroed or was loaded before, with the validated configuration of vxcd.
- * VXC_EINVAL with what and where on bad input. */
+ * VXC_EINVAL names the bad value and its source. */
 int vxc_config_load(int argc, char **argv, struct vxc_config *config, struct vxc_error *err);
 
 /* Validates the options against each other, and fills in *spec as vxc_config_cluster() does.
@@ -86,22 +88,22 @@ void vxc_config_warnings(const struct vxc_config *config, void *data,
 /* VXC_EINVAL if `backup` exists and is not a directory, or is inside `data`. May block. */
 int vxc_config_check_backup_directory(const char *backup, const char *data, struct vxc_error *err);
 
-/* Calls back for each variable of the environment that looks like one of ours and is none, with a
- * line about it. */
+/* Calls back with a warning for each VERTX_CLUSTER_ environment variable that is unknown or
+ * ignored. */
 void vxc_config_stray_variables(void *data, void (*on_stray)(void *data, const char *text));
 
 /* Prints the options with defaults and environment variables. */
 void vxc_config_help(FILE *out);
 
-/* ---- check.c: what has to fit together ---- */
+/* ---- check.c: validation ---- */
 
-/* Reads initial_cluster or join, whichever is given; count 0 = neither, the node is alone or knows
- * the others from its data. VXC_EINVAL: malformed, both, this node is not in it, or a network is
- * exposed without a secret. */
+/* Parses initial_cluster or join. With neither, count is 0: the node is alone or has stored its
+ * members. VXC_EINVAL: malformed, both given, this node is not listed, or a network is exposed
+ * without a secret. */
 int vxc_config_cluster(const struct vxc_config *config, struct vxc_cluster_spec *spec,
                        struct vxc_error *err);
 
-/* Reads discover; count 0 = it is not given. VXC_EINVAL. */
+/* Parses the discover option; count 0 = not given. VXC_EINVAL. */
 int vxc_config_discover(const struct vxc_config *config, struct vxc_cluster_spec *names,
                         struct vxc_error *err);
 
@@ -110,13 +112,13 @@ int vxc_config_discover(const struct vxc_config *config, struct vxc_cluster_spec
 int vxc_config_check_own_address(const struct vxc_config *config,
                                  const struct vxc_cluster_spec *spec, struct vxc_error *err);
 
-/* Is this "HOST:PORT" one for --admin, in clear text on loopback alone? VXC_EINVAL. */
+/* Validates the HOST:PORT of --admin, which needs TLS except on loopback. VXC_EINVAL. */
 int vxc_config_check_admin(const char *address, bool has_tls, struct vxc_error *err);
 
-/* Fits the default heartbeat to a short election timeout. */
+/* Lowers the default heartbeat to fit a short election timeout. */
 void vxc_config_fit_heartbeat(struct vxc_config *config);
 
-/* Does the node take clear text off loopback, where others can read it? */
+/* Whether the node accepts plaintext on a non-loopback address. */
 bool vxc_config_is_plaintext(const struct vxc_config *config);
 
 #endif

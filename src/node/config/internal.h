@@ -1,4 +1,4 @@
-/* What the files config*.c share; nobody else includes this. */
+/* Declarations private to the configuration code. */
 #ifndef VXC_NODE_CONFIG_INTERNAL_H
 #define VXC_NODE_CONFIG_INTERNAL_H
 
@@ -6,7 +6,7 @@
 
 #include <stddef.h>
 
-/* ---- config.c: each option once ---- */
+/* ---- config.c: the option table ---- */
 
 enum vxc_option_kind {
     KIND_TEXT,
@@ -25,48 +25,48 @@ enum vxc_option_trait {
     SECRET = 1 << 1,    /* vxc debug omits the value */
     RELOADED = 1 << 2,  /* SIGHUP applies it (tools/vxcd/reload.c); others need a restart */
     VXCD_ONLY = 1 << 3, /* an embedded node rejects it */
-    /* It exposes the node to a network, and containers and shells pass variables on to programs
-     * for which they were not intended. */
+    /* Cannot be set in the environment: the option exposes the node to a network, and containers
+     * and shells leak variables to unrelated programs. */
     NO_VARIABLE = 1 << 4,
 };
 
 struct vxc_option {
     const char *name;  /* --name; key in the file; VERTX_CLUSTER_NAME */
-    const char *value; /* what stands for the value in the help */
+    const char *value; /* placeholder for the value in the help */
     enum vxc_option_kind kind;
     unsigned traits;    /* enum vxc_option_trait */
     size_t offset;      /* in struct vxc_config */
-    uint64_t low, high; /* of numbers */
+    uint64_t low, high; /* range of a number or size */
     const char *initial;
     const char *help;
-    const char *section; /* for the reader's eyes */
+    const char *section; /* only groups options for display */
 };
 
 extern const struct vxc_option vxc_option_table[];
 extern const size_t vxc_option_count;
 
-/* The option that is called by the first `size` bytes of `name`; NULL = none is. */
+/* Finds the option named by the first `size` bytes of `name`; NULL if there is none. */
 const struct vxc_option *vxc_option_find(const char *name, size_t size);
-/* The same for a name as it stands in a file: like a flag's or a variable's, node-id or
- * VERTX_CLUSTER_NODE_ID. */
+/* Finds an option by either spelling that a file allows: node-id or VERTX_CLUSTER_NODE_ID. */
 const struct vxc_option *vxc_option_find_written(const char *name);
-/* VXC_EINVAL: there is no option of this name, but perhaps one like it. */
+/* Reports an unknown option and suggests a similar name. Returns VXC_EINVAL. */
 int vxc_option_unknown(const char *where, const char *name, struct vxc_error *err);
-/* Its variable of the environment. */
+/* Writes the name of the option's environment variable. */
 void vxc_option_variable(const struct vxc_option *o, char name[64]);
-/* The field that holds its value. */
+/* The field that holds the option's value. */
 const void *vxc_option_field(const struct vxc_config *config, const struct vxc_option *o);
-/* Is its value a text, of any kind? */
+/* Whether the option's value is a string. */
 bool vxc_option_is_text(const struct vxc_option *o);
-/* Sets one option from a text, which is borrowed for as long as the options are. VXC_EINVAL names
- * `where`, the value and its range. */
+/* Parses and sets one option; *config borrows `value`. VXC_EINVAL names `where`, the value and its
+ * range. */
 int vxc_option_set(struct vxc_config *config, const struct vxc_option *o, const char *where,
                    const char *value, struct vxc_error *err);
-/* Whether its value equals the default, even if it was given. */
+/* Whether the option's value equals the default, even if it was given. */
 bool vxc_option_has_default(const struct vxc_config *config, const struct vxc_option *o);
 /* VXC_EINVAL if an option is set that only vxcd implements, and this is not vxcd. */
 int vxc_config_check_supported(const struct vxc_config *config, struct vxc_error *err);
-/* Its value in a form that the option accepts; `buffer` is used unless the value is a text. */
+/* Formats the option's value in a form that it accepts. `buffer` is used unless the value is a
+ * string. */
 const char *vxc_option_text(const struct vxc_config *config, const struct vxc_option *o,
                             char buffer[64]);
 
@@ -84,29 +84,30 @@ struct vxc_config_collector {
 int vxc_config_collect(const struct vxc_config_collector *collector, const char *const *options,
                        int rv, const struct vxc_error *err);
 
-/* All that vxcd validates before it creates a node. The collector may be NULL. VXC_EINVAL. */
+/* Runs every check that vxcd makes before creating a node. The collector may be NULL.
+ * VXC_EINVAL. */
 int vxc_config_check_all(const struct vxc_config *config,
                          const struct vxc_config_collector *collector, struct vxc_error *err);
 
 /* ---- paths.c ---- */
 
-/* Whether `path` is `directory` or below it, by their spelling alone. */
+/* Whether `path` is `directory` or below it, compared as strings. */
 bool vxc_config_path_is_within(const char *path, const char *directory);
 
-/* ---- sources.c: what is given, and by whom ---- */
+/* ---- sources.c: option values and their sources ---- */
 
 enum vxc_given_rank { NOWHERE, BY_SERVICE_LINK, BY_FILE, BY_ENVIRONMENT, BY_FLAG, BY_PROGRAM };
 
-/* Of each option the value of the highest rank; of several of one rank the last. */
+/* For each option, the value from the highest-ranking source. Within one source, the last wins. */
 struct vxc_given {
     struct {
         enum vxc_given_rank rank;
         const char *value;    /* borrowed */
-        const char *variable; /* of the environment; NULL = the option's usual one */
-        unsigned line;        /* of the file */
-        char *copy;           /* the value, when the environment has it in another form; owned */
+        const char *variable; /* environment variable; NULL = the option's usual one */
+        unsigned line;        /* in the configuration file */
+        char *copy;           /* owned: the value, if converted from its form in the environment */
     } of[VXC_OPTIONS_MAX];
-    const char *path;                             /* of the file */
+    const char *path;                             /* the configuration file */
     const struct vxc_config_collector *collector; /* may be NULL */
 };
 
@@ -114,24 +115,24 @@ void vxc_given_note(struct vxc_given *given, const struct vxc_option *o, enum vx
                     const char *value);
 void vxc_given_note_line(struct vxc_given *given, const struct vxc_option *o, unsigned line,
                          const char *value);
-/* embedded: for a program that embeds a node. Its texts point into the environment and stay as they
- * are, and it may use short names. */
+/* Records the options in the environment. With `embedded`, short variable names also count, and
+ * values point into the environment unconverted. */
 void vxc_given_note_environment(struct vxc_given *given, bool embedded);
-/* Walks the arguments of vxcd; sets help and version of *config. VXC_EINVAL. */
+/* Records the options in argv, and sets config->help and config->version. VXC_EINVAL. */
 int vxc_given_note_flags(struct vxc_given *given, int argc, char **argv, struct vxc_config *config,
                          struct vxc_error *err);
-/* "default", "--port", "VERTX_CLUSTER_PORT", "vxcd.conf:3". */
+/* Describes a value's source: "default", "--port", "VERTX_CLUSTER_PORT", "vxcd.conf:3". */
 void vxc_given_origin(const struct vxc_given *given, const struct vxc_option *o,
                       char text[VXC_ERROR_TEXT_MAX]);
-/* Sets one option to what was given for it. */
+/* Sets one option to its given value. */
 int vxc_given_apply(const struct vxc_given *given, const struct vxc_option *o,
                     struct vxc_config *config, struct vxc_error *err);
-/* Sets all options that were given, over the values that *config has. It borrows the texts. */
+/* Overwrites all given options in *config, which borrows the strings. */
 int vxc_given_apply_all(struct vxc_given *given, struct vxc_config *config, struct vxc_error *err);
 void vxc_given_free(struct vxc_given *given);
 
 enum vxc_given_rank vxc_given_rank_of(const struct vxc_given *given, const char *name);
-/* The same once the value is applied. */
+/* The source of an option's applied value. */
 enum vxc_given_rank vxc_config_source(const struct vxc_config *config, const char *name);
 
 #endif

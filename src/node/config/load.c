@@ -105,13 +105,13 @@ void vxc_config_free(struct vxc_config *config)
  * *given. */
 static int apply(struct vxc_given *given, struct vxc_config *config, struct vxc_error *err)
 {
-    struct vxc_buffer text = {0}; /* of the file */
+    struct vxc_buffer text = {0}; /* contents of the file */
     struct vxc_config next = *config;
     int rv = 0;
 
     if (given->path != NULL) {
         rv = vxc_settings_read(given->path, &text, on_setting, given, err);
-        next.file_is_empty = text.size == 1 && /* only its end */
+        next.file_is_empty = text.size == 1 && /* only the terminating NUL */
                              strcmp(given->path, "/dev/null") != 0;
     }
     rv = rv != 0 ? rv : vxc_given_apply_all(given, &next, err);

@@ -1,4 +1,4 @@
-/* Names of options as people write them, and what they may have meant. */
+/* Alternative spellings of option names, and suggestions for misspelled ones. */
 #include "node/config/internal.h"
 
 #include "base/text/edit_distance.h"
@@ -11,18 +11,18 @@
 
 #define PREFIX "VERTX_CLUSTER_"
 
-enum { GUESS_DISTANCE_MAX = 3 }; /* edits: with more of them it is another word */
+enum { GUESS_DISTANCE_MAX = 3 }; /* largest edit distance for a suggestion */
 
-/* What clients and vxc read, and what vxc gives to a command under its lock. */
+/* Variables that clients and vxc read, or that `vxc lock run` passes to its command. */
 static const char *const of_clients[] = {"ENDPOINTS",  "CLIENT_TLS",   "TLS_NAME",   "CONTEXT",
                                          "TOKEN_FILE", "NAMESPACE",    "NEAR_CACHE", "EPHEMERAL",
                                          "STANDALONE", "FENCING_TOKEN"};
 
-/* ---- guesses ---- */
+/* ---- suggestions ---- */
 
 struct guess {
     const char *word;
-    const char *best; /* NULL = none is near */
+    const char *best; /* NULL = no candidate is close enough */
     size_t distance;
 };
 
@@ -90,7 +90,7 @@ bool vxc_config_is_client_variable(const char *variable)
     return false;
 }
 
-/* "PORT_7400_TCP", "…_PORT_7400_TCP_ADDR": a port of a service of Kubernetes. */
+/* Matches the port variables of a Kubernetes service: "PORT_7400_TCP", "..._PORT_7400_TCP_ADDR". */
 static bool is_port_of_service(const char *name)
 {
     for (const char *at = strstr(name, "PORT_"); at != NULL; at = strstr(at + 1, "PORT_")) {
@@ -105,15 +105,16 @@ static bool is_port_of_service(const char *name)
     return false;
 }
 
-/* Kubernetes makes these of each service in the namespace, those called vertx-cluster or
- * vertx-cluster-something too. */
+/* Kubernetes sets such variables for each service in the namespace, including those whose names
+ * begin with vertx-cluster. */
 static bool is_of_service(const char *name, const char *value)
 {
     return strstr(name, "SERVICE_HOST") != NULL || strstr(name, "SERVICE_PORT") != NULL ||
            is_port_of_service(name) || strstr(value, "://") != NULL;
 }
 
-/* `name` is what follows the prefix, with its end. False: it is a good one. */
+/* Returns true and writes a warning if the variable is unknown or ignored. `name` excludes the
+ * prefix. */
 static bool is_stray(const char *name, const char *value, char text[VXC_ERROR_TEXT_MAX])
 {
     const struct vxc_option *o = vxc_option_find_written(name);

@@ -1,5 +1,4 @@
-/* Who has given a value for an option: a flag, the environment, the file; the highest rank
- * counts. */
+/* Tracks the source of each option's value: flag, environment or file. The highest rank wins. */
 #include "base/limits.h"
 #include "base/memory.h"
 #include "base/text/endpoint.h"
@@ -9,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* What programs that embed a node may call these in their environment. */
+/* Alternative environment variables for an embedded node. */
 static const struct {
     const char *name;
     const char *variable;
@@ -45,15 +44,14 @@ void vxc_given_note_line(struct vxc_given *given, const struct vxc_option *o, un
     }
 }
 
-/* Beside a service that is called vertx-cluster Kubernetes sets
- * VERTX_CLUSTER_PORT=tcp://10.0.0.1:7400 in all containers. Nobody has chosen that, so any value
- * that somebody has chosen counts more. */
+/* If a service is named vertx-cluster, Kubernetes sets VERTX_CLUSTER_PORT=tcp://10.0.0.1:7400 in
+ * all containers. Any explicitly configured value outranks that. */
 static bool is_service_link(const struct vxc_option *o, const char *value)
 {
     return strcmp(o->name, "port") == 0 && strstr(value, "://") != NULL;
 }
 
-/* A block of text in YAML ends with a newline, which comes along into the variable. */
+/* A YAML block scalar leaves a trailing newline in the variable. */
 static const char *without_line_end(const char *value, char **copy)
 {
     size_t size = strlen(value);
@@ -159,14 +157,14 @@ void vxc_given_free(struct vxc_given *given)
     }
 }
 
-/* ---- several of them together ---- */
+/* ---- options that depend on each other ---- */
 
 enum vxc_given_rank vxc_given_rank_of(const struct vxc_given *given, const char *name)
 {
     return given->of[vxc_option_find(name, strlen(name)) - vxc_option_table].rank;
 }
 
-/* A cluster is either begun or joined: the one of higher rank says which. */
+/* Of initial-cluster and join, the one from the higher-ranking source overrides the other. */
 static void choose_cluster(struct vxc_given *given)
 {
     const size_t initial =
@@ -189,8 +187,8 @@ enum vxc_given_rank vxc_config_source(const struct vxc_config *config, const cha
     return config->given_by[vxc_option_find(name, strlen(name)) - vxc_option_table];
 }
 
-/* A file may accept clear text on an address off loopback, for a host that somebody has chosen:
- * there or by a flag. VXC_EINVAL: a variable of the environment has chosen it. */
+/* A file may allow plaintext on a non-loopback address only if the host was chosen deliberately, in
+ * the file or by a flag. VXC_EINVAL if the host comes from the environment. */
 static int check_acceptance(const struct vxc_given *given, const struct vxc_config *config,
                             struct vxc_error *err)
 {

@@ -69,7 +69,7 @@ static void to_struct(const struct vxc_config *config, struct vxc_node_options *
     }
 }
 
-/* Overwrites the fields of *config that the struct has. It borrows the texts. */
+/* Overwrites the fields of *config that the struct has. The strings are borrowed. */
 static int from_struct(const struct vxc_node_options *options, struct vxc_config *config,
                        struct vxc_error *err)
 {

@@ -16,9 +16,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* ---- values as texts ---- */
+/* ---- formatting values ---- */
 
-/* "1m30s": what vxc_duration_read() takes. */
+/* Formats as "1m30s", which vxc_duration_read() accepts. */
 static void write_duration(uint64_t ms, char *text, size_t size)
 {
     static const struct {
@@ -53,7 +53,7 @@ static void write_number(const struct vxc_option *o, uint64_t number, char *text
     }
 }
 
-/* The value of an option; `room` is for one that is no text. */
+/* The value of an option. `buffer` is used unless it is a string. */
 static struct vxc_config_value value_of(const struct vxc_config *config, const struct vxc_option *o,
                                         char room[64])
 {
@@ -128,13 +128,13 @@ bool vxc_config_describe(size_t at, struct vxc_config_description *d)
     return true;
 }
 
-/* ---- looking at all of it ---- */
+/* ---- reading all sources ---- */
 
 struct view {
     const struct vxc_config_viewer *viewer;
     struct vxc_config *config;
     struct vxc_given given;
-    unsigned lines[VXC_OPTIONS_MAX]; /* where the file has each option last; 0 = nowhere */
+    unsigned lines[VXC_OPTIONS_MAX]; /* each option's last line in the file; 0 = absent */
     bool good;
 };
 
@@ -219,7 +219,8 @@ static void read_all(struct view *v, int argc, char **argv, struct vxc_buffer *t
     }
     if (vxc_settings_read_all(v->given.path, text, on_line, v, &err) != 0) {
         tell(v, true, "%s", err.text);
-    } else if (text->size == 1 && strcmp(v->given.path, "/dev/null") != 0) { /* only its end */
+    } else if (text->size == 1 &&
+               strcmp(v->given.path, "/dev/null") != 0) { /* only the terminating NUL */
         tell(v, false, "%s: the file is empty; it may have been truncated", v->given.path);
     }
 }
@@ -310,7 +311,7 @@ static void look_at_directories(struct view *v)
     }
 }
 
-/* ---- all of it ---- */
+/* ---- entry point ---- */
 
 static void show_all(struct view *v)
 {
@@ -335,7 +336,7 @@ bool vxc_config_view(int argc, char **argv, const struct vxc_config_viewer *view
     struct vxc_config config = vxc_config_defaults();
     struct view v = {.viewer = viewer, .config = &config, .good = true};
     const struct vxc_config_collector collector = {&v, on_error};
-    struct vxc_buffer text = {0}; /* of the file; values point into it */
+    struct vxc_buffer text = {0}; /* contents of the file; values point into it */
     struct vxc_error err = {0};
 
     config.is_vxcd = true;

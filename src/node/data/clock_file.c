@@ -38,14 +38,14 @@ static const char magic[8] = {'v', 'x', 'c', ' ', 't', 'i', 'm', 'e'};
 
 struct vxc_clock_file {
     struct vxc_loop *loop;
-    int fd; /* -1 = it could not be opened */
+    int fd; /* -1 = the file could not be opened */
     uint64_t incarnation, life;
     uint8_t boot_id[VXC_BOOT_ID_SIZE];
-    struct vxc_time_record record; /* the latest; does not change while `pending` */
+    struct vxc_time_record record; /* the latest record; constant while `pending` */
 
-    pthread_t thread; /* started by the first write that nobody waits for */
+    pthread_t thread; /* started by the first asynchronous write */
     bool has_thread;
-    pthread_mutex_t lock; /* of the following */
+    pthread_mutex_t lock; /* protects the following fields */
     pthread_cond_t changed;
     bool pending;
     bool closing;
@@ -63,7 +63,7 @@ static ssize_t read_proc(const char *path, uint8_t *bytes, size_t capacity)
         return -1;
     }
     size = read(fd, bytes, capacity);
-    (void)close(fd); /* only read from */
+    (void)close(fd); /* read-only */
     return size;
 }
 
@@ -146,7 +146,8 @@ static void write_record(const struct vxc_clock_file *file)
     vxc_store_u64(raw + AT_PRECEDING_TERM, record->preceding.term);
     vxc_store_u32(raw + AT_CRC, vxc_crc32(0, raw, AT_CRC));
     if (file->fd >= 0 && vxc_disk_write(file->fd, 0, raw, sizeof raw) != 0) {
-        /* The old record must not remain. A disk that refuses this takes no log entry either. */
+        /* The old record must not remain. If this fails too, the disk accepts no log entries
+         * either. */
         (void)vxc_disk_empty(file->fd);
     }
 }
@@ -229,7 +230,7 @@ int vxc_clock_file_open(const struct vxc_identity *identity, struct vxc_loop *lo
     opened->fd = vxc_fork_safe_open(AT_FDCWD, path, O_RDWR | O_CREAT | O_NOFOLLOW | O_NONBLOCK);
     if (opened->fd >= 0) {
         (void)read_record(opened->fd, opened->incarnation, opened->life - 1, &opened->record);
-        write_record(opened); /* for the next start, in case this one fails */
+        write_record(opened); /* carry the record over, in case this start fails */
     }
     *file = opened;
     return 0;

@@ -1,5 +1,5 @@
-/* DIR/clock: the replica's time record (consensus/policy/stamp.h), from which a restart learns how long
- * the node was stopped. docs/reference/format.md has the layout.
+/* DIR/clock: the replica's time record (consensus/policy/stamp.h), from which a restarted node
+ * learns how long the node was stopped. docs/reference/format.md has the layout.
  *
  * The file is overwritten in place and never flushed: the page cache outlives the process. No
  * failure is reported, because without a record TTLs only expire later. Periodic writes run on a
@@ -19,13 +19,14 @@ struct vxc_loop;
  * and is woken when the thread completes a write. VXC_ENOMEM. */
 int vxc_clock_file_open(const struct vxc_identity *identity, struct vxc_loop *loop,
                         struct vxc_clock_file **file, struct vxc_error *err);
-/* Completes a pending write. NULL is fine. */
+/* Completes a pending write. Accepts NULL. */
 void vxc_clock_file_close(struct vxc_clock_file *file);
 
-/* The options for a replica that starts now, with the latest record. They borrow the file. */
+/* Returns the time options for a starting replica, with the latest record. The options borrow
+ * `file`. */
 struct vxc_time_options vxc_clock_file_options(struct vxc_clock_file *file, bool trust_wall_clock);
 
-/* For tools, on any thread: the record that this start of the node wrote last. False if there is
+/* For tools, on any thread: reads the record written by start number `life`. False if there is
  * none. */
 bool vxc_clock_file_read(int directory, uint64_t incarnation, uint64_t life,
                          struct vxc_time_record *record);

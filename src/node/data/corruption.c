@@ -22,7 +22,7 @@ void vxc_node_load_corruption(struct vxc_node *n)
         const char *from = at;
         const uint64_t number = strtoull(from, &at, 10);
 
-        valid = valid && at != from && number < INT64_MAX; /* JSON readers stop at 63 bits */
+        valid = valid && at != from && number < INT64_MAX; /* JSON readers support only 63 bits */
         *(i < VXC_CORRUPTION_KINDS ? &loaded.totals[i] : &loaded.last_unix_ms) = number;
     }
     n->corruption = valid ? loaded : (struct vxc_corruption){.last_unix_ms = 0};

@@ -11,7 +11,7 @@
 enum vxc_corruption_kind {
     VXC_CORRUPTION_STATE,
     VXC_CORRUPTION_LOG,      /* including its base record and the vote */
-    VXC_CORRUPTION_SNAPSHOT, /* one that the node made or received, or a scheduled backup */
+    VXC_CORRUPTION_SNAPSHOT, /* a snapshot that the node made or received, or a scheduled backup */
     VXC_CORRUPTION_KINDS
 };
 
@@ -25,13 +25,13 @@ struct vxc_node;
 /* Reads the counters, once the data directory is locked. A missing or invalid file means zeros. */
 void vxc_node_load_corruption(struct vxc_node *node);
 
-/* Counts one detection and saves the counters. On the node's loop, or during its start. */
+/* Counts one detection and saves the counters. Call on the loop thread, or during startup. */
 void vxc_node_record_corruption(struct vxc_node *node, enum vxc_corruption_kind kind);
 
-/* Records and logs the corruption that opening the Raft log and the vote repaired. */
+/* Counts and logs any corruption that was repaired while opening the Raft log and the vote. */
 void vxc_node_record_log_repairs(struct vxc_node *node);
 
-/* The on_corrupt hook of snapshots and of fetches. */
+/* The on_corrupt callback for snapshot jobs and fetches. */
 void vxc_node_on_corrupt_snapshot(void *node);
 
 #endif

@@ -13,9 +13,9 @@
 
 static const char prefix[] = "state.damaged-";
 
-/* ---- the storage of a founder ---- */
+/* ---- discarding a founder's storage ---- */
 
-/* Renames it first, so that a crash leaves all of it or nothing. */
+/* Deletes a file or directory. It is renamed first, so that a crash leaves all of it or nothing. */
 static int discard(const struct vxc_node *n, const char *name, struct vxc_error *err)
 {
     char path[1200];
@@ -24,7 +24,7 @@ static int discard(const struct vxc_node *n, const char *name, struct vxc_error 
     vxc_identity_path(&n->identity, name, path);
     vxc_identity_path(&n->identity, "discarded", aside);
     vxc_snapshot_remove_directory(aside);
-    (void)unlink(aside); /* either may remain after a crash */
+    (void)unlink(aside); /* a crash may have left a directory or a file */
     if (rename(path, aside) != 0 && errno != ENOENT) {
         return vxc_error_set(err, vxc_error_from_errno(errno), "cannot rename %s: %s", path,
                              strerror(errno));
@@ -39,7 +39,7 @@ int vxc_node_discard_storage(struct vxc_node *n, struct vxc_error *err)
     int rv;
 
     vxc_node_close_storage(n);
-    rv = discard(n, "state", err); /* first: a log without a state is valid */
+    rv = discard(n, "state", err); /* the state goes first: a log without a state is valid */
     rv = rv != 0 ? rv : discard(n, "log", err);
     return rv != 0 ? rv : vxc_node_open_storage(n, false, err);
 }
@@ -53,7 +53,8 @@ int vxc_node_discard_state(struct vxc_node *n, struct vxc_error *err)
     n->store = NULL;
     rv = discard(n, "state", err);
     vxc_identity_path(&n->identity, "discarded", path);
-    (void)mkdir(path, 0700); /* without it, a restart reports the missing state as corrupt */
+    /* without this marker, a restart reports the missing state as corrupt */
+    (void)mkdir(path, 0700);
     return rv != 0 ? rv : vxc_identity_flush(&n->identity, err);
 }
 
@@ -75,7 +76,7 @@ void vxc_node_forget_discarded_state(const struct vxc_node *n)
 
 int vxc_node_discard_cluster(struct vxc_node *n, struct vxc_error *err)
 {
-    /* After a crash, the next start continues as long as "alone" exists. */
+    /* "alone" is removed last: while it exists, the next start resumes the removal. */
     static const char *const names[] = {"state", "log", "vote", "clock", "port", "node", "alone"};
 
     vxc_identity_remove_endpoint(&n->identity);
@@ -96,7 +97,7 @@ int vxc_node_discard_cluster(struct vxc_node *n, struct vxc_error *err)
 
 /* ---- a corrupt state ---- */
 
-/* The number of a state that was moved aside; 0 = the name is something else. */
+/* Returns N for the name "state.damaged-N", and 0 for any other name. */
 static unsigned long number_of(const char *name)
 {
     return strncmp(name, prefix, sizeof prefix - 1) == 0
@@ -118,7 +119,7 @@ static unsigned long highest_number(DIR *folder)
     return highest;
 }
 
-/* The newest one is kept for diagnosis. */
+/* Removes corrupt states numbered below `newest`, which is kept for diagnosis. */
 static void remove_older(struct vxc_node *n, DIR *folder, unsigned long newest)
 {
     const struct dirent *entry;
@@ -168,7 +169,7 @@ static int put_aside(struct vxc_node *n, struct vxc_error *err)
     } else {
         remove_older(n, folder, number);
     }
-    (void)closedir(folder); /* only read from */
+    (void)closedir(folder); /* read-only */
     return rv;
 }
 
@@ -181,7 +182,7 @@ int vxc_node_move_state_aside(struct vxc_node *n, struct vxc_error *err)
     if (!n->damage.is_missing) {
         return put_aside(n, err);
     }
-    /* Opening has created an empty one, which is not worth keeping. */
+    /* Opening created an empty state, which is not worth keeping. */
     (void)snprintf(n->damage.moved_to, sizeof n->damage.moved_to, "none");
     vxc_identity_path(&n->identity, "state", path);
     vxc_snapshot_remove_directory(path);

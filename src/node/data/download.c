@@ -8,16 +8,17 @@
 #include <string.h>
 
 enum {
-    POLL_MS = 5, /* the node's buffer lasts longer */
-    /* Small reads keep the node's turns short. They suffice for a snapshot that pauses for clients;
-     * large ones are for a download that has fallen behind by BACKLOG_BYTES. */
+    POLL_MS = 5, /* shorter than the node needs to fill its buffer */
+    /* Small reads keep the node's turns short, and suffice for a throttled snapshot. Large reads
+     * are used once the download lags by BACKLOG_BYTES. */
     SMALL_READ_BYTES = 64 * 1024,
     LARGE_READ_BYTES = 512 * 1024,
     BACKLOG_BYTES = 2 * 1024 * 1024,
-    TAIL_BYTES = VXC_SNAPSHOT_SHA256_SIZE + 4, /* the SHA-256 and a CRC, which it does not cover */
+    /* the trailing SHA-256 and CRC, which are not hashed */
+    TAIL_BYTES = VXC_SNAPSHOT_SHA256_SIZE + 4,
 };
 
-/* The end is not known in advance, so the last bytes so far are held back. */
+/* The size is not known in advance, so the last TAIL_BYTES received are held back from the hash. */
 struct hash {
     EVP_MD_CTX *context;
     uint8_t tail[TAIL_BYTES];
@@ -136,13 +137,15 @@ int vxc_download_run(struct vxc_download *d, enum vxc_snapshot_codec compression
     }
     rv = rv != 0 ? rv : check_hash(d, &h, err);
     EVP_MD_CTX_free(h.context);
-    if (rv == 0) { /* the next snapshot need not wait until this one is verified */
+    if (rv == 0) {
+        /* release the snapshot, so that the next one need not wait for our verification */
         struct vxc_error ignored;
         struct vxc_bytes value;
 
         request = vxc_request(VXC_CALL_SNAPSHOT_END);
         request.id = d->snapshot.id;
-        (void)d->call(d->data, &request, &value, &ignored); /* it also ends with the connection */
+        /* on failure, disconnecting releases it */
+        (void)d->call(d->data, &request, &value, &ignored);
     }
     return rv;
 }

@@ -2,7 +2,7 @@
  * only a running node can delete data, so the write is then retried. */
 #include "node/node_internal.h"
 
-enum { RETRY_MS = 1000 }; /* rare enough not to delay requests */
+enum { RETRY_MS = 1000 }; /* infrequent enough not to delay requests */
 
 int vxc_node_write_endpoint(struct vxc_node *n, struct vxc_error *err)
 {

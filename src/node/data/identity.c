@@ -25,7 +25,7 @@ enum { NODE_FORMAT = 2, NODE_FILE_SIZE = 40, NODE_FILE_SIZE_1 = 24 };
 enum { AT_FORMAT = 8, AT_NODE_ID = 12, AT_INCARNATION = 20, AT_LIFE = 28 };
 enum { SECTOR_SIZE = 512 }; /* bytes that every disk writes atomically */
 enum { LOCK_WAIT_MS = 1000, LOCK_RETRY_MS = 5 };
-/* The locked byte lies far beyond the text, because a lock on Windows also prevents reading. */
+/* The locked byte is far beyond the text, because a lock on Windows also prevents reading. */
 enum { LOCK_OFFSET = 1 << 30 };
 static const char magic[8] = {'v', 'x', 'c', ' ', 'n', 'o', 'd', 'e'};
 
@@ -36,7 +36,7 @@ void vxc_identity_path(const struct vxc_identity *identity, const char *name, ch
 
 static int failed(struct vxc_error *err, const char *what, const char *path)
 {
-    /* a path that cannot be is a mistake of the configuration, not of the disk */
+    /* an invalid path is a configuration error, not a disk error */
     int code = errno == ENOENT || errno == ENOTDIR || errno == ENAMETOOLONG || errno == ELOOP
                    ? VXC_EINVAL
                    : vxc_error_from_errno(errno);
@@ -59,13 +59,12 @@ int vxc_identity_flush(const struct vxc_identity *identity, struct vxc_error *er
         rv = failed(err, "cannot fsync", identity->path);
     }
     if (dir >= 0) {
-        (void)close(dir); /* only read from */
+        (void)close(dir); /* read-only */
     }
     return rv;
 }
 
-/* Writes a small file so that whoever reads it sees it whole or not at all; durable: also after a
- * power cut. */
+/* Writes a small file atomically. With `durable`, it also survives a power failure. */
 static int write_whole(const struct vxc_identity *identity, const char *name, const void *bytes,
                        size_t size, bool durable, struct vxc_error *err)
 {
@@ -83,7 +82,7 @@ static int write_whole(const struct vxc_identity *identity, const char *name, co
     written = vxc_disk_write(fd, 0, bytes, size) == 0 && (!durable || fsync(fd) == 0);
     if (close(fd) != 0 || !written || rename(part, path) != 0) {
         int rv = failed(err, "cannot write", path);
-        (void)unlink(part); /* the error that matters is already told */
+        (void)unlink(part); /* best effort: the write error is already set */
         return rv;
     }
     return durable ? vxc_identity_flush(identity, err) : 0;
@@ -145,7 +144,7 @@ static int write_from_spare(const struct vxc_identity *identity, const char *nam
     return rewrite(identity, name, text, strlen(text), durable, err);
 }
 
-/* Must precede the log and the state, which may preallocate all free space. */
+/* Call before opening the log and the state, which may preallocate all free space. */
 static void create_spare(const struct vxc_identity *identity)
 {
     char spare[1200];
@@ -156,7 +155,7 @@ static void create_spare(const struct vxc_identity *identity)
     }
 }
 
-/* The process that holds the lock, from the file's text; 0 when it cannot be read. */
+/* The lock holder's process id, from the file's text; 0 if unreadable. */
 static long holder(int fd)
 {
     char text[32] = {0};
@@ -164,8 +163,9 @@ static long holder(int fd)
     return pread(fd, text, sizeof text - 1, 0) > 0 ? strtol(text, NULL, 10) : 0;
 }
 
-/* The two kinds of lock do not see each other. Releases up to 0.2.0 use only flock(), and Java has
- * only record locks. Where the file system has no record locks, flock() is enough. */
+/* Takes both flock() and a record lock, which do not exclude each other. Releases up to 0.2.0 use
+ * only flock(), and Java has only record locks. On a file system without record locks, flock() is
+ * enough. */
 static bool try_lock(int fd)
 {
     const struct flock byte = {
@@ -175,9 +175,8 @@ static bool try_lock(int fd)
            (fcntl(fd, F_OFD_SETLK, &byte) == 0 || errno != EWOULDBLOCK);
 }
 
-/* A killed process holds its lock until the kernel is done with its memory, and nobody outside can
- * see that it is dying. So a lock is asked for again for a second before somebody is believed to
- * hold it. */
+/* Retries for a second, because a killed process holds its lock until the kernel has freed its
+ * memory, and cannot be distinguished from a live one. */
 static bool lock_file(int fd)
 {
     const struct timespec pause = {.tv_nsec = LOCK_RETRY_MS * 1000000};
@@ -186,7 +185,7 @@ static bool lock_file(int fd)
         if (errno != EWOULDBLOCK || waited_ms >= LOCK_WAIT_MS) {
             return false;
         }
-        (void)nanosleep(&pause, NULL); /* cut short is fine */
+        (void)nanosleep(&pause, NULL); /* an interruption is harmless */
     }
     return true;
 }
@@ -217,7 +216,7 @@ static int take_lock(struct vxc_identity *identity, struct vxc_error *err)
                              identity->path, pid);
     }
     size = snprintf(text, sizeof text, "%ld\n", (long)getpid());
-    /* The process id only serves an error message. */
+    /* The process id is only used in an error message. */
     if (!overwrite(fd, text, (size_t)size) && vxc_error_from_errno(errno) != VXC_ENOSPC) {
         int rv = failed(err, "cannot write", path);
         (void)close(fd);
@@ -238,7 +237,7 @@ uint64_t vxc_identity_new_incarnation(void)
     return incarnation;
 }
 
-/* A life of this directory begins: nothing may leave the node before that is durable. */
+/* Increments `life` in DIR/node. The node must send nothing before this is durable. */
 static int begin_life(struct vxc_identity *identity, struct vxc_error *err)
 {
     uint8_t raw[NODE_FILE_SIZE];
@@ -256,7 +255,7 @@ static int begin_life(struct vxc_identity *identity, struct vxc_error *err)
     return rewrite(identity, "node", raw, sizeof raw, true, err);
 }
 
-/* A directory without its identity file must be new: else the file was lost. */
+/* Whether a log, vote or state exists, in which case a missing DIR/node was lost. */
 static bool holds_data(const struct vxc_identity *identity)
 {
     static const char *const names[] = {"log", "vote", "state"};
@@ -277,7 +276,7 @@ static bool is_sound(const uint8_t *raw, ssize_t size)
            vxc_load_u32(raw + size - 4) == vxc_crc32(0, raw, (size_t)size - 4);
 }
 
-/* What the file says: whose data this is, and how often it was started. */
+/* Decodes the node id, incarnation and life from DIR/node. */
 static int take_node_file(struct vxc_identity *identity, const char *path, const uint8_t *raw,
                           ssize_t size, struct vxc_error *err)
 {
@@ -316,7 +315,7 @@ int vxc_identity_read_file(const struct vxc_identity *identity, const char *name
     }
     got = read(fd, bytes, *size);
     rv = got < 0 ? failed(err, "cannot read", path) : 0;
-    (void)close(fd); /* only read from */
+    (void)close(fd); /* read-only */
     *size = got < 0 ? 0 : (size_t)got;
     return rv;
 }
@@ -329,7 +328,7 @@ int vxc_identity_write_file(const struct vxc_identity *identity, const char *nam
 
 static int check_node_file(struct vxc_identity *identity, struct vxc_error *err)
 {
-    uint8_t raw[256]; /* room for what a newer version may write */
+    uint8_t raw[256]; /* a newer version may write a larger file */
     size_t size = sizeof raw;
     char path[1200];
     const int rv = vxc_identity_read_file(identity, "node", raw, &size, err);
@@ -379,7 +378,8 @@ static bool is_own_subdirectory(const char *name)
     return strncmp(name, "state.", 6) == 0;
 }
 
-/* Whether `path`, which need not exist, is or lies in such a subdirectory; if so, of `owner`. */
+/* Whether `path`, which need not exist, is within a node's own subdirectory. If so, `owner` is set
+ * to that node's data directory. */
 static bool find_owner(const char *path, char owner[PATH_MAX])
 {
     if (realpath(path, owner) == NULL) {
@@ -395,7 +395,7 @@ static bool find_owner(const char *path, char owner[PATH_MAX])
 }
 
 /* Refuses to create an empty node where the user expects data, before anything is written. A node
- * that an earlier release has created in such a place still opens. */
+ * that an earlier release created there still opens. */
 static int check_location(const struct vxc_identity *identity, struct vxc_error *err)
 {
     char owner[PATH_MAX];
@@ -500,7 +500,7 @@ void vxc_identity_close(struct vxc_identity *identity, bool clean)
         return;
     }
     if (clean && !vxc_identity_is_displaced(identity)) {
-        /* without it the state is walked */
+        /* the file is only informational */
         (void)write_from_spare(identity, "clean", "clean\n", true, NULL);
     }
     vxc_fork_safe_unlock(identity->lock_descriptor);
@@ -515,9 +515,10 @@ int vxc_identity_write_endpoint(const struct vxc_identity *identity, const char 
     int rv;
 
     (void)snprintf(line, sizeof line, "%s\n", endpoint);
-    rv = write_from_spare(identity, "endpoint", line, false, err); /* obsolete after a crash */
+    /* not flushed: obsolete after a crash */
+    rv = write_from_spare(identity, "endpoint", line, false, err);
     if (rv == VXC_ENOSPC) {
-        /* The lock file has a block already. Without the address, no client could delete data. */
+        /* The lock file already has a disk block. Clients need the address to delete data. */
         (void)snprintf(both, sizeof both, "%ld\n%s", (long)getpid(), line);
         (void)overwrite(identity->lock_descriptor, both, strlen(both)); /* the caller retries */
     }
@@ -561,7 +562,7 @@ uint16_t vxc_identity_read_port(const struct vxc_identity *identity)
     unsigned long port;
 
     vxc_identity_read_line(identity, "port", line, sizeof line);
-    port = strtoul(line, NULL, 10); /* 0 when it is none */
+    port = strtoul(line, NULL, 10); /* 0 if missing or invalid */
     return port <= UINT16_MAX ? (uint16_t)port : 0;
 }
 
@@ -596,7 +597,7 @@ void vxc_identity_write_alone(const struct vxc_identity *identity, uint64_t bega
         return;
     }
     vxc_identity_path(identity, "alone", path);
-    (void)unlink(path); /* absent is as good */
+    (void)unlink(path); /* it need not exist */
 }
 
 uint64_t vxc_identity_read_alone(const struct vxc_identity *identity)
@@ -604,5 +605,5 @@ uint64_t vxc_identity_read_alone(const struct vxc_identity *identity)
     char line[24];
 
     vxc_identity_read_line(identity, "alone", line, sizeof line);
-    return strtoull(line, NULL, 10); /* 0 when it is none */
+    return strtoull(line, NULL, 10); /* 0 if missing or invalid */
 }

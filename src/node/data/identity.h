@@ -1,18 +1,17 @@
-/* The data directory and whose it is.
+/* The data directory: its lock, the identity of its node, and its small files.
  *
- *   DIR/node       who this node is: node id, the directory's incarnation, which no other directory
- *                  has, and its life, one more with each start; written anew, whole, by each start
- *   DIR/lock       held by flock() for the life of the process; never left behind by a crash.
+ *   DIR/node       node id, incarnation and life (start count); rewritten atomically by each start
+ *   DIR/lock       locked while the process runs; a crash releases the lock.
  *                  It holds the process id and, if there is no space for endpoint, the address
  *   DIR/endpoint   host:port while the node listens
- *   DIR/port       the port it listened on last; stays
- *   DIR/peers      where the other members were last, as in --initial-cluster; stays
- *   DIR/alone      when it began a cluster of its own, in seconds since 1970 (founding.h)
+ *   DIR/port       the last listening port; survives a stop
+ *   DIR/peers      last known member addresses, as in --initial-cluster; survives a stop
+ *   DIR/alone      Unix time (s) at which the node founded a single-node cluster (founding.h)
  *   DIR/discovery  the state of --discover, until the node has data (discover.h)
  *   DIR/fenced     a site failover has removed this node (site.h)
  *   DIR/lost-writes/  entries that a site failover did not keep (lost_writes.h)
  *   DIR/clock      the time record (clock_file.h)
- *   DIR/clean      written by a clean stop, removed at start: tells people how the last run ended
+ *   DIR/clean      written by a clean stop and removed at startup
  *   DIR/spare      reserves the space of endpoint and clean while neither exists
  *   DIR/log/ DIR/vote/ DIR/state/   see docs/reference/format.md
  */
@@ -29,24 +28,24 @@
 struct vxc_identity {
     char path[1024]; /* without symbolic links; use this, not the option, to access files */
     uint64_t node_id;
-    uint64_t incarnation; /* random, never 0; for ever the same for one directory */
-    uint64_t life;        /* this is its life-th start; durable before open() returns */
+    uint64_t incarnation; /* random, never 0; constant for one directory */
+    uint64_t life;        /* number of starts, including this one; durable before open() returns */
     int lock_descriptor;
     bool fresh; /* the directory is new */
     bool clean; /* the last stop was clean */
 };
 
-/* Creates the directory when absent (mode 0700), locks it, checks or writes whose it is,
- * begins a life of it. VXC_ELOCKED (names the holder's pid), VXC_EREADONLY, VXC_ENOSPC,
- * VXC_EFOREIGN, VXC_ECORRUPT; VXC_EINVAL for an LMDB directory or a part of a data directory. */
+/* Creates the directory if absent (mode 0700), locks it, checks or records its node id, and
+ * increments `life`. VXC_ELOCKED (names the holder's pid), VXC_EREADONLY, VXC_ENOSPC, VXC_EFOREIGN,
+ * VXC_ECORRUPT; VXC_EINVAL for an LMDB directory or a subdirectory of a data directory. */
 int vxc_identity_open(const char *path, uint64_t node_id, struct vxc_identity *identity,
                       struct vxc_error *err);
-/* The two halves of that. After the first, node_id and incarnation are those of the directory, or 0
- * if it is fresh; the caller may then set them. */
+/* The two steps of vxc_identity_open(). After the first, node_id and incarnation are the
+ * directory's, or 0 if it is fresh; the caller may then set them. */
 int vxc_identity_lock(const char *path, struct vxc_identity *identity, struct vxc_error *err);
 int vxc_identity_claim(struct vxc_identity *identity, uint64_t node_id, struct vxc_error *err);
 uint64_t vxc_identity_new_incarnation(void);
-/* Gives the lock back. clean = everything is settled and synced. */
+/* Releases the lock. `clean`: the node stopped with all data flushed. */
 void vxc_identity_close(struct vxc_identity *identity, bool clean);
 
 /* VXC_ENOSPC only if no space was reserved, or if the file system needs space to overwrite. */
@@ -57,16 +56,17 @@ void vxc_identity_remove_endpoint(const struct vxc_identity *identity);
 /* Whether the directory was moved or deleted. Its path may then belong to another node. */
 bool vxc_identity_is_displaced(const struct vxc_identity *identity);
 
-/* For a member that is not told where to listen: where the others look for it. Without it nothing
- * is lost but that, so a failure is none. */
+/* Remembers the port for a member without a configured one, so that its peers find it after a
+ * restart. Errors are ignored. */
 void vxc_identity_write_port(const struct vxc_identity *identity, uint16_t port);
-uint16_t vxc_identity_read_port(const struct vxc_identity *identity); /* 0 = not known */
+uint16_t vxc_identity_read_port(const struct vxc_identity *identity); /* 0 = unknown */
 
-/* Likewise where the other members are. The text of size bytes is "" when that is not known. */
+/* Remembers the other members' addresses; errors are ignored. Reading yields "" if they are
+ * unknown. */
 void vxc_identity_write_peers(const struct vxc_identity *identity, const char *peers);
 void vxc_identity_read_peers(const struct vxc_identity *identity, char *peers, size_t size);
 
-/* 0 = it did not, or that does not matter any more. */
+/* When the node founded a single-node cluster; 0 = never, or irrelevant now. */
 void vxc_identity_write_alone(const struct vxc_identity *identity, uint64_t began_s);
 uint64_t vxc_identity_read_alone(const struct vxc_identity *identity);
 
@@ -76,17 +76,17 @@ void vxc_identity_read_line(const struct vxc_identity *identity, const char *nam
 void vxc_identity_write_line(const struct vxc_identity *identity, const char *name,
                              const char *line);
 
-/* Small files that matter. *size is the capacity, and then the size. VXC_ENOTFOUND leaves *err
- * unchanged. A write is atomic and durable. */
+/* Small files that must not be lost; writes are atomic and durable. *size is the capacity on entry
+ * and the size on return. VXC_ENOTFOUND leaves *err unchanged. */
 int vxc_identity_read_file(const struct vxc_identity *identity, const char *name, uint8_t *bytes,
                            size_t *size, struct vxc_error *err);
 int vxc_identity_write_file(const struct vxc_identity *identity, const char *name,
                             struct vxc_slice bytes, struct vxc_error *err);
 
-/* Makes the names in the directory durable. */
+/* Makes the directory entries durable. */
 int vxc_identity_flush(const struct vxc_identity *identity, struct vxc_error *err);
 
-/* Joins a name to the path; out holds 1200 bytes. */
+/* Writes DIR/name to `out`. */
 void vxc_identity_path(const struct vxc_identity *identity, const char *name, char out[1200]);
 
 #endif

@@ -18,9 +18,10 @@
 #define PART VXC_LOST_WRITES_DIRECTORY "/part"
 
 enum {
-    SEGMENT_BYTES_MIN = 256 * 1024, /* most copies are a few entries; a larger entry gets more */
-    SEGMENTS = 8,                   /* of a larger copy: the unused space is one or two of them */
-    RETRY_MS = 1000,                /* after a failure: each attempt blocks the loop */
+    /* most copies are a few entries; a larger entry gets a larger segment */
+    SEGMENT_BYTES_MIN = 256 * 1024,
+    SEGMENTS = 8,    /* segments per large copy, which limits the unused space to one or two */
+    RETRY_MS = 1000, /* delay after a failure, because each attempt blocks the loop */
 };
 
 static int failed(const struct vxc_node *n, const char *doing, const char *name,
@@ -47,7 +48,7 @@ static int sync_directory(const struct vxc_node *n, const char *name, struct vxc
     fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     rv = fd >= 0 && vxc_disk_sync_directory(fd) == 0 ? 0 : failed(n, "flush", name, err);
     if (fd >= 0) {
-        (void)close(fd); /* only read from */
+        (void)close(fd); /* read-only */
     }
     return rv;
 }
@@ -111,7 +112,8 @@ static int copy_log(struct vxc_node *n, uint64_t first, struct vxc_error *err)
     return rv;
 }
 
-/* The snapshot replaces the file and does not write to it, so a link keeps the old state. */
+/* Installing a snapshot replaces the file without writing to it, so a hard link preserves the old
+ * state. */
 static int link_state(const struct vxc_node *n, struct vxc_error *err)
 {
     char from[1200], to[1200];
@@ -148,7 +150,7 @@ static int write_directory(struct vxc_node *n, uint64_t after, const char *name,
     return rv;
 }
 
-/* Ticks and the first entries of terms are not worth a warning. */
+/* Entries without commands, such as ticks and the first entry of a term, are not worth saving. */
 static bool has_commands(struct vxc_log *log, uint64_t after)
 {
     for (uint64_t i = after + 1; i <= vxc_log_last_index(log); i++) {
@@ -166,7 +168,7 @@ static bool has_commands(struct vxc_log *log, uint64_t after)
     return false;
 }
 
-/* May be repeated: what discards the entries can fail too. */
+/* Idempotent, because the caller's removal of the entries can fail and be retried. */
 static int save(struct vxc_node *n, uint64_t after, uint64_t epoch, struct vxc_error *err)
 {
     const uint64_t last = vxc_log_last_index(n->log);
@@ -207,10 +209,11 @@ int vxc_node_on_discard(void *data, uint64_t index, uint64_t epoch)
                                                             : save(n, index - 1, epoch, &err);
 }
 
-/* ---- before a snapshot ---- */
+/* ---- before installing a snapshot ---- */
 
-/* Each failover of the history names the last entry that it kept of an epoch. Only an entry of that
- * term proves a common prefix: its primary may have overwritten entries of earlier terms. */
+/* Each failover in the history records the last entry that it kept of an epoch. Only an entry of
+ * that entry's term proves a common prefix, because that term's primary may have overwritten
+ * entries of earlier terms. */
 uint64_t vxc_lost_writes_find_fork(const struct vxc_log *log, const struct vxc_fsm *history,
                                    uint64_t term)
 {
@@ -246,7 +249,8 @@ int vxc_node_save_lost_writes(struct vxc_node *n, uint64_t term, struct vxc_erro
     char path[1200];
     int rv;
 
-    /* A base is committed, and that of a newer epoch follows all that the failover has dropped. */
+    /* The base is committed. If it is in the snapshot's epoch, the log holds nothing that the
+     * failover dropped. */
     if (vxc_terms_share_epoch(base_term, term)) {
         return 0;
     }
@@ -308,7 +312,7 @@ int vxc_lost_writes_find(const char *data, struct vxc_lost_writes *found, struct
             next = one;
         }
     }
-    (void)closedir(directory); /* only read from */
+    (void)closedir(directory); /* read-only */
     if (next.epoch == UINT64_MAX) {
         return VXC_ENOTFOUND;
     }

@@ -1,12 +1,13 @@
 /* DATA/lost-writes: entries that a failover did not keep, saved by a member that stays in the
- * cluster before it follows the new epoch. Nothing reads them but vxc site lost-writes, and only an
+ * cluster before it follows the new epoch. Only `vxc site lost-writes` reads them, and only an
  * operator removes them.
  *
  *   lost-writes/epoch-E-after-A-last-L/log     the entries after index A, as a Raft log
  *   lost-writes/epoch-E-after-A-last-L/state   the old state, if some of them were compacted
  *
  * A directory gets its name when it is complete and durable. Loop thread only, except for
- * vxc_lost_writes_find(). */
+ * vxc_lost_writes_find().
+ */
 #ifndef VXC_NODE_DATA_LOST_WRITES_H
 #define VXC_NODE_DATA_LOST_WRITES_H
 
@@ -22,25 +23,25 @@ struct vxc_log;
 struct vxc_node;
 
 struct vxc_lost_writes {
-    uint64_t epoch;       /* that replaced them */
-    uint64_t after, last; /* indexes */
+    uint64_t epoch;       /* the epoch that replaced the entries */
+    uint64_t after, last; /* the saved entries are after + 1 to last */
     char name[96];
 };
 
-/* The replica's on_discard; data is the node. */
+/* The replica's on_discard callback. */
 int vxc_node_on_discard(void *node, uint64_t index, uint64_t epoch);
 
-/* Before the snapshot in DATA/incoming, which ends in `term`, replaces the log: saves the entries
- * that its history lacks. After a failure it must not be installed. */
+/* Saves the entries that are missing from the history of the snapshot in DATA/incoming, whose last
+ * term is `term`. Call before installing the snapshot, and do not install it on failure. */
 int vxc_node_save_lost_writes(struct vxc_node *node, uint64_t term, struct vxc_error *err);
 
-/* The index after which the log, or the state before it, leaves the history that ends in `term`.
- * If the exact index is unknown, the result is lower. */
+/* The index after which the log, or the state before it, diverges from the history that ends in
+ * `term`. If the exact index is unknown, returns a lower one. */
 uint64_t vxc_lost_writes_find_fork(const struct vxc_log *log, const struct vxc_fsm *history,
                                    uint64_t term);
 
-/* Advances *found, which starts zeroed, to the next directory in the order of epochs.
- * VXC_ENOTFOUND without a text if there is none. */
+/* Advances *found, which starts zeroed, to the next directory in epoch order. VXC_ENOTFOUND, with
+ * *err unset, if there is none. */
 int vxc_lost_writes_find(const char *data, struct vxc_lost_writes *found, struct vxc_error *err);
 
 #endif

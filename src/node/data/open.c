@@ -1,4 +1,4 @@
-/* Opening what lies in the data directory: state, log and vote, and what of it is damaged how. */
+/* Opens the state, the Raft log and the vote in the data directory, and records what is corrupt. */
 #include "base/memory.h"
 #include "base/system/clock.h"
 #include "consensus/disk/recovery.h"
@@ -12,11 +12,11 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-enum { COMPACT_TELL_MS = 5000 }; /* between two lines about how far it is */
+enum { COMPACT_TELL_MS = 5000 }; /* interval between progress log lines */
 
 /* ---- the state ---- */
 
-/* The state is walked before it is believed: LMDB does not notice damage. */
+/* Verifies the state before it is used, because LMDB does not detect corruption. */
 static int verify_state(struct vxc_node *n, const char *path, struct vxc_error *err)
 {
     struct vxc_verify_report report;
@@ -28,7 +28,7 @@ static int verify_state(struct vxc_node *n, const char *path, struct vxc_error *
     rv = vxc_verify_state(path, &report, err);
     if (rv == VXC_ENOTFOUND) {
         n->damage.is_missing = true;
-        return 0; /* killed before the first commit: the log has it all */
+        return 0; /* killed before the first commit: the log has all entries */
     }
     if (rv == 0) {
         n->verified_rows = report.rows;
@@ -36,8 +36,8 @@ static int verify_state(struct vxc_node *n, const char *path, struct vxc_error *
     return rv;
 }
 
-/* The file of a state that has shrunk becomes smaller. That takes a second per gigabyte of rows or
- * so, and a start that takes long says how far it is. */
+/* Logs the progress of a state compaction at startup, which takes about a second per gigabyte of
+ * rows. */
 static void on_compact(void *data, const struct vxc_store_compaction *news)
 {
     struct vxc_node *n = data;
@@ -47,7 +47,7 @@ static void on_compact(void *data, const struct vxc_store_compaction *news)
         vxc_logger_event(&n->logger, VXC_LOGGED_STATE_COMPACTED,
                          "bytes=%" PRIu64 " before=%" PRIu64, news->after, news->before);
     } else if (n->compact_told_ms == 0) {
-        n->compact_told_ms = now_ms; /* the first step: it may be the last as well */
+        n->compact_told_ms = now_ms; /* do not log the first step, which may be the only one */
     } else if (now_ms - n->compact_told_ms >= COMPACT_TELL_MS) {
         n->compact_told_ms = now_ms;
         vxc_logger_event(&n->logger, VXC_LOGGED_STATE_COMPACTING, "done=%" PRIu64 " of=%" PRIu64,
@@ -62,7 +62,8 @@ static int open_state(struct vxc_node *n, bool verify, struct vxc_error *err)
                                               .first_reserve_bytes = VXC_STATE_RESERVE_FIRST,
                                               .buffer_bytes_max = n->budget.commit,
                                               .synchronous = n->options.apply_each,
-                                              .compacts = verify, /* not while clients wait */
+                                              /* only at startup, when no clients wait */
+                                              .compacts = verify,
                                               .on_compact = on_compact,
                                               .data_of_compact = n};
     char path[1200];
@@ -112,7 +113,7 @@ int vxc_node_open_log(struct vxc_node *n, struct vxc_error *err)
         rv = vxc_log_open(path, &options, &n->log, err);
     }
     if (rv == 0 && n->vote == NULL) {
-        /* a vote that is gone beside a log is a forgotten vote */
+        /* A missing vote is created only if the log is empty. */
         vxc_identity_path(&n->identity, "vote", path);
         rv = vxc_vote_open(path, vxc_log_last_index(n->log) == 0, n->options.node_id, &n->vote,
                            &n->founding.stored.vote, err);
@@ -126,10 +127,10 @@ int vxc_node_open_log(struct vxc_node *n, struct vxc_error *err)
     return rv;
 }
 
-/* ---- all of it ---- */
+/* ---- opening and closing the storage ---- */
 
-/* A long replay asks for most rows of a state in no order; one that fits memory is read as a
- * whole. */
+/* A long replay reads most rows in random order, so a state that fits in memory is read
+ * sequentially first. */
 static void preload(struct vxc_node *n)
 {
     const uint64_t applied_index = vxc_store_meta(n->store)->applied_index;
@@ -137,7 +138,7 @@ static void preload(struct vxc_node *n)
 
     vxc_store_stats(n->store, &stats);
     if (vxc_log_bytes_after(n->log, applied_index) >= VXC_PRELOAD_LOG_BYTES &&
-        stats.file_bytes / 2 <= n->budget.clean) { /* half is rows, about */
+        stats.file_bytes / 2 <= n->budget.clean) { /* rows are about half of the file */
         vxc_table_preload(n->table, n->verified_rows);
     }
 }
@@ -147,7 +148,7 @@ int vxc_node_open_storage(struct vxc_node *n, bool verify, struct vxc_error *err
     int rv = open_state(n, verify, err);
 
     rv = rv != 0 ? rv : vxc_node_open_log(n, err);
-    if (rv == 0) { /* one that ends before the log is a loss that a peer can make good */
+    if (rv == 0) { /* a state that ends before the log begins can be repaired from a peer */
         rv = vxc_recovery_check_state(n->log, vxc_store_meta(n->store), err);
         n->damage.is_in_state = rv != 0;
     }

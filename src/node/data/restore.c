@@ -1,12 +1,12 @@
-/* A data directory for a new cluster, from a snapshot file (vxc_node_restore).
+/* Creates the data directory of a new cluster from a snapshot file (vxc_node_restore).
  *
- * A cluster of several nodes is restored on each of them, without a word between them, and all must
- * begin with the same state and log base, or they would answer differently ever after. So
- * everything there comes of the file and of --initial-cluster alone: the cluster's id is a hash of
- * both (two files, or two lists, make clusters that do not talk to each other), and the clock is
- * that of the save. What differs is the file `node`, the ids in log and vote, and the one entry of
- * the log, by which the first primary decides where the fencing tokens go on
- * (storage/log/restore_entry.h). */
+ * Each node of a cluster is restored independently, yet all must start with the same state and log
+ * base, or they would diverge. Both are therefore derived only from the file and --initial-cluster.
+ * The cluster id is a hash of the two, so different files or lists give clusters that reject each
+ * other, and the clock is the snapshot's. The nodes differ only in the file `node`, the ids in the
+ * log and the vote, and the single log entry, through which the first primary decides where fencing
+ * tokens continue (storage/log/restore_entry.h).
+ */
 #include "fsm/offline/restore.h"
 #include "base/check.h"
 #include "base/system/clock.h"
@@ -23,20 +23,21 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define REASON        "restored from a snapshot"
-#define ID_OF_CLUSTER "vxc restored cluster 2\n" /* what the hash begins with; 1: release 0.1.0 */
+#define REASON "restored from a snapshot"
+/* prefix of the hash input; release 0.1.0 used version 1 */
+#define ID_OF_CLUSTER "vxc restored cluster 2\n"
 
-/* The new life of the state. */
+/* Inputs and results of one restore. */
 struct life {
     uint64_t node_id;
-    struct vxc_cluster_spec spec; /* by id; count 0: this node alone */
+    struct vxc_cluster_spec spec; /* sorted by id; count 0 = a single node */
     struct vxc_member_view members[VXC_CONFIGURATION_MEMBERS_MAX];
     uint64_t former_voters[VXC_CONFIGURATION_MEMBERS_MAX];
     struct vxc_buffer configuration;
     struct vxc_fsm_restore_options options;
     struct vxc_fsm_restore_report report;
     struct vxc_restore_entry beginning;
-    struct vxc_buffer entry; /* of the beginning */
+    struct vxc_buffer entry; /* the encoded restore entry */
     uint64_t stamp_ms;       /* cluster time of the state */
 };
 
@@ -46,7 +47,7 @@ struct vxc_restore_options vxc_restore_options(void)
                                         .node_id = 1};
 }
 
-/* ---- who is in it ---- */
+/* ---- members ---- */
 
 static int compare_ids(const void *a, const void *b)
 {
@@ -56,13 +57,13 @@ static int compare_ids(const void *a, const void *b)
     return left->id < right->id ? -1 : left->id > right->id;
 }
 
-/* One order and one spelling, so that it does not matter how the list was written on which node. */
+/* Sorts and lowercases the list, so that all nodes hash the same text. */
 static void make_canonical(struct vxc_cluster_spec *spec)
 {
     qsort(spec->members, spec->count, sizeof spec->members[0], compare_ids);
     for (uint32_t i = 0; i < spec->count; i++) {
         for (char *at = spec->members[i].address; *at != '\0'; at++) {
-            *at = (char)tolower((unsigned char)*at); /* ASCII, as the parser says */
+            *at = (char)tolower((unsigned char)*at); /* the parser accepts only ASCII */
         }
     }
 }
@@ -110,7 +111,7 @@ static int encode_configuration(struct life *life, struct vxc_error *err)
                : vxc_error_set(err, VXC_ENOMEM, "out of memory");
 }
 
-/* ---- its beginning ---- */
+/* ---- cluster id and first entry ---- */
 
 static void begin_alone(struct vxc_fsm_restore_options *options)
 {
@@ -120,7 +121,8 @@ static void begin_alone(struct vxc_fsm_restore_options *options)
     options->wall_us = clock->wall_us(clock->data);
 }
 
-/* The id is the beginning of SHA-256 over a head, the file's SHA-256 and the list. */
+/* The cluster id is a prefix of the SHA-256 of CLUSTER_ID_PREFIX, the file's SHA-256 and the member
+ * list. */
 static int begin_together(struct life *life, const struct vxc_snapshot_metadata *info,
                           struct vxc_error *err)
 {
@@ -145,7 +147,7 @@ static int begin_together(struct life *life, const struct vxc_snapshot_metadata 
     return rv == 0 ? 0 : vxc_error_set(err, rv, "out of memory");
 }
 
-/* A state before format 5 has no other record of the sites that voted. */
+/* Before state format 5, only the configuration records which sites voted. */
 static void find_former_voters(struct life *life, struct vxc_store *store)
 {
     struct vxc_configuration former;
@@ -172,7 +174,8 @@ static int edit(void *data, struct vxc_store *store, const struct vxc_snapshot_m
     life->options.members = life->members;
     life->options.member_count = life->spec.count;
     find_former_voters(life, store);
-    if (life->spec.count <= 1) { /* it agrees with nobody, so each restore gets an id of its own */
+    if (life->spec.count <= 1) {
+        /* a single node needs no agreed id, so each restore gets a random one */
         begin_alone(&life->options);
     } else {
         rv = begin_together(life, info, err);
@@ -181,7 +184,7 @@ static int edit(void *data, struct vxc_store *store, const struct vxc_snapshot_m
     return rv != 0 ? rv : vxc_fsm_restore(store, &life->options, &life->report, err);
 }
 
-/* The entry that begins the cluster; the token has its place in it, in front of the cluster's
+/* Encodes the bootstrap entry with a placeholder for the fencing token, which precedes the cluster
  * id. */
 static int encode_entry(struct life *life, uint64_t stamp_ms, struct vxc_error *err)
 {
@@ -203,7 +206,8 @@ static int encode_entry(struct life *life, uint64_t stamp_ms, struct vxc_error *
     return 0;
 }
 
-/* Each node has the next term for its entry, and has voted in none of them. */
+/* Each node's entry gets a distinct term, in id order. The vote starts in the highest of these
+ * terms, uncast. */
 static int begin(void *data, const struct vxc_log_base *base, struct vxc_restore_entry **beginning,
                  struct vxc_error *err)
 {
@@ -229,12 +233,12 @@ static int identify(void *data, const char *folder, struct vxc_error *err)
     int rv = vxc_identity_open(folder, life->node_id, &identity, err);
 
     if (rv == 0) {
-        vxc_identity_close(&identity, false); /* not "clean": a node looks at all of it once */
+        vxc_identity_close(&identity, false); /* not clean: no node has run yet */
     }
     return rv;
 }
 
-/* ---- all of it ---- */
+/* ---- running the restore ---- */
 
 static bool on_progress(void *data, enum vxc_snapshot_step step, uint64_t done, uint64_t total)
 {

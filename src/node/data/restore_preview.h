@@ -1,25 +1,27 @@
-/* What vxc needs beyond vxc_node_restore(): its checks without its effects, and more results. */
+/* Restore functions for the vxc tool: a dry run of vxc_node_restore(), and a variant with more
+ * results.
+ */
 #ifndef VXC_NODE_DATA_RESTORE_PREVIEW_H
 #define VXC_NODE_DATA_RESTORE_PREVIEW_H
 
 #include "storage/snapshot/snapshot.h"
 #include "vxc/node.h"
 
-/* Validates the node id and the member list. If it has several members, computes
- * the id of the cluster that a restore of that snapshot creates; otherwise the id is all zeros (a
- * single node gets a random one). VXC_EINVAL, VXC_ENOMEM. */
+/* Validates the node id and the member list. For several members, computes the cluster id that
+ * restoring this snapshot would create. For a single node, whose id is random, yields zeros.
+ * VXC_EINVAL, VXC_ENOMEM. */
 int vxc_restore_preview(const struct vxc_restore_options *options,
                         const struct vxc_snapshot_metadata *info,
                         uint8_t cluster_id[VXC_SNAPSHOT_CLUSTER_ID_SIZE], struct vxc_error *err);
 
-/* What decides the options with which the restored node should start. */
+/* Properties of the restored state that determine the node's start options. */
 struct vxc_restored_state {
     unsigned format;
     bool has_users;
 };
 
-/* vxc_node_restore(), which also fills in *state. Reads options->path unless `reader` (borrowed)
- * has opened that snapshot. */
+/* Like vxc_node_restore(), but also fills in *state. Reads from `reader` (borrowed), or from
+ * options->path if that is NULL. */
 int vxc_restore_run(const struct vxc_restore_options *options, struct vxc_snapshot_reader *reader,
                     struct vxc_restore_report *report, struct vxc_restored_state *state,
                     struct vxc_error *err);

@@ -1,4 +1,4 @@
-/* Snapshots that the embedding program asks for. */
+/* Saves snapshots on request of the embedding program. */
 #include "base/memory.h"
 #include "base/system/path.h"
 #include "node/node_internal.h"
@@ -13,7 +13,7 @@ struct order {
     int code;
 };
 
-/* On the driver. */
+/* Runs on the driver thread. */
 static void begin(void *data)
 {
     struct order *o = data;
@@ -72,7 +72,7 @@ static void describe(const struct vxc_snapshot_metadata *image, struct vxc_snaps
     memcpy(info->sha256, image->sha256, sizeof info->sha256);
 }
 
-/* ---- with a callback ---- */
+/* ---- asynchronous save ---- */
 
 struct promise {
     void *data;
@@ -109,7 +109,7 @@ int vxc_node_snapshot_begin(struct vxc_node *n, const char *path, int compressio
     return rv;
 }
 
-/* ---- and wait ---- */
+/* ---- blocking save ---- */
 
 struct wait {
     pthread_mutex_t lock;
@@ -137,7 +137,7 @@ static void end_wait(void *data, int code, const struct vxc_snapshot_metadata *i
     (void)pthread_mutex_unlock(&w->lock);
 }
 
-/* Somebody else drives the node. */
+/* Used when another thread drives the node. */
 static void wait_for_driver(struct wait *w)
 {
     (void)pthread_mutex_lock(&w->lock);
@@ -147,13 +147,14 @@ static void wait_for_driver(struct wait *w)
     (void)pthread_mutex_unlock(&w->lock);
 }
 
-/* Nobody else does. The end of the node cancels, so this ends. */
+/* Used when no other thread drives the node. Stopping the node cancels the save, so the loop
+ * terminates. */
 static void drive_meanwhile(struct vxc_node *n, struct wait *w)
 {
     while (!w->done) {
         struct pollfd fd = {.fd = vxc_node_fd(n), .events = POLLIN};
 
-        (void)poll(&fd, 1, vxc_node_timeout_ms(n)); /* interrupted or not: a look does no harm */
+        (void)poll(&fd, 1, vxc_node_timeout_ms(n)); /* an early dispatch does no harm */
         (void)vxc_node_dispatch(n);
     }
 }
@@ -184,7 +185,7 @@ int vxc_node_snapshot(struct vxc_node *n, const char *path, int compression,
             *info = w.info;
         }
     }
-    (void)pthread_cond_destroy(&w.changed); /* nobody waits */
+    (void)pthread_cond_destroy(&w.changed); /* no thread waits */
     (void)pthread_mutex_destroy(&w.lock);
     return rv;
 }

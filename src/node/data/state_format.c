@@ -15,7 +15,8 @@ static bool has_initial_state(const struct vxc_node *n)
                               vxc_fsm_quota_used(n->fsm) == 0);
 }
 
-/* Whether a member is known to support no later format, so that the cluster really uses it. */
+/* Whether some member is known to support only format 1, so that the cluster stays at that
+ * format. */
 static bool is_held_at_format_1(const struct vxc_node *n)
 {
     struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];

@@ -1,5 +1,6 @@
-/* What the Raft log, the vote and the state say about this node's cluster when they are opened.
- * It is the input of the decisions in lifecycle/founding.h and lifecycle/installer.h. */
+/* A summary of the Raft log, the vote and the state, read when they are opened. It is the input of
+ * the decisions in lifecycle/founding.h and lifecycle/installer.h.
+ */
 #ifndef VXC_NODE_DATA_STORED_H
 #define VXC_NODE_DATA_STORED_H
 
@@ -9,10 +10,10 @@
 
 struct vxc_stored {
     struct vxc_vote vote;             /* set by the caller, which opens the vote file */
-    struct vxc_configuration members; /* the newest in the log, committed or not */
+    struct vxc_configuration members; /* the newest configuration in the log, committed or not */
     uint64_t members_index;           /* 0 = there is no configuration */
     uint64_t first_index, last_index; /* of the log */
-    bool is_empty;                    /* neither an entry nor a state */
+    bool is_empty;                    /* no log entries and no applied state */
     bool has_cluster_id;              /* from the state, or else from the vote */
     uint8_t cluster_id[VXC_CLUSTER_ID_SIZE];
 };

@@ -21,7 +21,7 @@ static bool is_disposable(const struct vxc_founding *f, const struct vxc_command
     case VXC_OP_MEMBER_SET:
     case VXC_OP_SITE_SET:
     case VXC_OP_TOPOLOGY_SET:
-    case VXC_OP_NAMESPACE_ENSURE: /* side effects of reading */
+    case VXC_OP_NAMESPACE_ENSURE: /* side effects of client reads */
     case VXC_OP_SESSION_OPEN:
     case VXC_OP_SESSION_CLOSE:
     case VXC_OP_SESSION_EXPIRE:
@@ -61,7 +61,7 @@ static bool is_entry_disposable(const struct vxc_founding *f, const struct vxc_l
     return true;
 }
 
-/* The last index of a complete log that has no write; otherwise 0. */
+/* Returns the last index if the log is complete and contains no client write; otherwise 0. */
 static uint64_t scan_log(const struct vxc_node *n, const char *path)
 {
     const struct vxc_log_options options = {.node_id = n->identity.node_id, .read_only = true};
@@ -91,7 +91,7 @@ static bool is_absent(const char *path)
     return lstat(path, &status) != 0 && errno == ENOENT;
 }
 
-/* An interrupted vxc_node_discard_cluster() has removed the state, and perhaps the log. */
+/* The state, and perhaps the log, are absent after an interrupted vxc_node_discard_cluster(). */
 bool vxc_node_is_unused(const struct vxc_node *n)
 {
     struct vxc_verify_report report;

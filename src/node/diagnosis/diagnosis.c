@@ -60,7 +60,7 @@ static bool is_same(const struct vxc_finding *a, const struct vxc_finding *b)
            strcmp(a->cause, b->cause) == 0;
 }
 
-/* Returns the finding's place in the list, or NULL if the list is full of more severe ones. */
+/* Returns the finding's slot in the list, or NULL if the list is full of more severe ones. */
 static struct vxc_finding *insert(struct vxc_diagnosis *d, const struct vxc_finding *f)
 {
     size_t at = 0;
@@ -145,9 +145,9 @@ static const struct vxc_observation *find_node(const struct vxc_diagnosis *d, ui
     return NULL;
 }
 
-/* Every member responds to the primary, so its view counts. Followers see only connections, which
- * outlast a member that hangs. Without a primary, a failed poll therefore counts too, unless the
- * observer has no route to the members. */
+/* Every member responds to the primary, so the primary's view decides. Followers see only
+ * connections, which stay open when a member hangs. Without a primary, a failed poll therefore
+ * counts too, unless the observer has no route to the members. */
 bool vxc_diagnosis_is_lost(const struct vxc_diagnosis *d, uint64_t id)
 {
     const struct vxc_status_member *member = vxc_status_member(d->topology.source, id);
@@ -175,8 +175,8 @@ static bool follows_unpolled_primary(const struct vxc_diagnosis *d, const struct
     return primary != NULL && !primary->is_unreachable && (node == NULL || node->status == NULL);
 }
 
-/* A primary has responded, a follower is connected to one, or the observer's own node or a majority
- * knows one. */
+/* True if a primary has responded, a follower is connected to one, or the observer's own node or a
+ * majority knows one. */
 static bool has_primary(const struct vxc_diagnosis *d)
 {
     size_t witnesses = 0;
@@ -243,7 +243,8 @@ static void apply_to_node(struct vxc_diagnosis *d, const struct vxc_rule *rule,
         apply(d, rule, s);
     }
     if (rule->scope == VXC_PER_LIMIT && node->is_local && s.status != NULL) {
-        apply_to_limits(d, rule, s.status); /* first, because it has the tenants' names */
+        /* first, because the local node knows the tenants' names */
+        apply_to_limits(d, rule, s.status);
     }
 }
 

@@ -11,10 +11,11 @@
 #include "node/diagnosis/topology.h"
 
 enum {
-    VXC_DIAGNOSIS_NODES_MAX = 112, /* the largest census of vxc, and the members that it lacks */
-    VXC_FINDINGS_MAX = 64,         /* beyond it, the least severe ones are dropped */
-    VXC_CAUSE_SIZE = 640,          /* bytes with NUL; it may quote a server's message */
-    VXC_TROUBLE_SIZE = 256,        /* bytes with NUL */
+    /* the most nodes that vxc polls, plus members missing from the poll */
+    VXC_DIAGNOSIS_NODES_MAX = 112,
+    VXC_FINDINGS_MAX = 64,  /* beyond it, the least severe ones are dropped */
+    VXC_CAUSE_SIZE = 640,   /* bytes with NUL; it may quote a server's message */
+    VXC_TROUBLE_SIZE = 256, /* bytes with NUL */
 };
 
 enum vxc_severity {
@@ -28,18 +29,19 @@ extern const char *const vxc_severity_names[VXC_CRITICAL + 1];
 /* What a rule is evaluated for. */
 enum vxc_rule_scope {
     VXC_PER_CLUSTER,
-    VXC_PER_NODE,   /* that has responded */
-    VXC_PER_MEMBER, /* of the most current member list */
+    VXC_PER_NODE,   /* each node that responded */
+    VXC_PER_MEMBER, /* each member in the most current member list */
     VXC_PER_SITE,
-    VXC_PER_BOUND, /* of each node that has responded */
-    VXC_PER_LIMIT, /* of a tenant */
+    VXC_PER_BOUND, /* each resource limit of each node that responded */
+    VXC_PER_LIMIT,
 };
 
 enum {
     VXC_RULE_READINESS = 1,  /* the node is not ready while the condition holds */
     VXC_RULE_ON_PRIMARY = 2, /* only a warning on other nodes: the cluster works without them */
     VXC_RULE_SPLIT = 4,      /* the nodes no longer form one cluster */
-    VXC_RULE_ON_HOST = 8,    /* the command runs on a member's host, not against the endpoints */
+    /* the suggested command runs on a member's host, not against the endpoints */
+    VXC_RULE_ON_HOST = 8,
 };
 
 /* Shared with the check of vxc's own certificates. */
@@ -58,18 +60,18 @@ struct vxc_rule {
     enum vxc_rule_scope scope;
     unsigned flags;
     /* Returns whether the condition holds, and if so writes the cause. It may also replace the
-     * texts that the finding takes from the remaining fields. */
+     * strings that the finding copies from the remaining fields. */
     bool (*holds)(const struct vxc_subject *subject, struct vxc_finding *finding);
     const char *title;
-    const char *advice; /* leads into the command */
+    const char *advice; /* displayed before `command` */
     const char *command;
 };
 
 /* The rules in the order of evaluation; NULL after the last. */
 const struct vxc_rule *vxc_rule_at(size_t index);
 
-/* Nodes with the same cause share a finding. The texts are valid UTF-8 without control characters,
- * even if they quote a server. */
+/* Nodes with the same cause share a finding. The strings are valid UTF-8 without control
+ * characters, even if they quote a server. */
 struct vxc_finding {
     const struct vxc_rule *rule;
     enum vxc_severity severity;
@@ -80,7 +82,7 @@ struct vxc_finding {
     const char *advice; /* static */
     char command[160];
     /* private */
-    char trouble[VXC_TROUBLE_SIZE / 2]; /* replaces the title in the node's trouble */
+    char trouble[VXC_TROUBLE_SIZE / 2]; /* replaces the title in vxc_diagnosis.problems */
     uint64_t last_member;
 };
 
@@ -94,7 +96,8 @@ struct vxc_diagnosis {
     bool has_primary;         /* even if the observer cannot reach it */
     bool is_direct;           /* the observer reaches some member at its advertised address */
     size_t lost, lost_voters; /* members that are unreachable for the cluster */
-    /* For each node, its findings in a few words. Released values must not be reworded. */
+    /* For each node, its findings in a few words (the JSON field "trouble"). Released values must
+     * not be reworded. */
     char troubles[VXC_DIAGNOSIS_NODES_MAX][VXC_TROUBLE_SIZE];
     struct vxc_finding findings[VXC_FINDINGS_MAX]; /* the most severe first */
     size_t count;

@@ -1,4 +1,4 @@
-/* What the parts of the rule table share. Private to this directory. */
+/* Declarations shared by the parts of the rule table. Private to this directory. */
 #ifndef VXC_NODE_DIAGNOSIS_RULES_H
 #define VXC_NODE_DIAGNOSIS_RULES_H
 

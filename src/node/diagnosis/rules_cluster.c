@@ -26,7 +26,7 @@ static bool differ(const char *a, const char *b)
     return a[0] != '\0' && b[0] != '\0' && strcmp(a, b) != 0;
 }
 
-/* Copies of one data directory have the same cluster id and node id, but not the same start. */
+/* Copies of one data directory have the same cluster id and node id, but different start ids. */
 bool vxc_statuses_are_split(const struct vxc_status *a, const struct vxc_status *b)
 {
     return a != NULL && b != NULL &&
@@ -101,7 +101,7 @@ static bool versions_differ(const struct vxc_subject *s, struct vxc_finding *f)
     return any_pair(s, f, have_different_versions);
 }
 
-/* A clock was read up to age_ms ago, so only what exceeds that is a difference. */
+/* Each clock was read up to age_ms ago, so only a larger difference counts as skew. */
 static bool is_skewed(const struct vxc_subject *s, struct vxc_finding *f, int64_t threshold_ms)
 {
     const struct vxc_observation *nodes = s->cluster->nodes, *early = NULL, *late = NULL;
@@ -176,7 +176,7 @@ static bool member_lost(const struct vxc_subject *s, struct vxc_finding *f)
     return vxc_diagnosis_is_lost(s->cluster, s->member->id) && SET(f->cause, "unreachable");
 }
 
-/* Its findings are unknown, so the cluster cannot count as healthy. */
+/* The member's findings are unknown, so the cluster cannot count as healthy. */
 static bool member_not_polled(const struct vxc_subject *s, struct vxc_finding *f)
 {
     const bool is_needed =

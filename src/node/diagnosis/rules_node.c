@@ -131,7 +131,7 @@ static bool tenant_limit(const struct vxc_subject *s, struct vxc_finding *f)
 
 /* ---- storage ---- */
 
-/* The node's own summary covers all conditions of its disk. */
+/* Prefers the node's own summary, which covers all its disk problems, if that contains `words`. */
 static bool set_disk_trouble(const struct vxc_subject *s, struct vxc_finding *f, const char *words)
 {
     return SET(f->trouble, "%s",
@@ -243,7 +243,8 @@ bool vxc_status_has_recent_backup(const struct vxc_status *status, int64_t now_m
                VXC_HEALTH_BACKUP_INTERVALS * status->backup.every_ms;
 }
 
-/* A node that has just started gets one interval, or all of them for the first backup. */
+/* After startup, a node is allowed one interval, or VXC_HEALTH_BACKUP_INTERVALS for its first
+ * backup. */
 static bool backup_overdue(const struct vxc_subject *s, struct vxc_finding *f)
 {
     const struct vxc_status *n = s->status;

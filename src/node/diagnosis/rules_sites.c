@@ -108,7 +108,7 @@ static bool site_lagging(const struct vxc_subject *s, struct vxc_finding *f)
                      site->name, (site->lag_ms + 999) / 1000);
 }
 
-/* As after a failover without a majority, once the other members are back. */
+/* Happens after a failover without a majority, once the other members are back. */
 static bool site_members_unused(const struct vxc_subject *s, struct vxc_finding *f)
 {
     const struct vxc_topology *t = &s->cluster->topology;

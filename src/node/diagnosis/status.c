@@ -6,7 +6,7 @@
 #include <string.h>
 #include <time.h>
 
-#define NUMBER_MAX (INT64_C(1) << 56) /* larger ones are reduced, so that no rule overflows */
+#define NUMBER_MAX (INT64_C(1) << 56) /* numbers are clamped to this, so that no rule overflows */
 
 #define READ_TEXT(object, name, field) (void)vxc_json_get_string(object, name, field, sizeof(field))
 
@@ -67,7 +67,7 @@ static void read_limits(struct vxc_slice json, struct vxc_status *s)
         (void)snprintf(s->bounds[i].resource, sizeof s->bounds[i].resource, "%s", bounds[i]);
         read_usage(vxc_json_member(vxc_json_member(json, "bounds"), bounds[i]), &s->bounds[i]);
     }
-    if (resources.size == 0) { /* not from the admin port */
+    if (resources.size == 0) { /* only the admin port lists the tenants */
         limit = vxc_json_member(json, "fullest_limit");
         READ_TEXT(limit, "unit", s->limits[0].resource);
         read_usage(limit, &s->limits[s->limit_count++]);

@@ -1,7 +1,8 @@
 /* The fields of a node's status (node/monitor/status.c) that the health rules use.
  *
  * Older releases lack many of them. A missing number is VXC_UNKNOWN, which exceeds no threshold; a
- * missing lag is VXC_LAG_UNKNOWN, a missing id 0, a missing text "" and a missing flag false. */
+ * missing lag is VXC_LAG_UNKNOWN, a missing id 0, a missing string "" and a missing flag false.
+ */
 #ifndef VXC_NODE_DIAGNOSIS_STATUS_H
 #define VXC_NODE_DIAGNOSIS_STATUS_H
 
@@ -13,7 +14,8 @@
 enum {
     VXC_STATUS_WORD_SIZE = 40,  /* bytes with NUL of a resource, a date or a hex id */
     VXC_STATUS_TEXT_SIZE = 256, /* bytes with NUL of a message; longer ones are truncated */
-    VXC_STATUS_BOUNDS = 3,      /* connections, sessions and quota, at which requests fail */
+    /* the node limits at which requests fail: connections, sessions, quota */
+    VXC_STATUS_BOUNDS = 3,
     VXC_STATUS_LIMITS_PER_RESOURCE = 3, /* tenant limits; vxc limit list has the rest */
     VXC_STATUS_LIMITS_MAX = 4 * VXC_STATUS_LIMITS_PER_RESOURCE,
 };
@@ -61,7 +63,7 @@ struct vxc_status {
     int64_t disk_free_bytes, disk_total_bytes, flush_slow_ms, pinned_bytes, pinned_by_pid;
     int64_t disk_headroom_bytes;
     int64_t state_bytes;   /* in the used pages of the state file */
-    bool stages_snapshots; /* release 0.4.0 or older, as a sender and as a receiver */
+    bool stages_snapshots; /* release 0.4.0 or older: stages transferred snapshots on disk */
     struct {
         int64_t last_unix_ms, state_total, log_total, snapshot_total;
     } corruption;
@@ -90,7 +92,7 @@ struct vxc_status {
     struct {
         int64_t voters; /* before 0.3.0, the value of --expect */
         bool is_switching;
-        char vacant_sites[VXC_MEMBERS_MAX][VXC_SITE_TEXT_SIZE]; /* that lack a voter */
+        char vacant_sites[VXC_MEMBERS_MAX][VXC_SITE_TEXT_SIZE]; /* sites that lack a voter */
         size_t vacant_count;
     } intended;
     bool lacks_voter_flags; /* the first release: an unreachable standby looks like a voter */
@@ -98,19 +100,20 @@ struct vxc_status {
     size_t member_count;
 };
 
-/* Accepts any text; what it cannot read is missing. */
+/* Accepts any text. Unreadable fields count as missing. */
 void vxc_status_parse(struct vxc_slice json, struct vxc_status *status);
 
 /* The field lag_ms of a JSON object. */
 uint64_t vxc_status_lag_ms(struct vxc_slice object);
 
-/* A role of the status. A terminal shows "follower" for "backup", which scripts depend on. */
+/* Translates a role for display. A terminal shows "follower"; piped output keeps "backup" for
+ * scripts. */
 const char *vxc_role_for_display(const char *role, bool is_terminal);
 
 /* NULL if `status` is NULL or does not list the member. */
 const struct vxc_status_member *vxc_status_member(const struct vxc_status *status, uint64_t id);
 
-/* The entries that a member lacks; VXC_UNKNOWN unless the status is that of a primary. */
+/* The number of entries that a member lacks; VXC_UNKNOWN unless the status is a primary's. */
 int64_t vxc_status_behind(const struct vxc_status *status, uint64_t id);
 
 #endif

@@ -56,7 +56,8 @@ static const struct vxc_observation *find_response(const struct vxc_observation 
     return NULL;
 }
 
-/* The node measured the lag after the request was sent, and it grows no faster than time. */
+/* An upper bound on the current lag, which grows no faster than time and was measured after the
+ * request was sent. */
 static uint64_t lag_now_ms(const struct vxc_observation *node, uint64_t lag_ms)
 {
     return lag_ms == VXC_LAG_UNKNOWN ? lag_ms : lag_ms + node->age_ms;

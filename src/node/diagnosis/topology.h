@@ -4,14 +4,14 @@
 
 #include "node/diagnosis/status.h"
 
-/* The result of asking one node for its status. The pointers are borrowed. */
+/* The result of polling one node's status. The pointers are borrowed. */
 struct vxc_observation {
     uint64_t id; /* 0 = an endpoint that has not responded */
     const char *address;
     const struct vxc_status *status; /* NULL = no response */
     uint64_t age_ms;                 /* since the status was requested */
     bool is_local;                   /* the observer runs in this node */
-    bool is_indirect;                /* it has responded, but not at its advertised address */
+    bool is_indirect;                /* responded, but not at its advertised address */
     bool is_other_cluster;           /* the member's address leads to another cluster */
 };
 
@@ -19,8 +19,8 @@ struct vxc_site {
     char name[VXC_SITE_TEXT_SIZE];
     uint64_t member_ids[VXC_MEMBERS_MAX];
     size_t members, voters;
-    /* The remaining fields need observations. A lag is that of the majority-th freshest member,
-     * which is what a failover is certain to have. */
+    /* Only vxc_topology_observe() sets the remaining fields. A lag is that of the slowest member of
+     * the fastest majority, so it bounds what a failover can lose. */
     size_t reachable;
     uint64_t lag_ms, lag_entries; /* or VXC_LAG_UNKNOWN */
 };
@@ -29,22 +29,24 @@ struct vxc_topology {
     struct vxc_site sites[VXC_MEMBERS_MAX]; /* by name */
     size_t count;
     size_t members, voters;
-    size_t voting_sites; /* that have a voter */
-    /* The remaining fields need observations. */
+    size_t voting_sites; /* sites with a voter */
+    /* Only vxc_topology_observe() sets the remaining fields. */
     const struct vxc_status *source; /* borrowed: the most current status; NULL = no response */
     uint64_t epoch;                  /* the highest that any node reports */
     uint64_t primary_id;             /* of that epoch; 0 = none */
     bool is_upgrading;               /* a node runs a release without sites */
 };
 
-/* Adds a member to a topology that began as zeros. Those beyond VXC_MEMBERS_MAX are ignored. */
+/* Adds a member to a topology that was initially zeroed. Members beyond VXC_MEMBERS_MAX are
+ * ignored. */
 void vxc_topology_add(struct vxc_topology *topology, const char *site, uint64_t id, bool is_voter);
 
-/* Uses the members of the highest epoch. The lags are upper bounds that include the ages. */
+/* Builds the topology from the most current member list. Lags are upper bounds that include each
+ * observation's age. */
 void vxc_topology_observe(const struct vxc_observation *nodes, size_t count,
                           struct vxc_topology *topology);
 
-/* A standby site that could be failed over to, or NULL. */
+/* The least lagging standby site with a reachable majority, or NULL. */
 const struct vxc_site *vxc_topology_survivor(const struct vxc_topology *topology);
 
 #endif

@@ -1,4 +1,4 @@
-/* The judgement of what comes to an end: room on the disk, bounds; and of the clock. */
+/* Health events for low disk space, nearly reached node limits and clock jumps. */
 #include "node/health/internal.h"
 
 #include "base/limits.h"
@@ -8,7 +8,7 @@
 
 enum { BOUND_HYSTERESIS_PERCENT = 5 }; /* so that usage around the threshold is logged once */
 
-/* A reported shortage ends at a quarter more than the threshold. */
+/* Once reported, low space ends only 25 % above the threshold. */
 static bool is_low(const struct vxc_health *h, const struct vxc_health_sight *s)
 {
     return vxc_health_is_disk_low(h->low.told ? s->free_bytes / 5 * 4 : s->free_bytes,
@@ -59,8 +59,8 @@ static void judge_bound(struct vxc_health *h, size_t i, const struct vxc_health_
     }
 }
 
-/* Both clocks go on while a process stands still; a machine that was suspended wakes with another
- * time, too. */
+/* Both clocks advance while the process is paused, so a pause is no jump. Suspending the machine
+ * does count as one. */
 static void judge_clock(struct vxc_health *h, const struct vxc_health_sight *s)
 {
     const int64_t by_ms = s->wall_ahead_ms - h->wall_ahead_ms;

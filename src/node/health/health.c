@@ -1,5 +1,4 @@
-/* The judgement: what begins, what goes on, what is over. Here: the disk, and who reads the
- * state. */
+/* Episode tracking, and the checks of the disk and of state readers. */
 #include "node/health/internal.h"
 
 #include "base/limits.h"
@@ -73,7 +72,7 @@ static void judge_flushes(struct vxc_health *h, const struct vxc_health_sight *s
         break;
     }
     h->flush_us = s->flush_us;
-    h->state_stalled_ms = s->state_stalled_ms; /* the replica logs it */
+    h->state_stalled_ms = s->state_stalled_ms; /* the replica logs this stall itself */
 }
 
 /* ---- readers of the state ---- */

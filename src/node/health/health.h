@@ -1,21 +1,21 @@
-/* What a disk and the other members do that somebody has to look at: told once when it begins and
- * once when it ends, whatever happens in between, and shown in the status.
+/* The health monitor: logs each condition that needs an operator once when it begins and once when
+ * it ends, and shows it in the status.
  *
- *   disk_full      there is no room for what grows the data     … disk_has_room
- *   disk_slow      flushes of the log take very long            … disk_well
- *   disk_low       there will be none soon                      … disk_enough
- *   bound_near     the same of connections, sessions, memory …  … bound_far
- *   no_primary     nobody leads                                 … primary_found
- *   member_silent  nothing is heard of a member                 … member_heard
- *   member_behind  a member does not keep up                    … member_caught_up
- *   site_behind    the lag of a standby site is high or unknown … site_caught_up
- *   reader_pins    another process reads an old state and keeps its pages from being used again, so
- *                  that the file grows                          … reader_gone
- *   clock_jumped   somebody has set the clock of the machine
+ *   begins         condition                                      ends
+ *   disk_full      no space for writes that add data              disk_has_room
+ *   disk_slow      log flushes are very slow                      disk_well
+ *   disk_low       disk space is running out                      disk_enough
+ *   bound_near     a node limit is nearly reached                 bound_far
+ *   no_primary     no primary is known                            primary_found
+ *   member_silent  a member does not respond                      member_heard
+ *   member_behind  a member is lagging                            member_caught_up
+ *   site_behind    a standby site's lag is high or unknown        site_caught_up
+ *   reader_pins    another process's old read transaction         reader_gone
+ *                  prevents page reuse, so the state file grows
+ *   clock_jumped   the machine's wall clock was set
  *
- * Somebody looks every VXC_HEALTH_LOOK_MS (vxc_health_look) and says what there is to see; the
- * judgement is made of that and of the time that is given with it, and of nothing else. The
- * thresholds are those of the health rules (node/diagnosis/thresholds.h).
+ * sample.c samples the node every VXC_HEALTH_LOOK_MS. The evaluation depends only on the samples
+ * and their times, and uses the thresholds of the health rules (node/diagnosis/thresholds.h).
  *
  * Private to src/node; loop thread only.
  */
@@ -33,13 +33,13 @@
 struct vxc_health;
 struct vxc_node;
 
-/* ---- the judgement ---- */
+/* ---- evaluation ---- */
 
 struct vxc_health_member {
     uint64_t id;
-    bool absent;          /* not connected, or without an answer for longer than it should need */
-    uint64_t match_index; /* how far its log goes, as the primary knows */
-    uint64_t lag_ms;      /* likewise; UINT64_MAX = unknown */
+    bool absent;          /* not connected, or its response is overdue */
+    uint64_t match_index; /* its last log index, as known to the primary */
+    uint64_t lag_ms;      /* as known to the primary; UINT64_MAX = unknown */
     bool is_voter;
     const char *site; /* borrowed; NULL = unknown */
 };
@@ -53,50 +53,51 @@ enum { VXC_HEALTH_BOUNDS_MAX = 4 };
 
 struct vxc_health_bound {
     const char *name;     /* as in the status */
-    uint64_t used, limit; /* limit 0 = nothing is known of it */
+    uint64_t used, limit; /* limit 0 = unknown */
 };
 
 struct vxc_health_paging {
     uint64_t reads_total;      /* disk reads that the event loop or a commit has waited for */
-    uint64_t stalled_us_total; /* how long the event loop has waited for them */
+    uint64_t stalled_us_total; /* how long the event loop has waited for disk reads */
     uint64_t resident_bytes;   /* of the files that the process maps; 0 = unknown */
 };
 
-/* What there is to see at one moment. */
+/* The measurements of one moment. */
 struct vxc_health_sight {
-    const char *data;          /* the data directory */
-    bool no_space;             /* at this moment */
-    bool is_limited_by_map;    /* the state cannot use the free disk space */
-    uint64_t lacks_total;      /* tries to get room that found none, also between two looks */
-    uint64_t free_bytes;       /* of the volume, for this user */
-    uint64_t volume_bytes;     /* 0 = not known */
-    int lack;                  /* VXC_ENOSPC; VXC_ENOMEM when it is memory that is missing */
-    uint64_t flush_us;         /* the longest flush of late, one that is under way included */
-    uint64_t state_stalled_ms; /* how long the state file has hung; 0 = it does not */
-    int reader_pid;            /* who reads the oldest state; 0 = nobody */
-    uint64_t reader_state;     /* which state that is */
-    uint64_t pinned_bytes;   /* what the reader pins; asked for when it has stood still for long */
-    int reader_process;      /* which process that is here; 0 = one of another container */
-    const char *reader_name; /* its program; "" = not known */
+    const char *data;       /* the data directory */
+    bool no_space;          /* at this moment */
+    bool is_limited_by_map; /* the state cannot use the free disk space */
+    uint64_t lacks_total;   /* failed attempts to allocate space, including those between samples */
+    uint64_t free_bytes;    /* of the volume, for this user */
+    uint64_t volume_bytes;  /* 0 = not known */
+    int lack;               /* VXC_ENOSPC, or VXC_ENOMEM if memory ran out */
+    uint64_t flush_us;      /* the longest recent flush, including one in progress */
+    uint64_t state_stalled_ms; /* how long the state file has been unresponsive; 0 = responsive */
+    int reader_pid;            /* the process with the oldest read transaction; 0 = none */
+    uint64_t reader_state;     /* that transaction's id */
+    uint64_t pinned_bytes;   /* bytes that the reader pins; set only if vxc_health_wants_pinned() */
+    int reader_process;      /* the reader's pid as seen from here; 0 = in another container */
+    const char *reader_name; /* the reader's program; "" = unknown */
     struct vxc_health_paging paging;
     struct vxc_health_bound bounds[VXC_HEALTH_BOUNDS_MAX];
     struct vxc_health_bound fullest_limit; /* of a tenant */
-    int64_t wall_ahead_ms; /* the clock on the wall, seen from the one that never goes back */
-    bool leaderless;       /* there are others, and none is known to be the primary */
+    int64_t wall_ahead_ms;                 /* wall clock minus monotonic clock */
+    bool leaderless;                       /* the node has peers, but knows no primary */
     uint64_t primary_id;
-    uint64_t commit_index; /* of the primary; 0 on others */
-    bool has_uncommitted;  /* it is the primary, and has entries that are not committed */
-    bool writes_wait;      /* it is the primary, and delays new writes */
+    uint64_t commit_index; /* 0 except on the primary */
+    bool has_uncommitted;  /* this node is the primary and has uncommitted entries */
+    bool writes_wait;      /* this node is the primary and delays new writes */
     uint32_t member_count;
-    struct vxc_health_member members[VXC_CONFIGURATION_MEMBERS_MAX]; /* the others */
+    struct vxc_health_member members[VXC_CONFIGURATION_MEMBERS_MAX]; /* excluding this node */
     uint32_t site_count;                                             /* 0 except on the primary */
-    struct vxc_health_site sites[VXC_CONFIGURATION_MEMBERS_MAX];     /* those without voters */
+    struct vxc_health_site sites[VXC_CONFIGURATION_MEMBERS_MAX];     /* standby sites only */
 };
 
-struct vxc_health *vxc_health_create(const struct vxc_logger *logger); /* NULL = no memory */
-void vxc_health_free(struct vxc_health *health);                       /* NULL is fine */
+struct vxc_health *vxc_health_create(const struct vxc_logger *logger); /* NULL = out of memory */
+void vxc_health_free(struct vxc_health *health);                       /* accepts NULL */
 
-/* Has this reader stood still for so long that it is worth to count what it pins? */
+/* Whether the reader has held one transaction long enough to be worth counting the bytes that it
+ * pins. */
 bool vxc_health_wants_pinned(const struct vxc_health *health, int pid, uint64_t state,
                              uint64_t now_ms);
 void vxc_health_judge(struct vxc_health *health, const struct vxc_health_sight *sight,
@@ -104,30 +105,30 @@ void vxc_health_judge(struct vxc_health *health, const struct vxc_health_sight *
 
 /* ---- for the status ---- */
 
-/* For how long, in ms; 0 = it is not so. */
+/* How long the disk has been full; 0 = it is not. */
 uint64_t vxc_health_full_ms(const struct vxc_health *health, uint64_t now_ms);
-/* Slow flushes of the log, or a state file that hangs. */
+/* How long log flushes have been slow or the state file unresponsive. */
 uint64_t vxc_health_slow_ms(const struct vxc_health *health, uint64_t now_ms);
-/* The primary has delayed writes or committed none of its entries. */
+/* How long the primary has delayed writes or failed to commit. */
 uint64_t vxc_health_write_delay_ms(const struct vxc_health *health, uint64_t now_ms);
-/* The working set has exceeded memory. */
+/* How long the working set has exceeded memory. */
 uint64_t vxc_health_paging_ms(const struct vxc_health *health, uint64_t now_ms);
 /* The tenant limit with the highest usage; known only on the primary. */
 const struct vxc_health_bound *vxc_health_fullest_limit(const struct vxc_health *health);
 bool vxc_health_is_silent(const struct vxc_health *health, uint64_t member_id);
-/* All that is wrong with the disk, in a few words for a table; "" = nothing. */
+/* Summarizes the disk's problems in a few words; "" = none. */
 void vxc_health_describe(const struct vxc_health *health, char *text, size_t size);
 
-/* ---- the look ---- */
+/* ---- sampling ---- */
 
-/* Looks at the node from now on, every VXC_HEALTH_LOOK_MS. */
+/* Starts sampling the node every VXC_HEALTH_LOOK_MS. */
 int vxc_health_begin(struct vxc_node *node, struct vxc_error *err);
-void vxc_health_end(struct vxc_node *node); /* one that was not begun is fine */
+void vxc_health_end(struct vxc_node *node); /* safe if never started */
 
 struct vxc_health_volume {
     uint64_t free_bytes, total_bytes; /* for this user; 0 = not known */
 };
-/* Of the data directory. Log that is released when space is needed counts as free. */
+/* The space of the data directory's volume. Reclaimable log counts as free. */
 struct vxc_health_volume vxc_health_volume(const struct vxc_node *node);
 
 #endif

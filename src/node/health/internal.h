@@ -1,4 +1,4 @@
-/* What the files of the judgement share; nobody else includes this. */
+/* Declarations private to the health monitor. */
 #ifndef VXC_NODE_HEALTH_INTERNAL_H
 #define VXC_NODE_HEALTH_INTERNAL_H
 
@@ -9,16 +9,16 @@
 
 struct vxc_health {
     const struct vxc_logger *logger;
-    bool is_disk_local; /* its free space can be queried without waiting for a network */
-    bool looked;        /* at least once */
+    bool is_disk_local; /* free space can be queried without waiting for a network */
+    bool looked;
     uint64_t lacks_total;
-    uint64_t flush_us;         /* as last seen */
-    uint64_t state_stalled_ms; /* likewise */
+    uint64_t flush_us;         /* from the last sample */
+    uint64_t state_stalled_ms; /* from the last sample */
     struct vxc_episode full, slow, low;
     struct vxc_episode leaderless;
     struct vxc_episode bounds[VXC_HEALTH_BOUNDS_MAX];
-    struct vxc_health_bound fullest_limit; /* as last seen */
-    int64_t wall_ahead_ms;                 /* of the clock that never goes back */
+    struct vxc_health_bound fullest_limit; /* from the last sample */
+    int64_t wall_ahead_ms;                 /* wall clock minus monotonic clock */
     struct {
         struct vxc_episode episode;
         int pid;
@@ -29,10 +29,10 @@ struct vxc_health {
         struct vxc_episode episode;
         struct vxc_health_paging sample; /* taken at sampled_ms */
         uint64_t sampled_ms;
-        uint64_t until_ms; /* when the episode is over, unless there are more reads */
+        uint64_t until_ms; /* when the episode ends, unless there are more reads */
     } paging;
     struct vxc_episode write_delay;
-    uint64_t commit_index; /* as last seen */
+    uint64_t commit_index; /* from the last sample */
     uint32_t member_count;
     struct vxc_health_peer {
         uint64_t id;

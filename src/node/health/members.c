@@ -1,4 +1,4 @@
-/* The judgement of the others: who is silent, who falls behind, whether somebody leads. */
+/* Health events for silent or lagging members and for a missing primary. */
 #include "node/health/internal.h"
 
 #include "base/limits.h"
@@ -6,7 +6,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-/* Puts the episodes in the order of the sight. Removed members are dropped without an event. */
+/* Reorders the episodes to match the sample. Removed members are dropped without an event. */
 static void follow_membership(struct vxc_health *h, const struct vxc_health_sight *s)
 {
     struct vxc_health_peer peers[VXC_CONFIGURATION_MEMBERS_MAX] = {0};
@@ -38,7 +38,7 @@ static void judge_silence(struct vxc_health *h, const struct vxc_health_member *
     }
 }
 
-/* Only the primary knows how far each is. */
+/* Only the primary knows the members' progress. */
 static void judge_lag(struct vxc_health *h, const struct vxc_health_sight *s,
                       const struct vxc_health_member *m, struct vxc_episode *e, uint64_t now_ms)
 {
@@ -50,7 +50,7 @@ static void judge_lag(struct vxc_health *h, const struct vxc_health_sight *s,
         return;
     }
     if (m->absent) {
-        return; /* that is told, and says nothing of this */
+        return; /* reported as silent; its lag is meaningless */
     }
     if (!e->told && vxc_health_site_is_behind(h, m->site)) {
         *e = (struct vxc_episode){0}; /* site_behind covers the site's members */

@@ -2,14 +2,15 @@
  * disk, and those pages displace others. While the page cache warms up, each read instead adds to
  * the resident pages, so neither a cold start nor a raised limit counts, however long it takes.
  *
- * Each read extends the episode a little. Commits read in bursts, and so count by their mean. */
+ * Each read extends the episode a little. This averages out the bursts in which commits read.
+ */
 #include "node/health/internal.h"
 
 #include "base/minmax.h"
 
 enum {
-    READ_MS = 10,         /* per read, so that 100 per second sustain an episode */
-    STALL_TIMES = 10,     /* on a slow disk, so does a tenth of the event loop's time */
+    READ_MS = 10,         /* extension per read, so that 100 per second sustain an episode */
+    STALL_TIMES = 10,     /* stalling for a tenth of the loop's time also sustains an episode */
     AHEAD_MS_MAX = 10000, /* spans the pause between two commits */
     GROWTH_BYTES = 2048,  /* per read while the cache warms up: half of the smallest page */
 };

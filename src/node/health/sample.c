@@ -1,4 +1,4 @@
-/* The look: what a running node has to show for the judgement of health.c. */
+/* Periodically samples a running node for the health monitor. */
 #include "node/health/internal.h"
 
 #include "base/limits.h"
@@ -34,7 +34,7 @@ void vxc_health_end(struct vxc_node *n)
     n->health = NULL;
 }
 
-/* ---- what there is to see ---- */
+/* ---- sampling ---- */
 
 static void look_at_log(const struct vxc_node *n, struct vxc_health_sight *s)
 {
@@ -81,8 +81,8 @@ static void look_at_state(const struct vxc_node *n, const struct vxc_health *hea
     }
 }
 
-/* Those of the status at whose end something is refused. Others are full as soon as there is work,
- * for they make it wait. */
+/* Samples only the limits at which requests are rejected. The others merely make work wait, so they
+ * are routinely reached. */
 static void look_at_bounds(const struct vxc_node *n, const struct vxc_replica_status *replica,
                            struct vxc_health_sight *s)
 {
@@ -107,7 +107,7 @@ static void keep_fullest(void *data, const struct vxc_limit_view *view)
     }
 }
 
-/* On the primary. */
+/* Primary only. */
 static void look_at_writes(const struct vxc_node *n, const struct vxc_replica_status *replica,
                            struct vxc_health_sight *s)
 {
@@ -132,7 +132,7 @@ static void look_at_sites(const struct vxc_node *n, const struct vxc_replica_mem
     }
 }
 
-/* A primary is answered by every member. Others hear each other only by being connected. */
+/* Every member responds to the primary. Other nodes can tell only whether a peer is connected. */
 static void look_at_members(const struct vxc_node *n, struct vxc_health_sight *s)
 {
     struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
@@ -156,7 +156,7 @@ static void look_at_members(const struct vxc_node *n, struct vxc_health_sight *s
     }
 }
 
-/* The program of a process that can be seen from here. */
+/* Reads a process's program name; pid 0 means another container. */
 static void name_program(int pid, char *name, int size)
 {
     char path[64];
@@ -169,7 +169,7 @@ static void name_program(int pid, char *name, int size)
         if (fgets(name, size, file) != NULL) {
             name[strcspn(name, "\n\"")] = '\0';
         }
-        (void)fclose(file); /* opened for reading */
+        (void)fclose(file); /* read-only */
     }
 }
 
@@ -182,9 +182,9 @@ static void look(void *data)
     char program[32];
 
     if (health == NULL || !vxc_node_is_started(n)) {
-        return; /* it is starting, or being freed */
+        return; /* the node is starting or being freed */
     }
-    /* Other file systems may hang, or renumber their files. */
+    /* Only on a local disk: other file systems may hang, or renumber their inodes. */
     if (health->is_disk_local && vxc_identity_is_displaced(&n->identity)) {
         n->is_displaced = true;
         vxc_loop_wake(n->loop);
@@ -225,7 +225,7 @@ static void look(void *data)
     vxc_health_judge(health, &sight, now_ms);
 }
 
-/* Once: it does not change while the node runs. True: it is a disk of this machine. */
+/* Returns whether the data directory is on a local disk, and warns if not. Checked once per run. */
 static bool judge_volume(const struct vxc_node *n)
 {
     char type[VXC_VOLUME_TYPE_SIZE];
@@ -242,7 +242,7 @@ static bool judge_volume(const struct vxc_node *n)
                          "use a local disk",
                          n->options.data, type);
     }
-    (void)close(folder); /* opened for reading */
+    (void)close(folder); /* read-only */
     return is_local;
 }
 

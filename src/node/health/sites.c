@@ -6,7 +6,7 @@
 
 #define ADVICE "; a failover would lose the writes that the site lacks (see vxc site status)"
 
-/* NULL: the site was not a standby site at the last look. */
+/* NULL if the site was not a standby site in the last sample. */
 static const struct vxc_episode *episode_of(const struct vxc_health *h, const char *site)
 {
     for (uint32_t i = 0; site != NULL && i < h->site_count; i++) {
@@ -24,7 +24,8 @@ bool vxc_health_site_is_behind(const struct vxc_health *h, const char *site)
     return e != NULL && e->told;
 }
 
-/* Every lag is unknown for a moment after a leader election, so an unknown one must last. */
+/* Every lag is briefly unknown after a leader election, so an unknown lag counts only if it
+ * persists. */
 static void judge_site(const struct vxc_health *h, const struct vxc_health_site *site,
                        struct vxc_episode *e, uint64_t now_ms)
 {
@@ -49,7 +50,7 @@ static void judge_site(const struct vxc_health *h, const struct vxc_health_site 
     }
 }
 
-/* A site that is no longer in sight is forgotten without an event: it was removed, it has voters
+/* A site that is missing from the sample is dropped without an event: it was removed, it has voters
  * now, or another node is the primary and reports it. */
 void vxc_health_judge_sites(struct vxc_health *h, const struct vxc_health_sight *s, uint64_t now_ms)
 {

@@ -47,7 +47,8 @@ int vxc_node_await_addresses(struct vxc_node *n, uint64_t *wait_ms, struct vxc_e
         option = "admin";
         host = admin.host;
     }
-    /* For vxcd this is no configuration error, after which a service manager would give up. */
+    /* vxcd avoids the code for a configuration error, after which a service manager would not
+     * restart it. */
     if (now_ms >= n->start.deadline_ms) {
         return vxc_error_set(err, n->options.is_vxcd ? VXC_EIO : VXC_EADDRESS,
                              "cannot listen on %s: no network interface has this address; "

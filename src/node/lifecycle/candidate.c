@@ -1,4 +1,4 @@
-/* The identity of a starting node, and VXC_STATE_DISCOVERING; see discover.h. */
+/* Determines the id of a starting node, and runs VXC_STATE_DISCOVERING; see discover.h. */
 #include "base/limits.h"
 #include "base/memory.h"
 #include "base/minmax.h"
@@ -20,17 +20,18 @@ struct vxc_candidate {
     struct vxc_node *node;
     struct vxc_formation formation;
     uint8_t pinned_id[VXC_CLUSTER_ID_SIZE];
-    struct vxc_error failure; /* of saving the record; nothing is answered afterwards */
+    /* set if saving the record failed; discovery requests are then rejected */
+    struct vxc_error failure;
     uint64_t began_ms;
-    uint64_t listen_ms; /* from then, in which it founds no cluster */
+    uint64_t listen_ms; /* how long after began_ms the node must not found a cluster */
     uint64_t pause_ms;
     char logged[VXC_ERROR_TEXT_MAX]; /* the reason that was logged last */
     uint64_t logged_ms;
 };
 
-/* ---- the record ---- */
+/* ---- DATA/discovery ---- */
 
-/* Leaves *record zero if there is none. */
+/* Leaves *record zeroed if the file does not exist. */
 static int load(const struct vxc_node *n, struct vxc_formation_record *record,
                 struct vxc_error *err)
 {
@@ -68,7 +69,7 @@ void vxc_node_forget_discovery(struct vxc_node *n)
     char path[1200];
 
     vxc_identity_path(&n->identity, RECORD_FILE, path);
-    (void)unlink(path); /* otherwise at the next start */
+    (void)unlink(path); /* on failure, the next start retries */
 }
 
 /* ---- connections ---- */
@@ -79,7 +80,7 @@ static void *on_open(void *data, struct vxc_conn *conn)
     return data;
 }
 
-/* The reason stays in the log, because this client is not authenticated. */
+/* Only the server log has the reason for waiting, because this client is not authenticated. */
 static void on_frame(void *data, struct vxc_conn *conn, const struct vxc_frame *frame)
 {
     static const char text[] = "this node has an empty data directory and has not joined a cluster "
@@ -87,7 +88,8 @@ static void on_frame(void *data, struct vxc_conn *conn, const struct vxc_frame *
     struct vxc_candidate *c = data;
 
     if (frame->kind == VXC_KIND_PEER_HELLO && c->listen_ms != 0) {
-        c->listen_ms = VXC_DISCOVERY_LISTEN_MS_MAX; /* it proves nothing, so it only delays */
+        /* unauthenticated, so it may only delay founding */
+        c->listen_ms = VXC_DISCOVERY_LISTEN_MS_MAX;
     }
     if (frame->kind == VXC_KIND_PEER_DISCOVER && c->failure.code == 0) {
         vxc_discovery_accept(c->node->discovery, conn, frame);
@@ -128,7 +130,7 @@ static void also_ask(void *data, struct vxc_cluster_spec *extra)
 
 /* ---- rounds ---- */
 
-/* A node on all interfaces is best reached where --discover leads to it. */
+/* A node that listens on all interfaces prefers the address at which --discover reached it. */
 static void find_own_address(struct vxc_candidate *c, const struct vxc_discovery_answer *answers,
                              size_t count)
 {
@@ -167,7 +169,7 @@ static uint64_t on_round(void *data, const struct vxc_discovery_answer *answers,
     char before[sizeof c->formation.reason];
 
     if (c->failure.code != 0 || c->formation.record.node_id != 0) {
-        return VXC_DISCOVERY_PAUSE_MS_MAX; /* this turn ends the discovery */
+        return VXC_DISCOVERY_PAUSE_MS_MAX; /* discovery ends in this turn */
     }
     memcpy(before, c->formation.reason, sizeof before);
     find_own_address(c, answers, count);
@@ -176,7 +178,7 @@ static uint64_t on_round(void *data, const struct vxc_discovery_answer *answers,
         vxc_probe_set_wait(&c->node->probe, "discovery: ", c->formation.reason);
         log_reason(c, vxc_clock_ms(c->node->clock));
     } else {
-        (void)save(c, &c->failure); /* the turn checks it */
+        (void)save(c, &c->failure); /* vxc_node_discover() checks c->failure */
     }
     c->pause_ms = strcmp(before, c->formation.reason) != 0
                       ? VXC_DISCOVERY_PAUSE_MS_MIN
@@ -232,7 +234,7 @@ void vxc_node_close_candidate(struct vxc_node *n)
     }
     vxc_discovery_free(n->discovery);
     n->discovery = NULL;
-    if (n->listener != NULL) { /* its remaining calls of on_close do not use the candidate */
+    if (n->listener != NULL) { /* later on_close calls do not use the candidate */
         vxc_listener_close(n->listener);
         n->listener = NULL;
     }

@@ -37,7 +37,7 @@ static bool is_standby(const struct vxc_node *n)
             return members[i].role == VXC_MEMBER_STANDBY;
         }
     }
-    return true; /* it has not received its configuration yet */
+    return true; /* the node has no configuration yet */
 }
 
 static bool copy_cluster_id(const struct vxc_node *n, uint8_t out[VXC_CLUSTER_ID_SIZE])
@@ -61,10 +61,10 @@ static void request(void *data, struct vxc_discovery_request *out)
                    vxc_cluster_address(n->cluster, n->options.node_id));
 }
 
-/* ---- answers that need no new connection ---- */
+/* ---- reusing earlier responses ---- */
 
-/* An idle connection stays open for a while after the other machine has failed. The primary notices
- * that within an election timeout, so a follower trusts its connections only while it has one. */
+/* An idle connection stays open for a while after the other machine fails. The primary notices that
+ * within an election timeout, so a follower trusts its connections only while it has a primary. */
 static void note_primary(struct vxc_node *n)
 {
     struct vxc_known_answers *known = &n->known_answers;
@@ -100,7 +100,7 @@ static bool may_fill_vacancy(const struct vxc_node *n)
     return is_standby(n) && (intended == 0 || voters < intended);
 }
 
-/* The member that gave the answer; 0 = none. A release without discovery returns only an error. */
+/* The member that responded; 0 = none. A release without discovery returns only an error. */
 static uint64_t member_of(const struct vxc_node *n, const struct vxc_discovery_answer *answer)
 {
     struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
@@ -123,7 +123,7 @@ static uint64_t member_of(const struct vxc_node *n, const struct vxc_discovery_a
     return 0;
 }
 
-/* While the connection to a member stays open, its process has not been replaced. */
+/* Whether a response is reusable: while a member stays connected, its process is the same. */
 static bool is_current(void *data, const struct vxc_discovery_answer *answer)
 {
     const struct vxc_node *n = data;
@@ -141,8 +141,8 @@ static bool is_current(void *data, const struct vxc_discovery_answer *answer)
            !(id == known->primary_id && may_fill_vacancy(n));
 }
 
-/* A member's second address, such as that of a proxy, can move to another node unnoticed. So the
- * addresses take turns to be asked again, in a different order on each member. */
+/* A member's second address, such as a proxy's, can move to another node unnoticed. So the
+ * addresses are polled again in rotation, in a different order on each member. */
 static void schedule_recheck(struct vxc_node *n, const struct vxc_discovery_answer *answers,
                              size_t count, uint64_t members)
 {
@@ -211,7 +211,8 @@ static uint64_t on_round(void *data, const struct vxc_discovery_answer *answers,
     struct vxc_node *n = data;
     uint64_t members;
     uint64_t connected;
-    bool lists_others = false; /* which may be empty nodes soon, and must not found a cluster */
+    /* such addresses may soon have empty nodes, which must not found a cluster */
+    bool lists_others = false;
 
     n->discover_misses_cluster = true;
     for (size_t i = 0; i < count; i++) {

@@ -22,8 +22,8 @@ void vxc_node_enter(struct vxc_node *n, enum vxc_state state)
     n->state = state;
 }
 
-/* Sets n->ended if the node cannot continue. A node that its cluster refuses may have lost a vote,
- * so it stops before it could vote again. */
+/* Sets n->failure if the node cannot continue. A node that its cluster rejects may have lost its
+ * stored vote, so it stops before it can vote again. */
 static bool has_failed(struct vxc_node *n)
 {
     const struct vxc_error *refused = vxc_cluster_refused(n->cluster);
@@ -67,7 +67,7 @@ static uint64_t turn_replica(struct vxc_node *n)
     return vxc_min_u64(wait_ms, vxc_node_turn_memory(n));
 }
 
-/* Everything that was read in this turn is submitted, applied and answered here. */
+/* Submits, applies and responds to the requests that were read in this turn. */
 static uint64_t turn_started(struct vxc_node *n)
 {
     uint64_t wait_ms;
@@ -105,7 +105,7 @@ uint64_t vxc_node_on_turn(void *data)
     return wait_ms;
 }
 
-/* ---- on a thread ---- */
+/* ---- running on a thread ---- */
 
 bool vxc_node_is_inherited(const struct vxc_node *n)
 {
@@ -132,7 +132,7 @@ void vxc_pipe_guard_end(const struct vxc_pipe_guard *guard)
     (void)sigemptyset(&pipe);
     (void)sigaddset(&pipe, SIGPIPE);
     while (!guard->pending && sigtimedwait(&pipe, NULL, &now) < 0 && errno == EINTR) {
-        /* another signal came in between */
+        /* interrupted by another signal */
     }
     (void)pthread_sigmask(SIG_SETMASK, &guard->before, NULL);
 }
@@ -148,7 +148,7 @@ static void drive(struct vxc_node *n)
         vxc_loop_run(n->loop);
     }
     vxc_snapshot_jobs_cancel(
-        n->snapshots); /* who waits for one need not wait for the end of the node */
+        n->snapshots); /* release snapshot waiters now, not when the node is freed */
     vxc_mailbox_end_run(n->mailbox);
     vxc_pipe_guard_end(&guard);
 }
@@ -167,7 +167,7 @@ static void *run(void *data)
 {
     struct vxc_node *n = data;
 
-    (void)pthread_setname_np(pthread_self(), "vxc-node"); /* for people who look at threads */
+    (void)pthread_setname_np(pthread_self(), "vxc-node"); /* only for debugging */
     drive(n);
     return NULL;
 }
@@ -198,12 +198,12 @@ int vxc_node_spawn(struct vxc_node *n, struct vxc_error *err)
 void vxc_node_join(struct vxc_node *n)
 {
     if (n->spawned && !vxc_node_is_inherited(n)) {
-        (void)pthread_join(n->thread, NULL); /* fails for no thread of ours */
+        (void)pthread_join(n->thread, NULL); /* cannot fail for our own thread */
         n->spawned = false;
     }
 }
 
-/* ---- in somebody else's loop ---- */
+/* ---- running in the application's event loop ---- */
 
 int vxc_node_fd(const struct vxc_node *n)
 {
@@ -239,7 +239,7 @@ bool vxc_node_dispatch(struct vxc_node *n)
     return true;
 }
 
-/* ---- the end ---- */
+/* ---- stopping ---- */
 
 void vxc_node_stop(struct vxc_node *n)
 {
@@ -265,7 +265,7 @@ int vxc_node_handle_signals(struct vxc_node *n)
     return rv != 0 ? rv : vxc_loop_signal(n->loop, SIGINT, on_stop_signal, n);
 }
 
-/* ---- time ---- */
+/* ---- timeouts ---- */
 
 struct judgement {
     struct vxc_node *node;
@@ -279,10 +279,11 @@ static void judge(void *data)
     struct vxc_gateway_stats stats;
     uint64_t silent;
 
-    if (n->state != VXC_STATE_STOPPED) { /* a node that is driven no longer hears nobody */
+    if (n->state != VXC_STATE_STOPPED) {
+        /* a stopped node receives nothing, so every client would seem silent */
         vxc_listener_sweep(n->listener);
         vxc_gateway_judge(n->gateway);
-        vxc_loop_wake(n->loop); /* what was proposed goes out with the next turn */
+        vxc_loop_wake(n->loop); /* the next turn sends the proposals */
     }
     vxc_gateway_stats(n->gateway, &stats);
     silent = vxc_listener_silent_total(n->listener) + stats.sessions_silent_total;
@@ -297,7 +298,7 @@ uint64_t vxc_node_process_timeouts(struct vxc_node *n)
     if (!vxc_node_is_started(n)) {
         return 0;
     }
-    /* within a turn the sockets were just read; a loop of the caller's has to get there first */
+    /* Read the sockets first. A running loop has just done so; an application's loop has not. */
     if (!vxc_mailbox_is_run(n->mailbox)) {
         (void)vxc_node_dispatch(n);
     }

@@ -56,7 +56,8 @@ const uint8_t *vxc_founding_cluster_id(const struct vxc_founding *f)
 
 bool vxc_founding_pinned_id(const struct vxc_founding *f, uint8_t id[VXC_CLUSTER_ID_SIZE])
 {
-    return vxc_cluster_parse_id(f->options->cluster_id, id, NULL) == 0; /* otherwise it is "" */
+    /* fails only if the option is empty */
+    return vxc_cluster_parse_id(f->options->cluster_id, id, NULL) == 0;
 }
 
 int vxc_founding_check_pin(const struct vxc_founding *f, struct vxc_error *err)
@@ -81,7 +82,7 @@ int vxc_founding_check_pin(const struct vxc_founding *f, struct vxc_error *err)
                          f->restored_index != 0 ? text : "");
 }
 
-/* A pinned node without a cluster id can only get its data from other members. */
+/* A node that has --cluster-id but no stored id can only get its data from other members. */
 static int check_pin_without_id(const struct vxc_founding *f, struct vxc_error *err)
 {
     const struct vxc_configuration *stored = &f->stored.members;
@@ -144,7 +145,7 @@ static int reject_restored(const struct vxc_founding *f, const char *stored, con
         strlen(list) <= QUOTED_LIST_MAX ? list : "LIST");
 }
 
-/* The list differs from the stored members. */
+/* Decides whether an --initial-cluster that differs from the stored members is an error. */
 static int check_list(const struct vxc_founding *f, const struct vxc_configuration *listed,
                       struct vxc_error *err)
 {
@@ -220,7 +221,7 @@ static void plan_probation(const struct vxc_founding *f, uint64_t now_s,
         return;
     }
     plan->probation_s = VXC_ALONE_S - age_s;
-    /* With entries but no id, it could not distinguish its own cluster from another one. */
+    /* A node with entries but no cluster id could not distinguish its own cluster from another. */
     plan->awaits_peers = o->secret_file[0] != '\0' && o->port != 0 &&
                          (f->stored.is_empty || f->stored.has_cluster_id);
 }

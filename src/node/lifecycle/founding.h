@@ -4,13 +4,15 @@
  *
  * Probation. A node with an empty directory and no peers in its options founds its own cluster. It
  * may instead be a member whose disk is not mounted, and would then serve an empty state. The other
- * members keep dialing its address, and one that proves the secret makes it exit. So the node
+ * members keep dialing its address, and the node exits if one of them proves that it has the
+ * secret. So the node
  *
  *   - listens for VXC_ALONE_WAIT_MS before it serves, at each start during probation, if it has a
  *     secret and a fixed port;
  *   - exits on such a contact until it is VXC_ALONE_S old or has another member.
  *
- * After that, a peer that remembers another cluster cannot stop it. */
+ * After that, a peer that remembers another cluster cannot stop it.
+ */
 #ifndef VXC_NODE_LIFECYCLE_FOUNDING_H
 #define VXC_NODE_LIFECYCLE_FOUNDING_H
 
@@ -31,10 +33,10 @@ struct vxc_founding {
 
 struct vxc_founding_plan {
     bool ignores_spec;    /* the stored membership takes precedence over `spec` */
-    bool awaits_cluster;  /* it has no data yet of the cluster in --cluster-id */
-    bool awaits_peers;    /* it listens before it serves */
+    bool awaits_cluster;  /* the node has no data yet from the cluster in --cluster-id */
+    bool awaits_peers;    /* the node listens for peers before it serves */
     uint64_t probation_s; /* remaining; 0 = none */
-    uint64_t founded_s;   /* what DATA/alone has to contain */
+    uint64_t founded_s;   /* the value to store in DATA/alone */
 };
 
 /* The id of the node's cluster; NULL = it has none yet. */
@@ -49,7 +51,7 @@ bool vxc_founding_lists_members(const struct vxc_founding *f);
 bool vxc_founding_has_gained_peers(const struct vxc_founding *f);
 
 /* True if the log and the state must be deleted first. A founder that has neither voted nor
- * received an entry has promised nothing. It drops its entry 1 when the operator corrects the list,
+ * received an entry has promised nothing. It drops log entry 1 when the operator corrects the list,
  * or changes to --join or --cluster-id. */
 bool vxc_founding_must_discard(const struct vxc_founding *f);
 
@@ -59,7 +61,8 @@ int vxc_founding_decide(const struct vxc_founding *f, uint64_t now_s,
 /* VXC_EFOREIGN: the cluster id differs from --cluster-id. */
 int vxc_founding_check_pin(const struct vxc_founding *f, struct vxc_error *err);
 
-/* Sets what the replica does with an empty directory. *options borrows *initial and *f. */
+/* Configures whether a replica with an empty directory founds or joins a cluster. *options borrows
+ * *initial and *f. */
 void vxc_founding_configure(const struct vxc_founding *f, struct vxc_configuration *initial,
                             struct vxc_replica_options *options);
 

@@ -33,7 +33,7 @@ void vxc_node_on_snapshot_wanted(void *data, uint64_t peer)
 {
     struct vxc_node *n = data;
 
-    if (n->supply != NULL) { /* the replica outlives it in vxc_node_free() */
+    if (n->supply != NULL) { /* vxc_node_free() frees the sender before the replica */
         vxc_snapshot_sender_on_wanted(n->supply, peer);
     }
     vxc_loop_wake(n->loop);
@@ -68,8 +68,9 @@ static bool is_catching_up(const struct vxc_node *n, uint64_t index)
            vxc_cluster_is_remote(n->cluster, status.primary_id);
 }
 
-/* A peer wants a snapshot at `index`. True if it is in this site and was asked to wait or to try
- * elsewhere, because this node is behind too (cluster/snapshot/source.h). */
+/* Handles a peer's request for a snapshot at `index` when both are in one site and this node is
+ * behind too. Returns true if the peer was asked to wait or try elsewhere
+ * (cluster/snapshot/source.h). */
 static bool answer_neighbor(struct vxc_node *n, uint64_t peer, uint64_t index)
 {
     struct vxc_message m = {.kind = VXC_KIND_PEER_IMAGE_BYTES};
@@ -92,7 +93,7 @@ static bool answer_neighbor(struct vxc_node *n, uint64_t peer, uint64_t index)
     } else {
         return false;
     }
-    (void)vxc_cluster_send(n->cluster, peer, &m); /* if it is lost, the peer asks again */
+    (void)vxc_cluster_send(n->cluster, peer, &m); /* if this is lost, the peer retries */
     return true;
 }
 
@@ -216,7 +217,7 @@ int vxc_node_begin_repair(struct vxc_node *n, struct vxc_error *err)
     return vxc_node_move_state_aside(n, err);
 }
 
-/* A stopping node moves the state aside too, so that its next start repairs it. */
+/* A stopping node also quarantines the state, so that its next start repairs it. */
 static void repair_divergence(struct vxc_node *n)
 {
     struct vxc_error err = n->damage.divergence;
@@ -250,7 +251,8 @@ static bool blocks_snapshot(struct vxc_node *n)
            vxc_installer_discards_state(&space);
 }
 
-/* A fetch has run out of disk space. Returns whether something was deleted for the next one. */
+/* Called when a fetch runs out of disk space. Returns whether something was deleted for the
+ * retry. */
 static bool free_space(struct vxc_node *n)
 {
     struct vxc_error err = {0};

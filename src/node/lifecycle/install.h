@@ -1,11 +1,12 @@
-/* Snapshots between nodes: supplies them to peers, and replaces this node's state with one, as
+/* Snapshots between nodes: sends them to peers, and replaces this node's state with one, as
  * installer.h decides.
  *
  * An installation closes the replica, the state, the log and the vote, carries out the plan in
- * DATA/install (storage/snapshot/install.h), and reopens them, all within one turn. Connections stay
- * open. If reopening fails, the process exits, and the next start completes the plan.
+ * DATA/install (storage/snapshot/install.h), and reopens them, all within one turn. Connections
+ * stay open. If reopening fails, the process exits, and the next start completes the plan.
  *
- * Driver thread only. */
+ * Driver thread only.
+ */
 #ifndef VXC_NODE_LIFECYCLE_INSTALL_H
 #define VXC_NODE_LIFECYCLE_INSTALL_H
 
@@ -14,17 +15,17 @@
 
 struct vxc_node;
 
-/* Creates node->supply and node->fetch. */
+/* Creates node->snapshot_sender and node->fetch. */
 int vxc_node_open_transfers(struct vxc_node *node, struct vxc_error *err);
 /* Call it before closing the replica and the store. */
 void vxc_node_close_transfers(struct vxc_node *node);
 
-/* Part of each turn, after the replica's. May replace the replica and change the state of the node.
- * Returns ms until the next turn. */
+/* Called each turn, after the replica's. May replace the replica and change the node's state.
+ * Returns the ms until the next call. */
 uint64_t vxc_node_turn_transfers(struct vxc_node *node);
 
-/* The state is unusable, and *err says why. If a peer can replace it, moves it aside and starts the
- * repair. Otherwise returns the code of *err, which is unchanged. */
+/* Handles an unusable state; *err has the reason. If a peer can replace the state, quarantines it
+ * and starts the repair. Otherwise returns the code of *err, which is unchanged. */
 int vxc_node_begin_repair(struct vxc_node *node, struct vxc_error *err);
 
 /* Hooks of the replica and of the cluster. */

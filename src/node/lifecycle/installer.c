@@ -27,7 +27,7 @@ bool vxc_installer_repair(struct vxc_installer *i, uint64_t self, const struct v
     return true;
 }
 
-/* Round robin by id. Members that the log does not list yet are asked too. 0 = none. */
+/* Round robin by id, including members that the log does not list yet. 0 = none. */
 static uint64_t next_peer(const struct vxc_installer_view *v, uint64_t previous)
 {
     uint64_t next = 0;
@@ -100,7 +100,7 @@ enum vxc_installer_action vxc_installer_next(struct vxc_installer *i,
     if (i->phase == VXC_INSTALLER_REPAIRING) {
         return continue_repair(i, v);
     }
-    /* A restarted engine catches up from the log, and may pass the offered snapshot. */
+    /* A restarted Raft engine catches up from the log, and may overtake the offered snapshot. */
     if (!v->awaits_snapshot && !VXC_PLANTED(obsolete_image)) {
         i->phase = VXC_INSTALLER_IDLE;
     }

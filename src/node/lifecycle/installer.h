@@ -1,15 +1,16 @@
-/* Decides when a node fetches a snapshot, from whom, and what becomes of its Raft log.
+/* Decides when a node fetches a snapshot, from which member, and whether its Raft log is kept.
  *
  * Installation. The primary offers a snapshot to a replica that needs compacted entries, and
- * cluster/snapshot/source.h chooses the member to fetch it from. If the primary cannot supply it, the
- * replica restarts and is offered another one. Without disk space the fetch is retried.
+ * cluster/snapshot/source.h chooses the member to fetch it from. If the primary cannot supply it,
+ * the replica restarts and is offered another one. Without disk space the fetch is retried.
  *
  * Repair. A node whose state is corrupt, missing or diverged keeps its id, because its log and its
  * vote are intact. It runs no replica, which could be elected without being able to apply entries.
  * Any peer can supply the state, since committed state is identical everywhere, but the snapshot
  * must reach the start of the local log.
  *
- * No I/O; install.c carries out the steps. */
+ * No I/O; install.c carries out the steps.
+ */
 #ifndef VXC_NODE_LIFECYCLE_INSTALLER_H
 #define VXC_NODE_LIFECYCLE_INSTALLER_H
 
@@ -27,25 +28,25 @@ enum vxc_installer_phase {
     VXC_INSTALLER_REPAIRING,
 };
 
-/* Zeroed, it is idle. */
+/* A zeroed installer is idle. */
 struct vxc_installer {
     enum vxc_installer_phase phase;
-    uint64_t index, term;     /* where the snapshot must end, at least; term 0 in a repair */
+    uint64_t index, term;     /* the snapshot must reach at least this entry; term 0 in a repair */
     struct vxc_source source; /* in a repair, only `current` is used */
-    uint64_t begun_ms;        /* of the current attempt */
-    uint64_t due_ms;          /* of the next one */
+    uint64_t begun_ms;        /* start of the current attempt */
+    uint64_t due_ms;          /* start of the next attempt */
 };
 
-/* What the node observes at present. */
+/* The node's current observations. */
 struct vxc_installer_view {
     uint64_t now_ms;
-    bool awaits_snapshot; /* the replica does */
+    bool awaits_snapshot; /* the replica is waiting for a snapshot */
     enum vxc_fetch_state fetch;
     int fetch_error; /* with VXC_FETCH_FAILED */
-    /* In a repair, the connected peers; otherwise those to ask before the primary. */
+    /* In a repair, the connected peers; otherwise the peers to try before the primary. */
     uint64_t peers[VXC_CONFIGURATION_MEMBERS_MAX];
     uint32_t peer_count;
-    bool expects_peers; /* more of them may connect soon */
+    bool expects_peers; /* more peers may connect soon */
 };
 
 enum vxc_installer_action {
@@ -73,17 +74,18 @@ bool vxc_installer_repair(struct vxc_installer *installer, uint64_t self,
 enum vxc_installer_action vxc_installer_next(struct vxc_installer *installer,
                                              const struct vxc_installer_view *view);
 
-/* A member whose installation has run out of disk space. */
+/* The disk space of a member whose installation has run out of it. */
 struct vxc_installer_space {
-    bool is_remote, has_diverged; /* the primary is in another site; the log contradicts it */
+    /* the primary is in another site; the log contradicts the primary's */
+    bool is_remote, has_diverged;
     uint64_t free_bytes;
     uint64_t state_bytes;  /* of its outdated state */
-    uint64_t needed_bytes; /* for the new one; 0 = unknown */
+    uint64_t needed_bytes; /* for the new state; 0 = unknown */
 };
 
-/* Whether it deletes its state, and continues as in a repair. That loses nothing: a quorum without
- * this member has committed the offered entry. A remote or diverged member keeps its state, which
- * may be the only copy outside the active site. */
+/* Whether the member deletes its state and continues as in a repair. That loses nothing: a quorum
+ * without this member has committed the offered entry. A remote or diverged member keeps its state,
+ * which may be the only copy outside the active site. */
 bool vxc_installer_discards_state(const struct vxc_installer_space *space);
 
 /* The state in which a running node must be after a step: serving, installing or repairing. */

@@ -15,7 +15,7 @@ static void check_storage(const struct vxc_lifecycle_view *v)
 
     vxc_check((v->log != NULL) == has_log);
     vxc_check((v->vote != NULL) == has_log);
-    /* A node keeps its state when it begins to stop, or loses it to a divergence afterwards. */
+    /* A stopping node may have a state or not: it can be repairing, or diverge while it stops. */
     vxc_check(is_shutting_down(v->state) ||
               (v->fsm != NULL) == (has_log && v->state != VXC_STATE_REPAIRING));
     vxc_check((v->replica != NULL) == (v->fsm != NULL && v->state != VXC_STATE_AWAITING_PEERS));
@@ -55,7 +55,7 @@ static void check_cluster_id(const struct vxc_lifecycle_view *v)
 void vxc_lifecycle_invariant(const struct vxc_lifecycle_view *v)
 {
     check_storage(v);
-    if (!is_shutting_down(v->state)) { /* the installer no longer runs then */
+    if (!is_shutting_down(v->state)) { /* the installer does not run during shutdown */
         check_installer(v);
     }
     if (v->is_vote_bound) {

@@ -1,4 +1,4 @@
-/* What must hold for the life cycle between two turns, in a real node and in a simulated one. */
+/* The life cycle's invariants between two turns, for real and simulated nodes. */
 #ifndef VXC_NODE_LIFECYCLE_INVARIANT_H
 #define VXC_NODE_LIFECYCLE_INVARIANT_H
 
@@ -18,7 +18,7 @@ struct vxc_lifecycle_view {
     bool is_vote_bound;
 };
 
-/* Aborts unless they are consistent. Also runs vxc_replica_invariant(). */
+/* Aborts unless the view is consistent. Also runs vxc_replica_invariant(). */
 void vxc_lifecycle_invariant(const struct vxc_lifecycle_view *view);
 
 #endif

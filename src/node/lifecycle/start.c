@@ -16,8 +16,9 @@
 
 enum {
     REPLAY_POLL_MS = 10,
-    REPLAY_LOCKED_TURNS = 100, /* of REPLAY_POLL_MS; a running reader holds lock.mdb briefly */
-    REPLAY_FULL_MS = 2000,     /* on a full disk without progress; covers several retries */
+    /* turns of REPLAY_POLL_MS; a running reader holds lock.mdb only briefly */
+    REPLAY_LOCKED_TURNS = 100,
+    REPLAY_FULL_MS = 2000, /* timeout on a full disk without progress; covers several retries */
 };
 
 static bool is_stop_requested(const struct vxc_node *n)
@@ -45,8 +46,8 @@ static int serve(struct vxc_node *n, struct vxc_error *err)
     return 0;
 }
 
-/* Applies the log and writes the first entries of the term. On a full disk, those may fit only
- * after the replayed entries are committed and truncated, however long that takes. */
+/* Applies the log and writes the first entries of the term. On a full disk, these entries may fit
+ * only after the replayed entries are committed and truncated, however long that takes. */
 static int replay(struct vxc_node *n, uint64_t *wait_ms, struct vxc_error *err)
 {
     struct vxc_log_stats log;
@@ -83,7 +84,8 @@ static int replay(struct vxc_node *n, uint64_t *wait_ms, struct vxc_error *err)
     return 0;
 }
 
-/* A sole voter elects itself, and the start waits for that. Other nodes need their peers. */
+/* Startup waits for a sole voter to elect itself. Other nodes need their peers, so they serve
+ * immediately. */
 static int start_replica(struct vxc_node *n, struct vxc_error *err)
 {
     int rv;
@@ -126,7 +128,7 @@ static int await_peers(struct vxc_node *n, uint64_t *wait_ms, struct vxc_error *
     const uint64_t cluster_ms = vxc_cluster_turn(n->cluster);
     const struct vxc_error *refused = vxc_cluster_refused(n->cluster);
 
-    (void)vxc_gateway_end_turn(n->gateway); /* it has only refusals to send */
+    (void)vxc_gateway_end_turn(n->gateway); /* it sends only rejections */
     vxc_listener_flush(n->listener);
     if (refused != NULL) {
         return vxc_error_set(err, refused->code, "%s: %s", n->options.data, refused->text);
@@ -204,7 +206,7 @@ static int open_storage(struct vxc_node *n, struct vxc_error *err)
 
 static int recover(struct vxc_node *n, struct vxc_error *err)
 {
-    uint32_t random; /* distinguishes copies of the directory that were started as often */
+    uint32_t random; /* distinguishes copies of the directory with the same start count */
     int rv = vxc_clock_file_open(&n->identity, n->loop, &n->clock_file, err);
 
     vxc_node_load_corruption(n);
@@ -269,9 +271,9 @@ static int prepare(struct vxc_node *n, struct vxc_error *err)
                : vxc_secret_read(n->options.secret_file, &n->secret, err);
 }
 
-/* ---- the start ---- */
+/* ---- running the states ---- */
 
-/* The log or the vote is corrupt. Adds to *err how a member of a cluster comes back. */
+/* For a corrupt log or vote, adds to *err how a cluster member can rejoin. */
 static void explain_corruption(struct vxc_node *n, struct vxc_error *err)
 {
     struct vxc_configuration members = {0};

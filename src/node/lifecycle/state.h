@@ -6,8 +6,9 @@
  *   serving, installing, repairing → [stopping →] stopped
  *
  * Every state runs in the turns of the node's one event loop (drive.c). vxc_node_start() runs the
- * loop until the node has started, or until a state fails and the node enters start_failed.
- * The invariants say what is open in each state, and rely on the order of the enum. No I/O. */
+ * loop until the node has started, or until a state fails and the node enters start_failed. The
+ * invariants define what is open in each state, and rely on the order of the enum. No I/O.
+ */
 #ifndef VXC_NODE_LIFECYCLE_STATE_H
 #define VXC_NODE_LIFECYCLE_STATE_H
 
@@ -17,13 +18,13 @@ enum vxc_state {
     VXC_STATE_CREATED,
     VXC_STATE_AWAITING_ADDRESS, /* until this machine has the listen addresses */
     VXC_STATE_OPENING,          /* locks the data directory and reads the node's identity */
-    VXC_STATE_DISCOVERING,      /* --discover with an empty directory: until it has a cluster */
+    VXC_STATE_DISCOVERING,      /* --discover with an empty directory: finds or forms a cluster */
     VXC_STATE_RECOVERING,       /* verifies and opens the state, the Raft log and the vote */
-    VXC_STATE_AWAITING_PEERS,   /* a new single node listens for a cluster that misses it */
+    VXC_STATE_AWAITING_PEERS,   /* a new single node listens for peers of an existing cluster */
     VXC_STATE_REPLAYING,        /* a sole voter elects itself and applies its Raft log */
     VXC_STATE_START_FAILED,
     VXC_STATE_SERVING,    /* takes part in Raft, in any role */
-    VXC_STATE_INSTALLING, /* likewise, and fetches a snapshot to replace its state */
+    VXC_STATE_INSTALLING, /* takes part in Raft, and fetches a snapshot to replace its state */
     VXC_STATE_REPAIRING,  /* has neither a state nor a replica, and fetches a snapshot */
     VXC_STATE_STOPPING,   /* completes requests in flight and transfers the primary role */
     VXC_STATE_STOPPED,    /* on request, or because the node cannot continue */

@@ -1,20 +1,22 @@
-/* VXC_STATE_STOPPING has three steps:
+/* Graceful shutdown. VXC_STATE_STOPPING has three steps:
  *
- *   answers      reads no requests until every proposal is decided and answered
- *   hands over   transfers the primary role, so that no election timeout has to pass
- *   refuses      reads the waiting requests and redirects them to the new primary; closing the
- *                connections instead would leave their outcome unknown
+ *   draining   reads no new requests, and waits until every proposal has its response
+ *   handover   transfers the primary role, so that no election timeout has to pass
+ *   rejecting  reads the waiting requests and redirects them to the new primary; closing the
+ *              connections instead would leave their outcome unknown
  *
- * A second stop request, or STOP_MS, stops the node immediately. */
+ * A second stop request, or STOP_MS, stops the node immediately.
+ */
 #include "node/node_internal.h"
 
 enum {
-    STOP_MS = 5000, /* for everything */
+    STOP_MS = 5000, /* limit for the whole shutdown */
     HAND_OVER_MS = 1000,
     REFUSE_MS = 1000,
-    QUIET_MS = 250, /* nobody has asked for anything, though a busy machine may hold a client up */
-    LOOKS_MIN = 2,  /* turns until every socket has been read */
-    TURN_MS = 10,   /* between turns meanwhile */
+    /* the last step ends after this long without requests; allows for clients on a busy machine */
+    QUIET_MS = 250,
+    LOOKS_MIN = 2, /* turns until every socket has been read */
+    TURN_MS = 10,  /* longest wait between turns during shutdown */
 };
 
 static void step_to(struct vxc_node *n, enum vxc_stop_step step)
@@ -55,7 +57,7 @@ static void hand_over(struct vxc_node *n)
     step_to(n, other ? VXC_STOP_HANDS_OVER : VXC_STOP_REFUSES);
 }
 
-/* Does what the step asks for; true: it was the last one. */
+/* Advances the current step. Returns true when the last one is complete. */
 static bool go_on(struct vxc_node *n, uint64_t now_ms)
 {
     struct vxc_gateway_work work;

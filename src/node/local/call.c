@@ -1,4 +1,4 @@
-/* vxc_node_call(): one request of the embedding program, through a local client of its own. */
+/* vxc_node_call(): runs one request of the embedding program through a temporary local client. */
 #include "base/system/clock.h"
 #include "client/payload/payload.h"
 #include "node/local/local_client.h"
@@ -53,7 +53,7 @@ static bool wait_or_drive(struct vxc_node *n, struct vxc_local_client *client, u
     return true;
 }
 
-/* Sets *reply to the response or the connection's error, or returns an error that replaces it. */
+/* Sets *reply to the response or the connection's error. A returned error overrides *reply. */
 static int call(struct vxc_node *n, struct vxc_local_client *client,
                 const struct vxc_request *request, uint32_t max_staleness_ms,
                 struct vxc_reply *reply, struct vxc_error *err)
@@ -69,7 +69,7 @@ static int call(struct vxc_node *n, struct vxc_local_client *client,
         n, client, timeout_ms < 0 ? UINT64_MAX : vxc_clock_now_ms() + (uint64_t)timeout_ms);
 
     if (vxc_local_client_take(client, number, reply)) {
-        /* A read counts only if the node has accepted its staleness limit. */
+        /* A read is valid only if the node accepted its staleness limit. */
         return limit < 0 || reply->code != 0 ? 0 : vxc_local_client_await(client, limit, NULL, err);
     }
     if (!is_done && n->state == VXC_STATE_STOPPED) {

@@ -7,31 +7,31 @@
 #include <stdio.h>
 #include <string.h>
 
-/* What somebody has shown, with the text that it points to. */
+/* A copy of the client's certificate details, with storage for their `problem` text. */
 struct shown {
     struct vxc_certificate_shown certificate;
     char problem[VXC_ERROR_TEXT_MAX];
 };
 
 struct vxc_connection {
-    struct vxc_letter letter;    /* first: the mailbox hands it back */
-    struct vxc_mailbox *mailbox; /* kept */
+    struct vxc_letter letter;    /* must be first: the handler casts it to the connection */
+    struct vxc_mailbox *mailbox; /* holds a reference */
     struct vxc_listener *listener;
     struct vxc_connection_options options;
-    char *user;                                /* NULL: the program, or … */
-    struct shown *shown;                       /* … who has shown that; NULL = nobody */
+    char *user;          /* NULL = the program itself, or the certificate's user */
+    struct shown *shown; /* NULL = none */
     char address[VXC_CONNECTION_ADDRESS_SIZE]; /* "" = none */
     const char *source;
     bool takes_no_place;
     pthread_mutex_t lock;
-    /* under the lock: */
+    /* Protected by the lock: */
     struct vxc_buffer inbox;
     bool let_go;     /* the owner has disconnected */
     bool ended;      /* on_close has run */
-    bool letter_out; /* the mailbox has it, or it is about to be opened */
-    /* the driver's: */
-    struct vxc_conn *conn;    /* NULL until the first letter, and once it is being closed */
-    struct vxc_buffer taking; /* what was in the inbox; kept for its memory */
+    bool letter_out; /* the message is queued, or about to be handled */
+    /* Driver thread only: */
+    struct vxc_conn *conn;    /* NULL until the first message, and once it is being closed */
+    struct vxc_buffer taking; /* swapped with the inbox; retained to reuse its memory */
     bool opened, cut;
 };
 
@@ -40,7 +40,8 @@ struct vxc_connection_options vxc_connection_options(void)
     return (struct vxc_connection_options){.struct_size = sizeof(struct vxc_connection_options)};
 }
 
-/* The driver is to look at it. False: the node ends, and with it the connection. With the lock. */
+/* Schedules the connection on the driver; the caller holds the lock. False: the node is
+ * stopping. */
 static bool send_letter(struct vxc_connection *c)
 {
     if (!c->letter_out) {
@@ -49,9 +50,10 @@ static bool send_letter(struct vxc_connection *c)
     return c->letter_out;
 }
 
-/* ---- death ---- */
+/* ---- teardown ---- */
 
-/* Nobody has it any more, not even the mailbox. With the lock. */
+/* Whether the owner, the driver and the mailbox are all finished with it. The caller holds the
+ * lock. */
 static bool is_over(const struct vxc_connection *c)
 {
     return c->let_go && c->ended && !c->letter_out;
@@ -84,7 +86,7 @@ static void on_close(void *data, int code, const char *reason)
     }
 }
 
-/* ---- life, on the driver ---- */
+/* ---- on the driver thread ---- */
 
 static void on_frame(void *data, struct vxc_slice frame)
 {
@@ -102,8 +104,8 @@ static void on_want(void *data)
     (void)pthread_mutex_unlock(&c->lock);
 }
 
-/* Hands over what is in the inbox; true when all of it has been looked at. Otherwise on_want brings
- * the letter again. */
+/* Feeds the inbox to the listener's connection. Returns true if all of it was processed; otherwise
+ * on_want posts the message again. */
 static bool feed(struct vxc_connection *c)
 {
     struct vxc_buffer full;
@@ -121,7 +123,7 @@ static bool feed(struct vxc_connection *c)
     }
     vxc_buffer_clear(&c->taking);
     if (c->taking.capacity > VXC_CONN_READ_SIZE) {
-        vxc_buffer_free(&c->taking); /* a burst is over */
+        vxc_buffer_free(&c->taking); /* release the memory of a burst */
     }
     return vxc_conn_is_read(c->conn);
 }
@@ -143,7 +145,7 @@ static void open_letter(struct vxc_letter *letter)
     bool over;
 
     (void)pthread_mutex_lock(&c->lock);
-    c->letter_out = false; /* whatever comes from here on sends it again */
+    c->letter_out = false; /* any later change posts the message again */
     let_go = c->let_go;
     ended = c->ended;
     over = is_over(c);
@@ -152,7 +154,7 @@ static void open_letter(struct vxc_letter *letter)
         destroy(c);
     }
     if (ended) {
-        return; /* the owner may free it from now on; before the end, only this thread can */
+        return; /* the owner may now free the connection; until it closes, only this thread can */
     }
     if (!c->opened) {
         int rv = vxc_listener_attach(c->listener, &peer, &c->conn);
@@ -222,7 +224,7 @@ int vxc_connection_open(struct vxc_mailbox *mailbox, struct vxc_listener *listen
     (void)pthread_mutex_lock(&c->lock);
     sent = send_letter(c);
     if (sent) {
-        *out = c; /* a callback may need it, and the lock keeps the driver from one until here */
+        *out = c; /* callbacks may need *out; the lock delays them until it is set */
     }
     (void)pthread_mutex_unlock(&c->lock);
     if (!sent) {

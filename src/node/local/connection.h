@@ -1,11 +1,11 @@
-/* Connections without a socket, of a program that embeds the node (vxc_node_connect).
+/* Socketless connections for a program that embeds the node (vxc_node_connect).
  *
- * The owner's threads put bytes into the connection's inbox and post its letter; the driver opens
- * the letter, hands the inbox to a connection of the listener and, when the owner let go, ends
- * that. From there on it is a connection as any other: gateway, sessions, leases, bounds.
+ * The owner's threads append bytes to the connection's inbox and post its mailbox message. The
+ * driver thread feeds the inbox to a connection of the listener, and closes that once the owner has
+ * disconnected. The gateway, sessions, leases and limits treat it like any other connection.
  *
- * Three have it: the owner until it disconnects, the driver until on_close has run, the mailbox
- * while it has the letter. The last of them frees it.
+ * It is referenced by the owner until it disconnects, by the driver until on_close has run, and by
+ * the mailbox while the message is posted. The last of them frees it.
  */
 #ifndef VXC_NODE_LOCAL_CONNECTION_H
 #define VXC_NODE_LOCAL_CONNECTION_H
@@ -18,24 +18,24 @@
 
 enum { VXC_CONNECTION_ADDRESS_SIZE = 64 }; /* bytes of "[IPv6]:port" */
 
-/* For whom a connection speaks; all 0: for this program, which may do everything. Copied. */
+/* On whose behalf a connection acts; all zeros = this program, with all permissions. Copied. */
 struct vxc_connection_who {
-    const char *user; /* with the rights of that user */
-    /* or of whoever has shown this to the program: the gateway judges it as that of any client */
+    const char *user; /* acts with this user's permissions */
+    /* Alternatively, a remote client's certificate, which the gateway authenticates as usual. */
     const struct vxc_certificate_shown *shown;
-    const char *address; /* of the remote client that it speaks for; NULL = none */
-    const char *source;  /* the part of the program, for the audit log; static; may be NULL */
-    bool takes_no_place; /* it is there also when all connections are taken */
+    const char *address; /* of the remote client; NULL = none */
+    const char *source;  /* component name for the audit log; static; may be NULL */
+    bool takes_no_place; /* exempt from the connection limit */
 };
 
-/* Opens an embedded connection. Any thread may call. Only the driver touches the listener, until
- * the connection has ended. VXC_EINVAL, VXC_ENOMEM, VXC_ECLOSED: the mailbox is closed. */
+/* Opens an embedded connection, from any thread. Only the driver accesses the listener, until the
+ * connection closes. VXC_EINVAL, VXC_ENOMEM, VXC_ECLOSED: the mailbox is closed. */
 int vxc_connection_open(struct vxc_mailbox *mailbox, struct vxc_listener *listener,
                         const struct vxc_connection_options *options,
                         const struct vxc_connection_who *who, struct vxc_connection **connection,
                         struct vxc_error *err);
 
-/* vxc_node_connect() for anybody. */
+/* Like vxc_node_connect(), but on behalf of `principal`. */
 int vxc_node_connect_for(struct vxc_node *node, const struct vxc_connection_options *options,
                          const struct vxc_connection_who *who, struct vxc_connection **connection,
                          struct vxc_error *err);

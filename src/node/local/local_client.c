@@ -8,33 +8,34 @@
 #include "wire/frame.h"
 
 enum {
-    AWAIT_MS = 15000,    /* a cluster elects a primary in less */
+    AWAIT_MS = 15000,    /* longer than a leader election takes */
     CANCEL_POLL_MS = 100 /* between checks of `canceled` */
 };
 
 struct slot {
     int operation;
-    bool has_reply; /* which then stays as it is until the next batch */
+    bool has_reply; /* once set, `reply` is constant until the next batch */
     struct vxc_reply reply;
 };
 
-/* Its owner and the connection each hold a reference. */
+/* The owner and the connection each hold a reference. */
 struct vxc_local_client {
     struct vxc_connection *connection; /* NULL = it could not be opened */
     const atomic_bool *canceled;
     struct vxc_buffer out; /* requests that were not sent yet */
-    bool starts_batch;     /* the next request does */
+    bool starts_batch;     /* the next request starts a new batch */
     pthread_mutex_t lock;
     pthread_cond_t changed;
-    /* under the lock: */
+    /* Protected by the lock: */
     int references;
-    uint32_t first_id; /* of this batch; responses to earlier batches are dropped */
+    /* first request id of this batch; responses to earlier batches are dropped */
+    uint32_t first_id;
     uint32_t count, replies_count;
     struct vxc_reply closed; /* why the connection closed; code 0 = it is open */
     struct slot slots[VXC_LOCAL_CLIENT_REQUESTS_MAX];
 };
 
-/* ---- with the lock ---- */
+/* ---- called with the lock held ---- */
 
 static void start_batch(struct vxc_local_client *c)
 {
@@ -97,7 +98,7 @@ static void on_frame(void *data, const void *bytes, size_t size)
 
     if (vxc_frame_decode(vxc_slice(bytes, size), VXC_FRAME_SIZE_MAX, &frame, &need) != 0 ||
         (frame.flags & VXC_FRAME_RESPONSE) == 0) {
-        return; /* an event, which no request of this client asks for */
+        return; /* an event; this client subscribes to none */
     }
     if (frame.kind == VXC_KIND_HELLO_REPLY) {
         read_hello(frame.payload, &reply, &text);
@@ -273,7 +274,7 @@ bool vxc_local_client_wait(struct vxc_local_client *c, uint64_t deadline_ms)
     uint64_t now_ms;
     bool is_done;
 
-    (void)vxc_local_client_send(c); /* the replies report a failure */
+    (void)vxc_local_client_send(c); /* a failure shows up in the replies */
     (void)pthread_mutex_lock(&c->lock);
     while (!(is_done = c->replies_count == c->count || c->closed.code != 0) && !is_canceled(c) &&
            (now_ms = vxc_clock_now_ms()) < deadline_ms) {
@@ -307,7 +308,7 @@ bool vxc_local_client_take(struct vxc_local_client *c, int number, struct vxc_re
     const struct vxc_reply *own = vxc_local_client_reply(c, number);
 
     if (number < 0 || own != &c->slots[number].reply) {
-        (void)vxc_reply_copy(reply, own); /* or it reports the lack of memory */
+        (void)vxc_reply_copy(reply, own); /* on failure, *reply reports out of memory */
         return false;
     }
     *reply = *own;

@@ -23,14 +23,14 @@ struct vxc_local_client;
 struct vxc_local_client *vxc_local_client_open(struct vxc_node *node,
                                                const struct vxc_connection_who *who,
                                                const atomic_bool *canceled);
-/* Releases what belonged to the connection. Accepts NULL, and a client whose node was freed. */
+/* Closes the connection and frees the client. Accepts NULL, and a client whose node was freed. */
 void vxc_local_client_close(struct vxc_local_client *client);
 
 /* ---- adding to the batch: each returns the request's number, or -1 if the batch is full ---- */
 
-/* A read is served from the node's own state, whatever its role is. */
+/* Adds a request. Reads are served from the node's local state, whatever its role. */
 int vxc_local_client_request(struct vxc_local_client *client, const struct vxc_request *request);
-/* A read is linearizable, unless the request has VXC_REQUEST_STALE. */
+/* Adds a request. Reads are linearizable, unless the request has VXC_REQUEST_STALE. */
 int vxc_local_client_add(struct vxc_local_client *client, const struct vxc_request *request);
 /* Sets the namespace and the token (size 0: the same user as before) of later requests. The reply
  * has the user as `value` and its VXC_LEVEL_BIT set as `number`, or VXC_EDENIED and the reason if
@@ -42,14 +42,15 @@ int vxc_local_client_limit_staleness(struct vxc_local_client *client, uint32_t m
 
 /* ---- replies ---- */
 
-/* Sends what was added. False: the node has certainly not received it. */
+/* Sends the added requests. False: the node has certainly not received them. */
 bool vxc_local_client_send(struct vxc_local_client *client);
-/* Also waits, at most until this time of vxc_clock_now_ms(). True: every request has a response, or
- * the connection is closed. */
+/* Sends, then waits until `deadline_ms` (vxc_clock_now_ms()) at most. True: every request has a
+ * response, or the connection is closed. */
 bool vxc_local_client_wait(struct vxc_local_client *client, uint64_t deadline_ms);
-/* The response, or an error that says why there is none. It is borrowed from the client. */
+/* The response, or an error that explains its absence. Borrowed from the client. */
 const struct vxc_reply *vxc_local_client_reply(struct vxc_local_client *client, int number);
-/* The same, but *reply is the caller's. Returns whether it is a response. */
+/* Moves the reply to *reply, which the caller then owns. Returns whether it is a response from the
+ * node. */
 bool vxc_local_client_take(struct vxc_local_client *client, int number, struct vxc_reply *reply);
 
 /* For one request at a time: waits as long as a cluster needs to elect a primary, and returns the

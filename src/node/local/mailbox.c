@@ -10,15 +10,15 @@
 
 struct vxc_mailbox {
     atomic_uint owners;
-    atomic_bool full; /* a look without the lock, once per turn */
+    atomic_bool full; /* checked without the lock once per turn */
     pthread_mutex_t lock;
     pthread_cond_t done;
-    pthread_mutex_t direct; /* one at a time when nobody runs the node */
-    /* under the lock: */
+    pthread_mutex_t direct; /* serializes inline calls while no thread runs the node */
+    /* Protected by the lock: */
     struct vxc_loop *loop; /* NULL once closed */
     struct vxc_letter *head, *tail;
     bool running;
-    bool known; /* who it is that runs: */
+    bool known; /* `driver` is valid */
     pthread_t driver;
 };
 
@@ -45,7 +45,7 @@ struct vxc_mailbox *vxc_mailbox_keep(struct vxc_mailbox *m)
 void vxc_mailbox_release(struct vxc_mailbox *m)
 {
     if (m != NULL && atomic_fetch_sub(&m->owners, 1) == 1) {
-        (void)pthread_cond_destroy(&m->done); /* nobody has it any more */
+        (void)pthread_cond_destroy(&m->done); /* no references remain */
         (void)pthread_mutex_destroy(&m->direct);
         (void)pthread_mutex_destroy(&m->lock);
         vxc_free(m);
@@ -82,7 +82,7 @@ bool vxc_mailbox_post(struct vxc_mailbox *m, struct vxc_letter *letter)
     return posted;
 }
 
-/* Letters that are posted while others are opened wait for the next turn, so that a turn ends. */
+/* Messages posted during the dispatch wait for the next turn, so that a turn is bounded. */
 void vxc_mailbox_open(struct vxc_mailbox *m)
 {
     struct vxc_letter *list;
@@ -100,7 +100,7 @@ void vxc_mailbox_open(struct vxc_mailbox *m)
 
         (void)pthread_mutex_lock(&m->lock);
         list = letter->next;
-        letter->posted = false; /* from here on it may be posted again */
+        letter->posted = false; /* the message may now be posted again */
         (void)pthread_mutex_unlock(&m->lock);
         letter->open(letter);
     }
@@ -205,7 +205,7 @@ void vxc_mailbox_call(struct vxc_mailbox *m, void (*work)(void *data), void *dat
     (void)pthread_mutex_unlock(&m->direct);
 }
 
-/* ---- who drives ---- */
+/* ---- tracking the driver thread ---- */
 
 bool vxc_mailbox_begin_run(struct vxc_mailbox *m)
 {
@@ -226,7 +226,7 @@ void vxc_mailbox_drive(struct vxc_mailbox *m)
     (void)pthread_mutex_unlock(&m->lock);
 }
 
-/* What was posted until now still counts on a driver; what comes later is done by who asks. */
+/* Drains the queue first, because its senders wait for a driver. Later calls run inline. */
 void vxc_mailbox_end_run(struct vxc_mailbox *m)
 {
     for (bool running = true; running;) {

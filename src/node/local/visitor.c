@@ -21,7 +21,7 @@ int vxc_visitor_authenticate(struct vxc_node *node, const struct vxc_visitor *vi
     int number;
     int rv;
 
-    /* Without either, the connection would be one of this program, which may do everything. */
+    /* Without credentials, the connection would act as this program, with all permissions. */
     vxc_check(visitor->shown != NULL || visitor->token[0] != '\0');
     client = vxc_local_client_open(node, &who, NULL);
     if (client == NULL) {
@@ -51,7 +51,7 @@ void vxc_visitor_on_tls_reload(struct vxc_node *node, void *data, void (*on_relo
 enum { TEXT_SIZE = 256 }; /* bytes of a path or cause: more than the log shows */
 
 struct denial_letter {
-    struct vxc_letter letter; /* first */
+    struct vxc_letter letter; /* must be first */
     struct vxc_node *node;
     char user[VXC_USER_NAME_SIZE_MAX + 1]; /* "" = not authenticated */
     char address[VXC_CONNECTION_ADDRESS_SIZE];
@@ -76,7 +76,7 @@ void vxc_visitor_audit(struct vxc_node *node, const struct vxc_http_denial *deni
     struct denial_letter *d = vxc_calloc(1, sizeof *d);
 
     if (d == NULL) {
-        return; /* the request is refused all the same */
+        return; /* the request is still denied */
     }
     d->letter.open = open_denial;
     d->node = node;

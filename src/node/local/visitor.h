@@ -1,5 +1,6 @@
-/* Clients of another port of this process, which is the HTTP port of vxcd. The gateway
- * authenticates them as it does its own clients, and audits their denials. Any thread may call. */
+/* Authentication and auditing of visitors, which are the clients of vxcd's HTTP port. The gateway
+ * authenticates them like its own clients, and audits their denials. Any thread may call.
+ */
 #ifndef VXC_NODE_LOCAL_VISITOR_H
 #define VXC_NODE_LOCAL_VISITOR_H
 
@@ -9,8 +10,8 @@
 
 struct vxc_visitor {
     const char *address;                       /* "HOST:PORT" */
-    const struct vxc_certificate_shown *shown; /* NULL: it has no certificate */
-    const char *token;                         /* "": it has none */
+    const struct vxc_certificate_shown *shown; /* NULL = no certificate */
+    const char *token;                         /* "" = no token */
 };
 
 struct vxc_visitor_identity {
@@ -27,8 +28,8 @@ int vxc_visitor_authenticate(struct vxc_node *node, const struct vxc_visitor *vi
 /* Queues a denial for the audit log. Everything is copied. */
 void vxc_visitor_audit(struct vxc_node *node, const struct vxc_http_denial *denial);
 
-/* The driver calls on_reload (NULL: nothing) after the node has taken new TLS files. Only while no
- * other thread drives the node. */
+/* Sets a callback (NULL = none) that the driver thread invokes after the node reloads its TLS
+ * files. Call only while no other thread drives the node. */
 void vxc_visitor_on_tls_reload(struct vxc_node *node, void *data, void (*on_reload)(void *data));
 
 #endif

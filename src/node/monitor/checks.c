@@ -32,7 +32,7 @@ const struct check vxc_checks[] = {
 
 static_assert(sizeof vxc_checks / sizeof vxc_checks[0] <= 32, "`excluded` has a bit for each");
 
-/* ---- the answer of /readyz ---- */
+/* ---- the /readyz response ---- */
 
 static void put_check(struct vxc_buffer *out, enum vxc_readiness_format format, bool is_first,
                       const char *name, const char *why)

@@ -10,7 +10,7 @@ enum { CHECK_WHY_SIZE = VXC_CAUSE_SIZE };
 struct check {
     const char *name;
     const char *help;
-    bool is_of_readiness; /* it has readiness rules */
+    bool is_of_readiness;
 };
 
 extern const struct check vxc_checks[]; /* ends with name NULL */
@@ -20,14 +20,14 @@ struct check_selection {
     bool needs_sync;   /* caught_up also requires vxc_checks_in_sync() */
 };
 
-/* Appends the results of the checks. False: the node is not ready, and `first` is the reason of the
- * first check that failed. */
+/* Appends the results of the checks. Returns false if the node is not ready, with the first
+ * failure's reason in `first`. */
 bool vxc_checks_ready(struct vxc_slice status, enum vxc_readiness_format format,
                       struct check_selection selection, struct vxc_buffer *out,
                       char first[CHECK_WHY_SIZE]);
 
-/* Whether the node follows its primary so closely that another member can be stopped. If not, `why`
- * is what it waits for. */
+/* Whether the node follows its primary closely enough that another member can be stopped. If not,
+ * `why` has the reason. */
 bool vxc_checks_in_sync(const struct vxc_status *status, char why[CHECK_WHY_SIZE]);
 
 #endif

@@ -9,13 +9,13 @@
 #include <inttypes.h>
 #include <locale.h>
 
-/* ---- single numbers ---- */
+/* ---- scalar metrics ---- */
 
-/* Where it stands in the status: a member, or a member of a member. */
+/* A metric whose value is the status field `object`.`member`, or `member` if `object` is NULL. */
 struct metric {
     const char *name, *type, *help;
     const char *object, *member;
-    double unit; /* of the number, in that of the metric */
+    double unit; /* converts the status value to the metric's unit */
 };
 
 static const struct metric metrics[] = {
@@ -96,7 +96,7 @@ static const struct metric metrics[] = {
      1e-3},
 };
 
-/* Of a node that makes backups. */
+/* Only for a node with scheduled backups. */
 static const struct metric backups[] = {
     {"backup_last_timestamp_seconds", "gauge", "Unix time of the latest backup; 0 if none.",
      "backup", "last_unix_ms", 1e-3},
@@ -120,7 +120,7 @@ static void put_metrics(struct vxc_buffer *out, const struct metric *list, size_
     }
 }
 
-/* ---- families ---- */
+/* ---- labeled metrics ---- */
 
 static void put_node(struct vxc_buffer *out, const struct vxc_status *s)
 {
@@ -208,7 +208,7 @@ static void put_bounds(struct vxc_buffer *out, struct vxc_slice status)
     }
 }
 
-/* One counter for each member of the status object with this name. */
+/* One counter for each key of the status object `name`. */
 static void put_reasons(struct vxc_buffer *out, struct vxc_slice status, const char *name,
                         const char *help)
 {
@@ -223,7 +223,7 @@ static void put_reasons(struct vxc_buffer *out, struct vxc_slice status, const c
     }
 }
 
-/* ---- how long things took ---- */
+/* ---- latency histograms ---- */
 
 static void put_latency(struct vxc_buffer *out, struct vxc_slice latency, const char *member,
                         const char *name, const char *help)

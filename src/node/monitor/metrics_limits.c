@@ -1,4 +1,5 @@
-/* "limits": {RESOURCE: {"rejections_total": N, "fullest": {LABEL: {"limit": N, "used": N}, …}}, …}
+/* The JSON format:
+ *   "limits": {RESOURCE: {"rejections_total": N, "fullest": {LABEL: {"limit": N, "used": N}}}}
  */
 #include "node/monitor/metrics_limits.h"
 
@@ -12,7 +13,7 @@
 #include <string.h>
 
 enum {
-    LABEL_PLAIN_MAX = VXC_USER_NAME_SIZE_MAX, /* characters before a name is cut */
+    LABEL_PLAIN_MAX = VXC_USER_NAME_SIZE_MAX, /* longer names are truncated */
     LABEL_SIZE = LABEL_PLAIN_MAX + 32,
     ITEM_SIZE = LABEL_SIZE + 96, /* bytes of JSON per limit, at most */
 };
@@ -52,8 +53,8 @@ static void keep_if_fuller(void *data, const struct vxc_limit_view *view)
     }
 }
 
-/* Percent-encodes the name, so that it needs no escaping in JSON or in a label. A long one is cut
- * and ends with a hash, because two series must not have the same labels. */
+/* Percent-encodes the name, so that it needs no escaping in JSON or in a label. A long name is
+ * truncated and ends with a hash, because two series must not have the same labels. */
 static const char *label_of(struct vxc_slice name, char label[LABEL_SIZE])
 {
     size_t size = 0;

@@ -18,8 +18,8 @@ static void put(struct vxc_buffer *out, const char *name, const char *type, cons
                       help, name, type, name, value);
 }
 
-/* The word at this place of a file of /proc, counted from 0, behind the last `after` if there is
- * one. */
+/* Parses field `index` (from 0) of a /proc file, counting from the last `after` character if there
+ * is one. */
 static double read_word(const char *path, char after, int place)
 {
     FILE *file = fopen(path, "re");
@@ -29,7 +29,7 @@ static double read_word(const char *path, char after, int place)
 
     if (file != NULL) {
         size = fread(text, 1, sizeof text - 1, file);
-        (void)fclose(file); /* was only read */
+        (void)fclose(file); /* read-only */
     }
     text[size] = '\0';
     at = strrchr(text, after);
@@ -50,7 +50,7 @@ static void put_descriptors(struct vxc_buffer *out)
 {
     DIR *folder = opendir("/proc/self/fd");
     struct rlimit limit;
-    int count = -3; /* ".", "..", and the folder itself */
+    int count = -3; /* excludes ".", ".." and the directory's own descriptor */
 
     if (folder == NULL) {
         return;
@@ -58,14 +58,14 @@ static void put_descriptors(struct vxc_buffer *out)
     while (readdir(folder) != NULL) {
         count++;
     }
-    (void)closedir(folder); /* was only read */
+    (void)closedir(folder); /* read-only */
     put(out, "open_fds", "gauge", "Number of open file descriptors.", count);
     (void)getrlimit(RLIMIT_NOFILE, &limit); /* cannot fail for this limit */
     put(out, "max_fds", "gauge", "Maximum number of open file descriptors.",
         (double)limit.rlim_cur);
 }
 
-static double boot_s; /* since 1970 */
+static double boot_s; /* Unix time */
 
 /* Runs once: the two clocks are not read at the same instant and the wall clock can be set, but
  * alerts count every change of the start time as a restart. */
@@ -78,7 +78,7 @@ static void find_boot_time(void)
     boot_s = (double)(now.tv_sec - up.tv_sec) + (double)(now.tv_nsec - up.tv_nsec) * 1e-9;
 }
 
-/* In ticks since the machine was started. The name before it may hold anything, also blanks. */
+/* /proc has the start time in ticks since boot. The process name before it may contain spaces. */
 static void put_start(struct vxc_buffer *out)
 {
     enum { STARTED_BEHIND_NAME = 19 };

@@ -1,4 +1,4 @@
-/* The process, by the names that all programs have in Prometheus. */
+/* The standard Prometheus process_* metrics. */
 #ifndef VXC_NODE_MONITOR_METRICS_PROCESS_H
 #define VXC_NODE_MONITOR_METRICS_PROCESS_H
 

@@ -9,8 +9,8 @@
 
 #include <string.h>
 
-/* Bytes; more than the usual text. Reserved first, because the writers drop what they have no
- * memory for. */
+/* More bytes than the usual output, reserved in advance because the writers drop output if memory
+ * runs out. */
 enum { REPORT_RESERVE = 4 * 1024, METRICS_RESERVE = 64 * 1024 };
 
 static int reserve(struct vxc_buffer *out, size_t size, struct vxc_error *err)
@@ -18,7 +18,7 @@ static int reserve(struct vxc_buffer *out, size_t size, struct vxc_error *err)
     return vxc_buffer_reserve(out, size) == 0 ? 0 : vxc_error_set(err, VXC_ENOMEM, "out of memory");
 }
 
-/* Gives the buffer to the caller as a string. */
+/* Transfers the buffer to the caller as a string. */
 static int hand_over(struct vxc_buffer *out, char **text, struct vxc_error *err)
 {
     if (vxc_buffer_put_u8(out, '\0') != 0) {

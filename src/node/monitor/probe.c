@@ -6,11 +6,11 @@
 
 #include <stdio.h>
 
-/* Bytes; several times a usual status. Reserved first, because the writer drops what it has no
- * memory for. */
+/* Bytes for several times the usual status, reserved in advance because the writer drops output if
+ * memory runs out. */
 enum { STATUS_RESERVE = 32 * 1024 };
 
-/* On the driver, without the lock. */
+/* Runs on the driver thread, without the lock. */
 static void build(struct vxc_probe *p, struct vxc_buffer *status)
 {
     if (vxc_buffer_reserve(status, STATUS_RESERVE) == 0) {
@@ -33,7 +33,7 @@ static void answer(void *data)
     (void)pthread_mutex_unlock(&p->lock);
 }
 
-/* With the lock. */
+/* The caller holds the lock. */
 static void build_here(struct vxc_probe *p, struct vxc_buffer *status)
 {
     p->building = true;
@@ -44,7 +44,7 @@ static void build_here(struct vxc_probe *p, struct vxc_buffer *status)
     (void)pthread_cond_broadcast(&p->built);
 }
 
-/* With the lock. */
+/* The caller holds the lock. */
 static int ask_driver(struct vxc_probe *p, struct vxc_buffer *status, double *delay_s,
                       struct vxc_error *err)
 {
@@ -57,7 +57,8 @@ static int ask_driver(struct vxc_probe *p, struct vxc_buffer *status, double *de
     }
     if (rv == 0) {
         *delay_s = p->delay_s;
-        (void)vxc_buffer_append(status, p->status.data, p->status.size); /* or it stays empty */
+        /* stays empty on failure */
+        (void)vxc_buffer_append(status, p->status.data, p->status.size);
     }
     return rv;
 }

@@ -1,4 +1,4 @@
-/* The numbers of a node, gathered from all layers. */
+/* A node's statistics, collected from all layers. */
 #include "node/node_internal.h"
 
 #include <string.h>
@@ -28,7 +28,7 @@ static void of_replica(struct vxc_node *n, struct vxc_node_stats *s)
     s->admission_percent = (uint64_t)vxc_replica_admission_percent(n->replica);
 }
 
-/* Its state is being repaired: what is known is the log. */
+/* During a repair, only the log is available. */
 static void of_log(struct vxc_node *n, struct vxc_node_stats *s)
 {
     s->role = "repairing";

@@ -1,5 +1,4 @@
-/* The status of a node as one JSON object: who it is, where it stands, and how full everything is.
- */
+/* A node's status as one JSON object: identity, replication progress and resource usage. */
 #include "consensus/policy/retention.h"
 #include "fsm/expiry/expiry.h"
 #include "fsm/expiry/reclaim.h"
@@ -18,7 +17,7 @@
 #include "node/health/health.h"
 #include "tls/context.h"
 
-/* What the replica and the state contribute; a repairing node has neither. */
+/* Status from the replica and the state; a repairing node has neither. */
 struct replicated {
     struct vxc_replica_status replica;
     struct vxc_store_stats store;
@@ -28,7 +27,7 @@ struct replicated {
     uint64_t reclaimable_rows;
     const struct vxc_failover *last_failover;
     uint64_t epoch, lag_ms, retained_bytes, remote_retained_bytes;
-    enum vxc_admission write; /* what would become of an ordinary one */
+    enum vxc_admission write; /* the decision that an ordinary write would get */
     unsigned format;
     bool is_primary;
     uint32_t member_count;
@@ -62,7 +61,7 @@ static void gather(const struct vxc_node *n, struct replicated *r)
     r->is_primary = vxc_replica_is_primary(n->replica);
 }
 
-/* A JSON object under construction; keys and formats are ours, texts are escaped. */
+/* A JSON object under construction. Keys and formats are trusted; string values are escaped. */
 struct writer {
     struct vxc_buffer *out;
     bool first;
@@ -80,7 +79,8 @@ static void put(struct writer *w, const char *format, ...)
     size = vsnprintf(text, sizeof text, format, args);
     va_end(args);
     if (size > 0) {
-        (void)vxc_buffer_append(w->out, text, (size_t)size); /* out of memory shortens a status */
+        /* the status is truncated if memory runs out */
+        (void)vxc_buffer_append(w->out, text, (size_t)size);
     }
 }
 
@@ -142,7 +142,7 @@ static void bound(struct writer *w, const char *name, const char *unit, uint64_t
     close_object(w);
 }
 
-/* Until when the certificate is good, and who does not use it. */
+/* Certificate expiry, and connections that do not use TLS. */
 static void put_tls(struct writer *w, const struct vxc_node *n)
 {
     const char *last = "";
@@ -220,8 +220,8 @@ static void put_replica(struct writer *w, const struct vxc_node_stats *s)
     number(w, "admission_percent", s->admission_percent);
 }
 
-/* Silence is judged by the primary alone, whom every member answers; whoever this node has no
- * connection to is unreachable for it. */
+/* A member is unreachable if this node has no connection to it. Only the primary, to which every
+ * member responds, also counts silence. */
 static const char *role_of(const struct vxc_node *n, const struct vxc_replica_member *m,
                            uint64_t primary_id, bool we_are_primary)
 {
@@ -329,7 +329,7 @@ static void put_sites(struct writer *w, const struct vxc_node *n, const struct r
     put(w, "]");
 }
 
-/* The intended topology, and what the present voters lack of it. */
+/* The intended topology, and how many of its voters are missing. */
 static void put_topology(struct writer *w, const struct vxc_node *n, const struct replicated *r)
 {
     const struct vxc_intended *t = &r->intended;
@@ -365,7 +365,7 @@ static void put_topology(struct writer *w, const struct vxc_node *n, const struc
     close_object(w);
 }
 
-/* What of the disk has to be looked at. */
+/* Disk space and disk health. */
 static void put_disk(struct writer *w, const struct vxc_node *n)
 {
     const struct vxc_health *health = n->health;
@@ -375,7 +375,7 @@ static void put_disk(struct writer *w, const struct vxc_node *n)
     char trouble[128] = "";
 
     if (health == NULL) {
-        return; /* the node ends */
+        return; /* the node is shutting down */
     }
     vxc_log_stats(n->log, &log);
     vxc_health_describe(health, trouble, sizeof trouble);
@@ -411,7 +411,7 @@ static void put_decisions(struct writer *w, const char *name,
     close_object(w);
 }
 
-/* How far writes are from being refused. */
+/* Admission: whether writes are rejected, and the remaining headroom. */
 static void put_admission(struct writer *w, const struct replicated *r)
 {
     const struct vxc_replica_status *status = &r->replica;
@@ -438,8 +438,7 @@ static void put_checkpoint(struct writer *w, const struct vxc_replica_status *st
     put(w, "\"%016" PRIx64 "\"", status->checkpoint_digest);
 }
 
-/* Images between nodes: where the one ends that this node has for peers, how much of one has
- * come. */
+/* Snapshot transfers: the index of the snapshot offered to peers, and the progress of a fetch. */
 static void put_image(struct writer *w, const struct vxc_node *n)
 {
     uint64_t done;
@@ -546,7 +545,7 @@ static void latency(struct writer *w, const char *name, const struct vxc_latency
     close_object(w);
 }
 
-/* How long things took since the start, in steps; the last count is of what took longer. */
+/* Latency histograms since startup. The last count is the overflow bucket. */
 static void put_latencies(struct writer *w, const struct vxc_node *n, const struct replicated *r)
 {
     struct vxc_gateway_stats gateway;
@@ -601,7 +600,7 @@ static void put_fullest_limit(struct writer *w, const struct vxc_node *n)
     }
 }
 
-/* Whether the last backup and this member's log can give the state at any later point. */
+/* Whether the last backup plus this member's log allow point-in-time recovery. */
 static void put_recovery(struct writer *w, const struct vxc_node *n,
                          const struct vxc_backup_status *backup)
 {

@@ -1,5 +1,6 @@
-/* The functions of libc that src/portable implements. They get other symbols, which cannot conflict
- * with whatever this release of wasi-libc defines. Must precede their declarations. */
+/* Renames the libc functions that src/portable implements, so that they cannot conflict with any
+ * wasi-libc release. Must precede their declarations.
+ */
 #ifndef VXC_PORTABLE_OWN_FUNCTIONS_H
 #define VXC_PORTABLE_OWN_FUNCTIONS_H
 

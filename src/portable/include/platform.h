@@ -1,7 +1,8 @@
 /* Included before every file of the portable node: the parts of Linux that WASI's headers lack.
  *
- * A call that the product can do without is defined here to fail or to have no effect. Any other is
- * only declared, so the link fails if the node comes to need one that this directory lacks. */
+ * Nonessential calls are defined here to fail or do nothing. The others are only declared, so the
+ * link fails if the node needs one that this directory does not implement.
+ */
 #ifndef VXC_PORTABLE_PLATFORM_H
 #define VXC_PORTABLE_PLATFORM_H
 
@@ -38,11 +39,11 @@
 #define EXPANDED(text) QUOTED(text)
 #define VXC_VERSION    EXPANDED(VXC_VERSION_TEXT)
 
-/* bytes of LMDB's map, and so of the state file. The 2 GiB of address space also hold the heap, and
- * a copy of the state while it is verified. */
+/* Size of LMDB's map, which limits the state file. The 2 GiB address space also holds the heap, and
+ * a copy of the state during verification. */
 #define VXC_PORTABLE_MAP_BYTES (512ull * VXC_MIB)
 
-/* Without fallocate(), every byte of a segment is written and, at a restart, read. */
+/* Small segments: without fallocate(), every byte is written, and read at a restart. */
 #undef VXC_LOG_SEGMENT_SIZE
 #define VXC_LOG_SEGMENT_SIZE VXC_LOG_SEGMENT_SIZE_MIN
 
@@ -113,8 +114,9 @@ struct rusage {
 #define sync_file_range(...)       FAILS(__VA_ARGS__)
 #define uname(...)                 FAILS(__VA_ARGS__)
 #define waitpid(...)               FAILS(__VA_ARGS__)
-#define fopen(...)                 (FAILS(__VA_ARGS__), (FILE *)NULL) /* only in /proc and /sys */
-#define realpath(...)              (FAILS(__VA_ARGS__), (char *)NULL)
+/* used only for /proc and /sys */
+#define fopen(...)    (FAILS(__VA_ARGS__), (FILE *)NULL)
+#define realpath(...) (FAILS(__VA_ARGS__), (char *)NULL)
 
 /* ---- calls that have no effect and return 0 ---- */
 

@@ -52,7 +52,7 @@ struct uv_handle {
     uv_loop_t *loop;
     TAILQ_ENTRY(uv_handle) link;
     int fd;
-    bool active; /* started; of an async handle: signaled; of a socket: reading or listening */
+    bool active; /* started; async handle: signaled; socket: reading or listening */
     bool closing;
     uint64_t due_ms, repeat_ms;
     uv_write_t *write; /* in flight */
@@ -104,7 +104,7 @@ int uv_accept(uv_stream_t *listener, uv_stream_t *client);
 int uv_read_start(uv_stream_t *stream, void (*on_alloc)(uv_handle_t *, size_t, uv_buf_t *),
                   void (*on_read)(uv_stream_t *, ssize_t, const uv_buf_t *));
 int uv_read_stop(uv_stream_t *stream);
-/* Both take one buffer, and a stream has at most one write in flight. */
+/* A stream has at most one uv_write() in flight, with at most two buffers. */
 int uv_try_write(uv_stream_t *stream, const uv_buf_t *buffer, unsigned count);
 int uv_write(uv_write_t *request, uv_stream_t *stream, const uv_buf_t *buffer, unsigned count,
              void (*on_written)(uv_write_t *, int));
@@ -120,7 +120,7 @@ int uv_ip6_addr(const char *host, int port, struct sockaddr_in6 *address);
 #define uv_translate_sys_error(error) (-(error))
 #define uv_tcp_nodelay(...)           IGNORED(__VA_ARGS__) /* the host always sets it */
 #define uv_tcp_keepalive(...)         IGNORED(__VA_ARGS__) /* loopback loses no packets */
-/* For uv_loop.c: the selector has reported these events. */
+/* Called by uv_loop.c with the events that the selector has reported. */
 void uv_tcp_dispatch(uv_tcp_t *tcp, int events);
 
 /* ---- only for embedded nodes ---- */

@@ -1,23 +1,21 @@
-/* Opening LMDB's environment where the machine or a neighbour makes it difficult.
+/* Opens LMDB's environment, working around address space limits and process id collisions.
  *
- * Address space. LMDB maps the whole file, and for a writer all that it may grow to. Whoever only
- * reads maps no more than there is, so that a limit of address space (ulimit -v) is met by large
- * files alone.
+ * Address space. LMDB maps the whole file, and for a writer the maximum size. A reader maps little
+ * more than the current size, so that only large files hit an address space limit (ulimit -v).
  *
- * gVisor. When a system call reads from a map, as LMDB's copy makes write() do, gVisor first maps
+ * gVisor. When a system call reads from a map, as write() does in LMDB's copy, gVisor first maps
  * all of it into its own process, in pieces of 2 MiB. The host allows it 65,530 pieces by default,
  * or 128 GiB for the whole sandbox, and the call fails with EFAULT beyond that. A writer therefore
  * uses a smaller map there.
  *
- * Process ids. LMDB knows a reader by the process id that it had when it created the environment:
- * it locks the byte of that number in the lock file, and at its end it frees all slots with that
- * number. Two containers with one data directory have processes of the same id, most likely 1.
- * LMDB's tools fail then, so a writer uses an id that no process can have. Only the bundled LMDB
- * allows that; otherwise a writer only avoids 1. Readers keep their real id, by which an operator
- * finds them.
+ * Process ids. LMDB identifies a reader by the pid that created the environment: it locks the byte
+ * at that offset in the lock file, and on close frees all slots with that pid. Two containers that
+ * share a data directory can have the same pid, most likely 1. LMDB's tools then fail, so a writer
+ * uses an id that no process can have. Only the bundled LMDB allows that; otherwise a writer only
+ * avoids 1. Readers keep their real pid, so that an operator can find them.
  *
- * If a real id is taken, the environment is created, and closed, on behalf of a process that lives
- * for just that long and shares all memory and descriptors with this one.
+ * If a real pid is taken, a short-lived helper process creates the environment, and another closes
+ * it. Helpers share all memory and descriptors with this process.
  */
 #include "storage/state/lmdb/env.h"
 
@@ -48,21 +46,21 @@ enum { HAS_SETPID = false };
 
 enum {
     WRITER_ID_MIN = 1 << 22,        /* Linux's PID_MAX_LIMIT */
-    HELPER_STACK_SIZE = 256 * 1024, /* bytes: LMDB needs some hundred */
-    TRIES_MAX = 32,                 /* of process ids, and of a file that grows meanwhile */
+    HELPER_STACK_SIZE = 256 * 1024, /* bytes; ample for LMDB */
+    TRIES_MAX = 32,                 /* for pid collisions and concurrent file growth */
 };
 
-/* Below this the machine's address space is too small to write a state. */
+/* A writer fails if the address space has no map of this size. */
 #define MAP_SIZE_MIN (64ull * VXC_MIB)
-/* What a file may grow by between two looks at its size. */
+/* Allowance for file growth between stat() and mapping. */
 #define MAP_SIZE_SPARE (64ull * VXC_MIB)
 /* Under gVisor, unless the file needs more. Seven such maps fit in one sandbox. */
 #define MAP_SIZE_GVISOR (16ull * 1024 * VXC_MIB)
 
-/* ---- as another process ---- */
+/* ---- creating and closing under another pid ---- */
 
-/* Runs run(data) in a process with an id of its own that shares memory and descriptors; this thread
- * waits for it. Returns what it returned (0 … 127), or -1 with errno. */
+/* Runs run(data) in a helper process that shares memory and descriptors, and waits for it. Returns
+ * its result (0 to 127), or -1 with errno. */
 static int run_as_another(int (*run)(void *data), void *data)
 {
     char *stack = vxc_aligned_malloc(64, HELPER_STACK_SIZE);
@@ -77,7 +75,7 @@ static int run_as_another(int (*run)(void *data), void *data)
         return -1;
     }
     (void)sigfillset(&all);
-    (void)pthread_sigmask(SIG_SETMASK, &all, &before); /* no handler of ours runs in there */
+    (void)pthread_sigmask(SIG_SETMASK, &all, &before); /* no signal handler may run in the helper */
     pid = clone(run, stack + HELPER_STACK_SIZE, CLONE_VM | CLONE_VFORK | CLONE_FILES, data);
     errnum = errno;
     while (pid > 0 && waitpid(pid, &status, __WALL) < 0 && errno == EINTR) {
@@ -131,7 +129,7 @@ static int close_here(void *data)
     MDB_env *env = data;
 
     if (has_slots(env, getpid())) {
-        return 1; /* they would be freed with ours */
+        return 1; /* closing would also free the slots of another process */
     }
     mdb_env_close(env);
     return 0;
@@ -150,10 +148,10 @@ static bool close_env(MDB_env *env, int pid)
             return true;
         }
     }
-    return false; /* It stays open until this process ends: others see that it does not read. */
+    return false; /* Left open until exit, which is harmless because it is not reading. */
 }
 
-/* The lock file is the context of the environment. */
+/* Opens lock.mdb and stores it as the environment's user context. */
 static int claim_lock(MDB_env *env, const char *path, unsigned flags)
 {
     struct vxc_lmdb_lock *lock;
@@ -211,9 +209,9 @@ const char *vxc_lmdb_strerror(int rc)
     }
 }
 
-/* ---- open ---- */
+/* ---- opening ---- */
 
-/* How much a reader has to map; LMDB maps what there is if that is more. */
+/* Returns 0 on failure. LMDB enlarges a map that is smaller than the file. */
 static uint64_t size_to_read(const char *path)
 {
     char file[4200];
@@ -223,7 +221,7 @@ static uint64_t size_to_read(const char *path)
     return stat(file, &st) == 0 ? (uint64_t)st.st_size : 0;
 }
 
-/* All its releases report this build of Linux. A trial call would be more direct, but its failure
+/* All gVisor releases report this Linux build. A trial call would be more direct, but its failure
  * leaves gVisor unable to map anything, for any process, until the map is removed. */
 static bool is_gvisor(void)
 {
@@ -239,7 +237,7 @@ static uint64_t size_to_write(const char *path, uint64_t map_size)
                        : map_size;
 }
 
-enum { FOREIGN_LOCK = -1 }; /* no code of LMDB or of the system */
+enum { FOREIGN_LOCK = -1 }; /* not an LMDB code or errno value */
 
 uint64_t vxc_lmdb_last_txnid(MDB_env *env)
 {
@@ -270,17 +268,17 @@ static int check_lock_file(MDB_env *env, bool writes)
                                                                                   : 0;
 }
 
-/* Is this process known to LMDB by an id of its own? A first read locks the id's byte. */
+/* Claims `pid` in the lock file: the first read locks its byte. EAGAIN if it is taken. */
 static int take_id(MDB_env *env, pid_t pid, bool writes)
 {
     int rc;
 
     if (has_slots(env, pid)) {
-        return EAGAIN; /* left by a process that had the same id, or of one that has it elsewhere */
+        return EAGAIN; /* slots of a dead process, or one in another PID namespace */
     }
     vxc_lmdb_clear_dead_readers(env); /* they may fill the table */
     rc = check_lock_file(env, writes);
-    return rc == EACCES ? EAGAIN : rc; /* fcntl() may say either */
+    return rc == EACCES ? EAGAIN : rc; /* fcntl() may return either */
 }
 
 static int open_once(const char *path, unsigned flags, uint64_t map_size, int ids_taken,
@@ -292,8 +290,8 @@ static int open_once(const char *path, unsigned flags, uint64_t map_size, int id
     if (rc != 0) {
         return rc;
     }
-    (void)mdb_env_set_maxdbs(c.env, VXC_LMDB_DATABASES_MAX); /* fails only once open */
-    (void)mdb_env_set_mapsize(c.env, map_size);              /* the same */
+    (void)mdb_env_set_maxdbs(c.env, VXC_LMDB_DATABASES_MAX); /* fails only after opening */
+    (void)mdb_env_set_mapsize(c.env, map_size);              /* fails only after opening */
     rc = (flags & MDB_NOLOCK) != 0 ? 0 : claim_lock(c.env, path, flags);
     rc = rc != 0 ? rc : mdb_env_open(c.env, path, flags, 0600);
     rc = rc != 0 ? rc : take_id(c.env, c.pid, (flags & MDB_RDONLY) == 0);
@@ -306,14 +304,14 @@ static int open_once(const char *path, unsigned flags, uint64_t map_size, int id
     return 0;
 }
 
-/* Who has it open goes on with it and with the old file. */
+/* Only a writer unlinks lock.mdb. Processes that have it open keep using the old file. */
 static void forget_lock(const char *path, bool reads)
 {
     char file[4200];
 
     if (!reads) {
         (void)snprintf(file, sizeof file, "%s/lock.mdb", path);
-        (void)unlink(file); /* if it stays, the next try finds it again */
+        (void)unlink(file); /* on failure, the next attempt detects it again */
     }
 }
 
@@ -323,9 +321,9 @@ int vxc_lmdb_open(const char *path, unsigned flags, uint64_t map_size, MDB_env *
     int ids_taken = 0;
     int rc = EAGAIN;
 
-    errno = ENODATA; /* if the file is there, but empty */
+    errno = ENODATA; /* returned if the file exists but is empty */
     if (reads && size_to_read(path) == 0) {
-        return errno; /* before a lock file is created for nothing */
+        return errno; /* avoids creating a useless lock file */
     }
     map_size = size_to_write(path, map_size);
     for (int i = 0; i < TRIES_MAX; i++) {

@@ -9,12 +9,12 @@
 
 #include "storage/state/lmdb/lock.h"
 
-/* Opens it in the directory `path`, with a map of at most `map_size` bytes. *pid is the process id
- * under which it appears in the reader table. */
+/* Opens the environment in the directory `path`, with a map of at most `map_size` bytes. *pid is
+ * the process id under which it appears in the reader table. */
 int vxc_lmdb_open(const char *path, unsigned flags, uint64_t map_size, MDB_env **env, int *pid);
 void vxc_lmdb_close(MDB_env *env, int pid);
 
-/* NULL with MDB_NOLOCK. */
+/* Returns NULL if the environment was opened with MDB_NOLOCK. */
 const struct vxc_lmdb_lock *vxc_lmdb_lock_of(MDB_env *env);
 /* The latest commit in data.mdb. */
 uint64_t vxc_lmdb_last_txnid(MDB_env *env);

@@ -61,7 +61,8 @@ int vxc_lmdb_lock_holder(const struct vxc_lmdb_lock *lock, enum vxc_lmdb_mutex m
     return (int)(__atomic_load_n(&m->futex, __ATOMIC_RELAXED) & FUTEX_TID_MASK);
 }
 
-/* Counts steps rather than time, so that a suspension of this process is no timeout. */
+/* Sleeps one step, or returns false on timeout. Counts steps rather than time, so that suspending
+ * this process causes no timeout. */
 static bool keep_waiting(int *left_ms)
 {
     if (*left_ms <= 0) {
@@ -130,7 +131,7 @@ static bool is_compatible(const struct vxc_lmdb_lock *lock)
 }
 
 /* LMDB locks the first byte: exclusively to initialize the file, shared to use it. Locks belong to
- * the process, so its own calls succeed once we hold either. */
+ * the process, so LMDB's own calls succeed once we hold either. */
 static bool lock_first_byte(int fd, short type)
 {
     const struct flock lock = {.l_type = type, .l_whence = SEEK_SET, .l_len = 1};
@@ -159,7 +160,7 @@ static int claim(const struct vxc_lmdb_lock *lock, int wait_ms)
     return rc;
 }
 
-/* NULL with errno. */
+/* Returns NULL and sets errno on failure. */
 static struct vxc_lmdb_lock *map_file(const char *file)
 {
     struct vxc_lmdb_lock *lock = vxc_malloc(sizeof *lock);
@@ -182,9 +183,10 @@ static struct vxc_lmdb_lock *map_file(const char *file)
     return lock;
 }
 
-/* The file holds nothing durable, and the directory is the writer's. The other program keeps the
- * old file: the pages that it reads are no longer preserved, and its dump may fail. But two write
- * transactions at once would corrupt the state. EACCES means that a tool run by root created it. */
+/* The lock file holds nothing durable, and the writer owns the directory. Another program keeps the
+ * old file, so its pages are unprotected and its dump may fail. It must not be writing: two
+ * concurrent write transactions would corrupt the state. EACCES means that a tool run by root
+ * created the file. */
 static bool can_replace(const struct vxc_lmdb_lock *lock, int rc)
 {
     if (lock == NULL) {
@@ -217,8 +219,8 @@ int vxc_lmdb_lock_open(const char *path, bool read_only, struct vxc_lmdb_lock **
     return rc;
 }
 
-/* A lock of the open file description conflicts even with those of this process. Where the kernel
- * lacks such locks, a program that opens the state during our close may fail. */
+/* An open file description (OFD) lock conflicts even with this process's locks. On a kernel without
+ * OFD locks, a program that opens the state during our close may fail. */
 static void lock_description(int fd, short type)
 {
     const struct flock lock = {.l_type = type, .l_whence = SEEK_SET, .l_len = 1};
@@ -242,14 +244,14 @@ void vxc_lmdb_lock_close(struct vxc_lmdb_lock *lock)
         (void)munmap(lock->header, sizeof *lock->header);
     }
     if (lock->fd >= 0) {
-        lock_description(lock->fd, F_UNLCK); /* a forked child would keep it */
+        lock_description(lock->fd, F_UNLCK); /* a forked child would keep the lock */
         (void)close(lock->fd);               /* nothing was written through it */
     }
     vxc_free(lock);
 }
 
-/* A reader holds a lock on the byte of its process id in the lock file. The file itself is not
- * opened for that: closing it would let go of our own locks. */
+/* A reader locks the byte at the offset of its pid. This reads /proc/locks, because opening and
+ * closing the lock file would release our own locks. */
 int vxc_lmdb_lock_find_process(const char *path, int pid)
 {
     char file[PATH_MAX + sizeof "/lock.mdb"];
@@ -266,7 +268,7 @@ int vxc_lmdb_lock_find_process(const char *path, int pid)
         int holder;
 
         /* "3: POSIX  ADVISORY  WRITE 4711 08:02:131 17 17" */
-        /* NOLINTNEXTLINE(cert-err34-c): the kernel writes no number that does not fit */
+        /* NOLINTNEXTLINE(cert-err34-c): the kernel's numbers cannot overflow */
         if (sscanf(line, "%*d: POSIX %*s %*s %d %*x:%*x:%ju %ld", &holder, &inode, &byte) == 3 &&
             inode == st.st_ino && byte == pid) {
             found = holder;

@@ -1,17 +1,3 @@
-/* A full disk under the lock file.
- *
- * LMDB notes each read in the lock file, through a shared mapping. Where a file system writes
- * changes somewhere else (btrfs, ZFS, XFS after a copy by reference), also this needs room, and
- * without any the kernel answers with SIGBUS, which ends the process. Nothing has happened to the
- * page then, so the same instruction is tried again until there is room: newer kernels find some at
- * once, with others the thread stands still for as long as the disk is full to the last block.
- *
- * A node that is to end does not wait. Memory takes the place of the mapping: no process can begin
- * to read while there is no room to note it, and who reads already is in the copy.
- *
- * The handler is there only where a state lies on such a file system, minds only addresses of lock
- * files, and hands on all else to whom was there before.
- */
 #include "storage/state/lmdb/lock_guard.h"
 
 #include "storage/disk/disk.h"
@@ -30,19 +16,19 @@
 #include <time.h>
 
 enum {
-    LOCKS_MAX = 16,    /* states that are open at once in this process and guarded */
-    RETRY_US = 5000,   /* between two tries */
-    ROOM_TRIES = 2000, /* with room on the disk: then it is not that which is missing */
+    LOCKS_MAX = 16,    /* guarded states per process */
+    RETRY_US = 5000,   /* between attempts */
+    ROOM_TRIES = 2000, /* after this many, the fault has another cause */
 };
 
-#define ROOM_BYTES (64ull * VXC_MIB) /* free bytes with which a block can surely be had */
+#define ROOM_BYTES (64ull * VXC_MIB) /* free bytes that surely suffice for a block */
 
 static struct guarded {
-    _Atomic uintptr_t begin; /* 0 = a free place */
+    _Atomic uintptr_t begin; /* 0 = unused slot */
     _Atomic uintptr_t end;
-    _Atomic uintptr_t spare; /* memory of the same size; 0 = it has taken the mapping's place */
+    _Atomic uintptr_t spare; /* replacement memory for the mapping; 0 = already used */
     atomic_bool ending;
-    char path[1024]; /* of the folder */
+    char path[1024]; /* the state directory */
 } locks[LOCKS_MAX];
 
 static struct sigaction before;
@@ -50,11 +36,11 @@ static pthread_once_t handler_is_there = PTHREAD_ONCE_INIT;
 static atomic_bool guards;
 static _Thread_local unsigned tries_with_room;
 
-/* ---- in the handler: nothing but system calls ---- */
+/* ---- the signal handler: async-signal-safe ---- */
 
 static void *at(uintptr_t address)
 {
-    return (void *)address; /* NOLINT(performance-no-int-to-ptr): as the kernel tells it */
+    return (void *)address; /* NOLINT(performance-no-int-to-ptr): from the kernel */
 }
 
 static bool has_room(const struct guarded *lock)
@@ -65,7 +51,7 @@ static bool has_room(const struct guarded *lock)
            (uint64_t)fs.f_bavail * (uint64_t)fs.f_bsize >= ROOM_BYTES;
 }
 
-/* False: another thread is at it. */
+/* Returns false on failure, or if another thread has taken the replacement memory. */
 static bool replace_mapping(struct guarded *lock)
 {
     const uintptr_t begin = atomic_load(&lock->begin);
@@ -79,7 +65,7 @@ static bool replace_mapping(struct guarded *lock)
     return mremap(at(spare), size, size, MREMAP_MAYMOVE | MREMAP_FIXED, at(begin)) != MAP_FAILED;
 }
 
-/* False: the address is none of ours, or it is not room that is missing. */
+/* Returns false if the address is not in a guarded lock file, or the disk has long had space. */
 static bool wait_for_room(uintptr_t address)
 {
     const struct timespec pause = {.tv_nsec = RETRY_US * 1000};
@@ -107,13 +93,13 @@ static void on_bus_error(int number, siginfo_t *info, void *context)
         } else if (before.sa_handler != SIG_DFL && before.sa_handler != SIG_IGN) {
             before.sa_handler(number);
         } else {
-            (void)signal(number, SIG_DFL); /* the same instruction raises it again */
+            (void)signal(number, SIG_DFL); /* the retried instruction raises SIGBUS again */
         }
     }
     errno = errnum;
 }
 
-/* ---- who is guarded ---- */
+/* ---- registration ---- */
 
 static void install_handler(void)
 {
@@ -182,8 +168,8 @@ void vxc_store_unguard_lock(const char *path)
     }
 }
 
-/* Threads of the library let no signal in; a blocked SIGBUS ends the process whatever handler there
- * is. */
+/* The library's threads block all signals, and a blocked SIGBUS kills the process despite the
+ * handler. */
 void vxc_store_heed_guard(void)
 {
     static _Thread_local bool heeds;

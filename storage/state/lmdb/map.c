@@ -41,7 +41,8 @@ static bool find_map(const char *permissions, const char *name, uintptr_t addres
     return found;
 }
 
-/* By name, because the device and inode can differ from those of stat() (btrfs, overlayfs). */
+/* Searches by name, because the device and inode can differ from those of stat() (btrfs,
+ * overlayfs). */
 bool vxc_lmdb_find_lock_map(const char *path, struct vxc_lmdb_map *map)
 {
     char directory[PATH_MAX];
@@ -54,8 +55,8 @@ bool vxc_lmdb_find_lock_map(const char *path, struct vxc_lmdb_map *map)
     return find_map("rw-s", name, 0, map);
 }
 
-/* By address, because the process may have another map of the same file. A read transaction returns
- * pointers into LMDB's map. */
+/* Searches by address, because the process may have another map of the same file. A read
+ * transaction returns pointers into LMDB's map. */
 struct vxc_mapped_file vxc_lmdb_find_data_map(MDB_txn *txn, MDB_dbi dbi)
 {
     struct vxc_mapped_file file = {.fd = -1};

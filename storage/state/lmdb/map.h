@@ -1,4 +1,4 @@
-/* LMDB's memory maps, whose addresses only the kernel reports. */
+/* Locates LMDB's memory maps, whose addresses only the kernel reports. */
 #ifndef VXC_STORAGE_STATE_LMDB_MAP_H
 #define VXC_STORAGE_STATE_LMDB_MAP_H
 

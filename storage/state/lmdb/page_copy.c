@@ -8,9 +8,9 @@
 #include <string.h>
 
 enum {
-    DETAIL_BITS = 29,            /* hold a page number: 2 TiB, twice the largest map */
+    DETAIL_BITS = 29,            /* enough for a page number: 2 TiB, twice the largest map */
     RANK_PAGES = 16,             /* per entry of `ranks`; their notes fill a cache line */
-    PROGRESS_BYTES = 256 * 1024, /* are verified in about 150 us */
+    PROGRESS_BYTES = 256 * 1024, /* verified in about 150 us */
 };
 
 enum page_role {
@@ -18,8 +18,8 @@ enum page_role {
     ROLE_META,
     ROLE_BRANCH,     /* detail: its first child */
     ROLE_LEAF,       /* detail: see shorten_separator() */
-    ROLE_VALUE_HEAD, /* detail: the used bytes at its start */
-    ROLE_VALUE_REST, /* the same */
+    ROLE_VALUE_HEAD, /* detail: the number of used bytes */
+    ROLE_VALUE_REST, /* detail: the number of used bytes */
 };
 
 struct vxc_pages_note {
@@ -66,7 +66,7 @@ void vxc_pages_copy_begin_walk(struct vxc_pages_copy *copy)
     copy->page_count = copy->checksum = 0;
 }
 
-/* Covers the used bytes. The nodes of a branch or leaf must have been checked. */
+/* Hashes the page's used bytes. The nodes of a branch or leaf must have been checked. */
 static uint64_t page_checksum(const struct vxc_pages_copy *copy, uint64_t number,
                               const uint8_t *page)
 {
@@ -111,10 +111,9 @@ int vxc_pages_copy_note_value(struct vxc_pages_copy *copy, uint64_t first, const
     return rv;
 }
 
-/* A separator stays in its branch page when the row with that key is deleted. The first key of the
- * leaf behind it, cut after the first byte in which they differ, separates the same rows and is no
- * longer. Returns 256 times its size plus its last byte, or 0 if the separator is a prefix of the
- * key. */
+/* A separator stays in its branch page when the row with that key is deleted. The next leaf's first
+ * key, cut after the first differing byte, separates the same rows and is no longer. Returns that
+ * key's (size << 8 | last byte), or 0 if the separator is a prefix of `key`. */
 static uint64_t shorten_separator(struct vxc_slice separator, struct vxc_slice key)
 {
     for (size_t i = 0; i < separator.size && i < key.size; i++) {
@@ -167,7 +166,7 @@ uint64_t vxc_pages_copy_next(const struct vxc_pages_copy *copy, uint64_t first, 
     return end;
 }
 
-/* A page's number in the copy. Leaves VXC_PAGES_NONE as it is. */
+/* Returns a page's number in the copy. VXC_PAGES_NONE is unchanged. */
 static uint64_t renumber(const struct vxc_pages_copy *copy, uint64_t number)
 {
     uint64_t rank;

@@ -1,11 +1,12 @@
 /* A copy of one commit of an LMDB file, made page by page.
  *
- *     init → vxc_pages_walk() → vxc_pages_copy_page() for each copied page, in order → deinit
+ *     init, vxc_pages_walk(), vxc_pages_copy_page() for each copied page in order, deinit
  *
  * The copy is an LMDB file with the live pages in their original order, and no free pages. It has
  * no trace of deleted rows: every unused byte is zero, and every separator in a branch page is a
  * prefix of a live key. That needs facts from other pages, which the walk collects in 4 bytes per
- * page. */
+ * page.
+ */
 #ifndef VXC_STORAGE_STATE_LMDB_PAGE_COPY_H
 #define VXC_STORAGE_STATE_LMDB_PAGE_COPY_H
 
@@ -13,21 +14,21 @@
 
 struct vxc_pages_progress {
     void *data;
-    /* Called after about every 256 KiB that the walk has verified, with their total. A code other
-     * than 0 ends the walk. May be NULL. */
+    /* Called about every 256 KiB, with the total that the walk has verified. A nonzero result stops
+     * the walk. May be NULL. */
     int (*on_progress)(void *data, uint64_t bytes, struct vxc_error *err);
 };
 
 struct vxc_pages_copy {
     const char *path; /* borrowed; for messages */
     struct vxc_pages_meta meta;
-    uint64_t end_page; /* follows the last copied page of the source; set by the walk */
+    uint64_t end_page; /* one past the last copied source page; set by the walk */
     /* private */
     struct vxc_pages_progress progress;
-    struct vxc_pages_note *notes; /* for each page of the source */
+    struct vxc_pages_note *notes; /* one per source page */
     uint32_t *ranks;              /* for each group of notes, the copied pages before it */
-    uint64_t page_count;          /* of the copy */
-    uint64_t checksum;            /* of what the walk has read, less what has been copied */
+    uint64_t page_count;          /* pages in the copy */
+    uint64_t checksum;            /* sum over the pages walked, minus those copied */
 };
 
 /* VXC_ENOMEM, VXC_ETOOBIG, VXC_ECORRUPT. */
@@ -43,15 +44,15 @@ int vxc_pages_copy_page(struct vxc_pages_copy *copy, uint64_t number, const uint
 /* Accepts a copy that is all zeros. */
 void vxc_pages_copy_deinit(struct vxc_pages_copy *copy);
 
-/* For vxc_pages_walk(), which notes each live page once it has checked it. The notes fail only with
- * the code of the progress callback. */
+/* Hooks for vxc_pages_walk(), which notes each live page after checking it. They fail only if the
+ * progress callback does. */
 void vxc_pages_copy_begin_walk(struct vxc_pages_copy *copy);
 int vxc_pages_copy_note_branch(struct vxc_pages_copy *copy, uint64_t number, const uint8_t *page,
                                struct vxc_error *err);
 /* `separator` is the lower bound of the leaf's keys. */
 int vxc_pages_copy_note_leaf(struct vxc_pages_copy *copy, uint64_t number, const uint8_t *page,
                              struct vxc_slice separator, struct vxc_error *err);
-/* For all overflow pages of a value of `size` bytes. */
+/* Notes all overflow pages of a value of `size` bytes. */
 int vxc_pages_copy_note_value(struct vxc_pages_copy *copy, uint64_t first, const uint8_t *page,
                               uint32_t size, struct vxc_error *err);
 void vxc_pages_copy_end_walk(struct vxc_pages_copy *copy);

@@ -9,9 +9,9 @@
 
 /* LMDB 0.9, 64-bit, little-endian:
  *   page   number u64, pad u16, flags u16, lower u16, upper u16 (or u32 pages of an overflow run)
- *   meta   page head, magic u32, version u32, address u64, map size u64, tree free, tree main,
+ *   meta   page header, magic u32, version u32, address u64, map size u64, free tree, main tree,
  *          last page u64, transaction id u64
- *   tree   pad u32 (page size in tree free), flags u16, depth u16, branch u64, leaf u64,
+ *   tree   pad u32 (page size in the free tree), flags u16, depth u16, branch u64, leaf u64,
  *          overflow u64, entries u64, root u64
  *   node   low u16, high u16, flags u16, key size u16, key, value
  */
@@ -35,7 +35,7 @@ enum {
     NODE_BIG = 0x01,
     NODE_TREE = 0x02,
     TREE_INTEGER_KEYS = 0x08,
-    ENV_NO_SUBDIR = 0x4000, /* stored with the flags of tree free by the tools' option -n */
+    ENV_NO_SUBDIR = 0x4000, /* the -n option of LMDB's tools sets it in the free tree's flags */
     DEPTH_MAX = 32,         /* LMDB's own limit of a cursor's stack */
     PAGE_SIZE_MIN = 512,
     PAGE_SIZE_MAX = 65536
@@ -66,7 +66,8 @@ static inline void write_tree(const struct vxc_pages_tree *tree, uint8_t *p)
     vxc_store_u64(p + TREE_ROOT_AT, tree->root);
 }
 
-/* Only free pages may be missing, and each takes 8 bytes of the free list. */
+/* The file may be shorter than last_page, but only by free pages, each of which takes 8 bytes of
+ * the free list. */
 static inline int check_file_size(const char *path, const struct vxc_pages_meta *meta,
                                   struct vxc_error *err)
 {
@@ -99,13 +100,13 @@ static inline uint64_t node_child(const uint8_t *node)
     return vxc_load_u32(node) | (uint64_t)vxc_load_u16(node + 4) << 32;
 }
 
-/* Bytes of a leaf node's value that lie in the leaf itself. */
+/* Bytes of a node's value that are stored in the leaf itself. */
 static inline uint64_t node_value_size_here(const uint8_t *node)
 {
     return (vxc_load_u16(node + 4) & NODE_BIG) != 0 ? 8 : vxc_load_u32(node);
 }
 
-/* Checks the bounds of all nodes of a branch or leaf page. Returns the fault, or NULL. */
+/* Checks the bounds of all nodes of a branch or leaf page. Returns an error text, or NULL. */
 static inline const char *check_nodes(const uint8_t *page, uint64_t page_size, bool leaf,
                                       unsigned count_min)
 {

@@ -15,7 +15,7 @@
 
 enum { META_TRIES_MAX = 1000 }; /* reads of the meta pages of a file that is being written */
 
-/* A count, that many page numbers, and possibly unused space. */
+/* A record holds a count, that many page numbers, and possibly unused space. */
 bool vxc_pages_list_decode(struct vxc_slice record, struct vxc_pages_list *list)
 {
     if (record.size < 8 || record.size % 8 != 0 || vxc_load_u64(record.data) >= record.size / 8) {
@@ -76,8 +76,7 @@ static int read_at(int fd, uint64_t at, uint8_t *out, size_t size, const char *p
     return 0;
 }
 
-/* The page size stands in the first meta page, or, if that is damaged, is what check_meta misses.
- */
+/* Reads the page size from the first meta page. check_meta() detects a plausible but wrong one. */
 static int read_page_size(const uint8_t *page, const char *path, uint64_t *page_size,
                           struct vxc_error *err)
 {
@@ -150,7 +149,7 @@ int vxc_pages_read_meta(int fd, const char *path, struct vxc_pages_meta *meta,
     txnids[0] = vxc_load_u64(pages[0] + META_TXNID_AT);
     txnids[1] = vxc_load_u64(pages[1] + META_TXNID_AT);
     newer = txnids[1] > txnids[0];
-    if (txnids[newer] - txnids[!newer] > 1) { /* LMDB writes them in turn */
+    if (txnids[newer] - txnids[!newer] > 1) { /* commits alternate between the two */
         return vxc_error_set(err, VXC_ECORRUPT,
                              "%s: offset %" PRIu64
                              ": the meta pages have nonconsecutive transaction ids %" PRIu64
@@ -185,9 +184,9 @@ struct tree_walk {
     enum tree_kind kind;
     struct vxc_pages_tree tree;
     struct vxc_slice name;
-    uint64_t from;    /* the page that describes it */
+    uint64_t from;    /* the page that holds the tree's descriptor */
     bool swept;       /* its rows are visited in file order */
-    uint64_t entries; /* met so far */
+    uint64_t entries; /* counted so far */
 };
 
 struct walk {
@@ -221,7 +220,7 @@ static int damaged(struct walk *w, uint64_t page, const char *what)
                          w->path, page * w->meta->page_size, page, what);
 }
 
-/* Marks `count` pages as seen; each may be seen once. `from` is the page that points there. */
+/* Marks `count` pages as seen, which may happen only once. `from` is the referring page. */
 static int mark_pages(struct walk *w, uint64_t first, uint64_t count, uint64_t from)
 {
     if (first < META_PAGES || first > w->meta->last_page ||
@@ -250,8 +249,8 @@ static uint64_t number_of(const struct walk *w, const uint8_t *page)
     return (uint64_t)(page - w->file.map) / w->meta->page_size;
 }
 
-/* For pages outside a sweep. Each that stays cached splits a later request in two, which a copy
- * would pay for in both of its passes. */
+/* Reads pages outside a sweep. A copy drops them after use, because each cached page would split a
+ * later request in both of its passes. */
 static void read_pages(struct walk *w, uint64_t first, uint64_t count)
 {
     const size_t size = (size_t)(count * w->meta->page_size);
@@ -321,7 +320,7 @@ static int compare_keys(const struct tree_walk *t, struct vxc_slice a, struct vx
     return vxc_slice_compare(a, b);
 }
 
-/* ---- notes: keys are copied, because their page may be evicted before the visit ---- */
+/* ---- sweep notes: keys are copied, because their page may be evicted before the visit ---- */
 
 enum { NOTE_HEAD_SIZE = 3 }; /* index of the tree u8, key size u16 */
 
@@ -384,7 +383,7 @@ static int visit_free(struct walk *w, struct vxc_slice key, struct vxc_slice val
     return 0;
 }
 
-/* A record of the main tree: the name of a database and its tree. */
+/* Visits a record of the main tree: a database's name and tree descriptor. */
 static int visit_database(struct walk *w, const uint8_t *node, struct vxc_slice key,
                           struct vxc_slice value, uint64_t number)
 {
@@ -443,7 +442,7 @@ static int on_overflow(void *data, uint64_t first, const uint8_t *note)
     return visit_overflow(w, &w->trees[note[0]], key, first, vxc_load_u32(key.data + key.size));
 }
 
-/* Visits a row whose value is outside the leaf `number`, now or later. */
+/* Visits a row of leaf `number` whose value is in overflow pages, or queues it for a sweep. */
 static int reach_overflow(struct walk *w, const struct tree_walk *t, const uint8_t *node,
                           uint64_t number)
 {
@@ -495,7 +494,7 @@ static int visit_leaf_node(struct walk *w, const struct tree_walk *t, const uint
 
 /* ---- leaves ---- */
 
-/* Neighbors share a bound, so this also proves the order of keys across leaves. */
+/* Adjacent leaves share a bound, so this also verifies the key order across leaves. */
 static int visit_leaf(struct walk *w, struct tree_walk *t, uint64_t number, struct bounds bounds)
 {
     struct vxc_slice previous = {0};
@@ -537,7 +536,8 @@ static int on_leaf(void *data, uint64_t number, const uint8_t *note)
                       (struct bounds){lower, noted_key(lower.data + lower.size)});
 }
 
-/* Visits a leaf, now or later. Its lower bound is usually the last note of the leaf before it. */
+/* Visits a leaf, or queues it for a sweep. Its lower bound is usually the previous leaf's last
+ * note. */
 static int reach_leaf(struct walk *w, struct tree_walk *t, uint64_t number, struct bounds bounds)
 {
     struct vxc_sweep *leaves = &w->leaves;
@@ -559,7 +559,7 @@ static int reach_leaf(struct walk *w, struct tree_walk *t, uint64_t number, stru
 
 /* ---- trees ---- */
 
-/* Depth first with an explicit stack of branch pages; leaves lie at the tree's depth. */
+/* Depth-first walk with an explicit stack of branch pages. All leaves are at the tree's depth. */
 static int descend(struct walk *w, struct tree_walk *t)
 {
     struct level {
@@ -619,7 +619,7 @@ static int walk_all(struct walk *w)
     w->trees[1] = (struct tree_walk){.kind = KIND_MAIN, .tree = w->meta->main, .from = meta_page};
     w->tree_count = 2;
     rv = walk_tree(w, &w->trees[0]);
-    w->file.credit_bytes += w->marked * w->meta->page_size; /* free pages are gaps */
+    w->file.credit_bytes += w->marked * w->meta->page_size; /* free pages may be read as gaps */
     for (size_t i = 1; rv == 0 && i < w->tree_count; i++) {
         rv = walk_tree(w, &w->trees[i]);
     }

@@ -1,12 +1,11 @@
-/* The pages of an LMDB 0.9 file, read without LMDB, which trusts what it reads and dies of it.
+/* Verifies the pages of an LMDB 0.9 file without LMDB, which can crash on a corrupt one.
  *
- * vxc_pages_read_meta() judges the two meta pages; vxc_pages_walk() follows both trees from the
+ * vxc_pages_read_meta() checks the two meta pages. vxc_pages_walk() follows both trees from the
  * newer one and checks everything that LMDB relies on: page numbers, types and depths, node bounds,
- * key order, entry counts, and that every page is used at most once or free, never both. Branch
- * pages are read in key order, and leaves and large values in file order. The file is read through
- * a mapping, so a disk error raises a signal: prefer a child process (verify_child.c). The
- * format is that of liblmdb 0.9 on a 64-bit little-endian machine; docs/reference/format.md says
- * where its fields are.
+ * key order, entry counts, and that every page is either used once or free. Branch pages are read
+ * in key order, and leaves and large values in file order. The file is read through a mapping, so a
+ * disk error raises a signal: prefer a child process (verify_child.c). The format is that of a
+ * 64-bit little-endian machine (docs/reference/format.md).
  */
 #ifndef VXC_STORAGE_STATE_LMDB_PAGES_H
 #define VXC_STORAGE_STATE_LMDB_PAGES_H
@@ -20,7 +19,7 @@
 
 enum { VXC_PAGES_META_COUNT = 2 }; /* at the start of the file; commits alternate between them */
 
-/* One B+tree as its parent describes it. */
+/* The descriptor of a B+tree. */
 struct vxc_pages_tree {
     uint16_t flags;
     uint16_t depth;
@@ -35,7 +34,7 @@ struct vxc_pages_meta {
     uint64_t file_size; /* bytes */
     uint64_t page_size; /* bytes */
     uint64_t map_size;  /* bytes */
-    uint64_t last_page; /* greatest page number ever given out */
+    uint64_t last_page; /* highest page number ever allocated */
     uint64_t txnid;
     struct vxc_pages_tree free; /* freed pages by transaction */
     struct vxc_pages_tree main; /* named databases */
@@ -55,20 +54,20 @@ static inline uint64_t vxc_pages_list_at(const struct vxc_pages_list *list, uint
     return vxc_load_u64(list->numbers + 8 * index);
 }
 
-/* The consecutive pages that a value of `size` bytes needs outside of a leaf. */
+/* The number of overflow pages that a value of `size` bytes needs. */
 uint64_t vxc_pages_for_value(uint64_t page_size, uint64_t size);
 
-/* Reads and checks the meta pages of `fd` (path is for messages). VXC_ECORRUPT with the offset,
- * VXC_EFOREIGN for a file that is no LMDB file at all, VXC_EVERSION, VXC_EIO. */
+/* Reads and checks the meta pages of `fd` (`path` is for messages). VXC_ECORRUPT with the offset,
+ * VXC_EFOREIGN if it is not an LMDB file, VXC_EVERSION, VXC_EIO. */
 int vxc_pages_read_meta(int fd, const char *path, struct vxc_pages_meta *meta,
                         struct vxc_error *err);
 
-/* True when every page that was ever given out lies within the file. A file may rightly end early,
- * when its last pages were given out and taken back in one transaction: only a walk can tell. */
+/* Whether the file contains every page ever allocated. A valid file can be shorter if one
+ * transaction allocated and freed its last pages; only a walk can verify that. */
 bool vxc_pages_complete(const struct vxc_pages_meta *meta);
 
-/* Called for each row; a code other than 0 ends the walk and is prefixed with the page's offset.
- * The name of a database stays at its address during the walk. */
+/* Called for each row. A nonzero result stops the walk, and the error is prefixed with the page's
+ * offset. A database's name keeps its address during the walk. */
 typedef int (*vxc_pages_row_cb)(void *data, struct vxc_slice database, struct vxc_slice key,
                                 struct vxc_slice value, struct vxc_error *err);
 
@@ -78,7 +77,7 @@ struct vxc_pages_visitor {
     void *data;
     vxc_pages_row_cb on_row;
     /* Whether the rows of a database must arrive in key order, and before those of databases with
-     * greater names. That is slow for a large one. NULL = none must. */
+     * greater names. That is slow for a large database. NULL = never. */
     bool (*needs_order)(void *data, struct vxc_slice database);
     struct vxc_pages_copy *copy; /* prepared by the walk; may be NULL */
 };

@@ -5,7 +5,7 @@
 
 #include "base/check.h"
 
-/* bytes; LMDB counts a put twice, so this exceeds its limit even with pages of 32 KiB */
+/* In bytes. LMDB counts a put twice, so this exceeds its limit even with 32 KiB pages. */
 enum { OVERSIZED_PUT = INT32_MAX };
 
 /* LMDB spills first, and then rejects a put that would replace the record of a named database. */

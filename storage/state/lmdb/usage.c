@@ -50,7 +50,7 @@ uint64_t vxc_lmdb_meta_offset(MDB_txn *txn)
 
 /* ---- the free list ---- */
 
-/* A set without bits only counts. */
+/* If `bits` is NULL, only counts the pages. */
 static int add_record(void *data, const struct vxc_pages_list *list)
 {
     struct vxc_lmdb_free_set *set = data;
@@ -139,7 +139,7 @@ int vxc_lmdb_visit_free(MDB_txn *txn, uint64_t first_txnid, struct vxc_lmdb_run_
     return walk(txn, first_txnid, UINT64_MAX, visit_record, &visitor);
 }
 
-/* The first page from `page` on that is free, or that is not; set->pages if there is none. */
+/* Returns the first page from `page` on whose state matches `is_free`, or set->pages. */
 static uint64_t find_page(const struct vxc_lmdb_free_set *set, uint64_t page, bool is_free)
 {
     for (; page < set->pages; page += WORD_BITS - page % WORD_BITS) {

@@ -12,9 +12,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Bytes; that of the kernel on which the file was created, at most 32 KiB. */
+/* In bytes: the page size of the kernel that created the file, at most 32 KiB. */
 uint64_t vxc_lmdb_page_size(MDB_env *env);
-/* The pages up to the last one that was ever used. */
+/* The number of pages up to the last one that was ever used. */
 uint64_t vxc_lmdb_file_pages(MDB_env *env);
 uint64_t vxc_lmdb_database_bytes(const MDB_stat *stat);
 /* What a compacted copy needs in addition to the named databases. */
@@ -26,7 +26,7 @@ uint64_t vxc_lmdb_meta_offset(MDB_txn *txn);
 
 struct vxc_lmdb_free_set {
     uint64_t count; /* free pages */
-    uint64_t pages; /* of the file */
+    uint64_t pages; /* pages in the file */
     uint64_t *bits; /* one per page of the file; owned */
 };
 
@@ -41,7 +41,8 @@ struct vxc_lmdb_run_visitor {
 
 /* Counts the pages in the records from `first_txnid` on. */
 int vxc_lmdb_count_free(MDB_txn *txn, uint64_t first_txnid, uint64_t *count);
-/* Visits those pages. The runs are not checked against the size of the file. */
+/* Visits the runs of pages in the records from `first_txnid` on. They are not checked against the
+ * file size. */
 int vxc_lmdb_visit_free(MDB_txn *txn, uint64_t first_txnid, struct vxc_lmdb_run_visitor visitor);
 
 /* Merges the records up to and including `final_txnid`. */

@@ -1,5 +1,6 @@
-/* The LMDB releases for which this directory is correct. The build has the same bounds, but a
- * shared library can be replaced afterwards. */
+/* Checks at run time that the LMDB release is supported. The build checks the same range, but a
+ * shared library can be replaced afterward.
+ */
 #include "storage/state/store/store.h"
 
 #include <lmdb.h>
@@ -13,7 +14,7 @@ unsigned vxc_store_lmdb_version(void)
 {
     int major, minor, patch;
 
-    (void)mdb_version(&major, &minor, &patch); /* the text has a date as well */
+    (void)mdb_version(&major, &minor, &patch); /* returns the version text */
     return (unsigned)(major * 10000 + minor * 100 + patch);
 }
 

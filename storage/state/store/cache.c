@@ -6,9 +6,10 @@
  * the working set. Reads through the descriptor do count, so the loop thread then repeats its reads
  * that way.
  *
- * A commit writes each changed page to a new place. The kernel would keep the old page, which was
- * in use, and evict the new one, above all if that overwrites a page that has long been cached. So
- * the free pages of a larger file are dropped. They accumulate during a snapshot. */
+ * A commit writes each changed page to a new position. The kernel would keep the old page, which
+ * was in use, and evict the new one, especially if that overwrites a page that has long been
+ * cached. So the free pages of a larger file are dropped. They accumulate during a snapshot.
+ */
 #include "storage/state/store/internal.h"
 
 #include "base/check.h"
@@ -76,7 +77,7 @@ static void drop_run(void *data, struct vxc_lmdb_run run)
     vxc_page_cache_drop(store->file, run.first * store->page_size, run.count * store->page_size);
 }
 
-/* A commit must not wait for a process that was stopped with the reader mutex. */
+/* Skipped while the reader mutex is held: a commit must not wait for a suspended process. */
 void vxc_store_drop_freed(struct vxc_store *store)
 {
     MDB_txn *txn;
@@ -92,7 +93,7 @@ void vxc_store_drop_freed(struct vxc_store *store)
     }
 }
 
-/* A scan reads several rows of a page in turn, which is one use. */
+/* Consecutive reads of one page, as in a scan, count as one use. */
 void vxc_store_mark_used(struct vxc_store *store, MDB_val value)
 {
     uint64_t at = (uintptr_t)value.mv_data - (uintptr_t)store->file.map;

@@ -1,3 +1,6 @@
+/* Writes one commit to LMDB: the changed rows, the digests and the meta rows. Also reclaims the
+ * rows of cleared objects.
+ */
 #include "storage/state/store/internal.h"
 
 #include <errno.h>
@@ -5,28 +8,28 @@
 
 #include "base/check.h"
 
-enum { ROW_OVERHEAD_BYTES = 16 }; /* that a row adds to its page beyond key and value, at most */
+enum { ROW_OVERHEAD_BYTES = 16 }; /* the most that a row needs beyond key and value */
 
 enum {
     RECLAIM_AHEAD_PAGES = 256, /* few enough to stay cached until they are deleted */
-    RECLAIM_AHEAD_VALUE_BYTES_MAX = 32 * 1024, /* for a larger one, a page fault is cheaper */
+    RECLAIM_AHEAD_VALUE_BYTES_MAX = 32 * 1024, /* for a larger value, a page fault is cheaper */
 };
 
-/* One LMDB transaction under way. The cursor walks the databases in the order of the sorted
- * changes, so that every leaf page is visited once. */
+/* An LMDB write transaction in progress. The cursor follows the sorted changes, so that each leaf
+ * page is visited once. */
 struct commit {
     struct vxc_store *store;
     const struct vxc_store_changes *changes;
     MDB_txn *txn;
-    MDB_cursor *cursor; /* of the database being written */
+    MDB_cursor *cursor; /* in the database being written */
     enum vxc_database db;
     struct vxc_row_key last; /* greatest key of the database before this commit */
-    bool appending;          /* this change and all that follow lie behind `last` */
+    bool appending;          /* this change and all later ones sort after `last` */
     struct vxc_store_sums sums;
     bool garbage_left;
-    uint64_t pages;         /* written, at the most */
-    uint64_t pages_spilled; /* of them, before the last spill */
-    uint64_t added_bytes;   /* in pages that were counted before; less than a page */
+    uint64_t pages;         /* upper bound on the pages written */
+    uint64_t pages_spilled; /* value of `pages` at the last spill */
+    uint64_t added_bytes;   /* growth not yet counted in `pages`; less than a page */
 };
 
 struct header {
@@ -38,8 +41,7 @@ struct header {
 
 static MDB_val to_val(struct vxc_slice s)
 {
-    return (MDB_val){s.size,
-                     (void *)(uintptr_t)s.data}; /* LMDB takes keys as void * but reads only */
+    return (MDB_val){s.size, (void *)(uintptr_t)s.data}; /* LMDB does not modify keys */
 }
 
 static uint64_t checksum_of(MDB_val value)
@@ -60,7 +62,7 @@ static struct vxc_store_change change_at(const struct commit *c, size_t at,
 
 /* ---- rows ---- */
 
-/* The stored row under the cursor. MDB_NOTFOUND without a search while appending. */
+/* Moves the cursor to the stored row. While appending, returns MDB_NOTFOUND without a search. */
 static int find_old(struct commit *c, struct vxc_slice key, MDB_val *old)
 {
     MDB_val k = to_val(key);
@@ -90,7 +92,7 @@ static int spill_if_due(struct commit *c)
     return vxc_store_spill(c->store, c->txn, pages);
 }
 
-/* Writes checksum and body straight into the page; *value is where it lies until the next write. */
+/* Writes checksum and body directly into the page. *value points there until the next write. */
 static int put_row(struct commit *c, const struct vxc_store_change *change, unsigned flags,
                    uint8_t **value)
 {
@@ -118,7 +120,7 @@ static bool stayed_in_page(const struct commit *c, const void *old, const void *
     return (from < to ? to - from : from - to) < c->store->page_size;
 }
 
-/* Rows that copy no page still split pages, which leaves them half full at worst. */
+/* A put that copies no page can still split one, which leaves pages half full at worst. */
 static void count_put(struct commit *c, const struct vxc_store_change *change, bool copied)
 {
     const uint64_t size = VXC_ROW_CHECKSUM_SIZE + change->value.size;
@@ -132,7 +134,7 @@ static void count_put(struct commit *c, const struct vxc_store_change *change, b
     }
 }
 
-/* Puts or deletes one row and moves *sum from its old checksum to the new one. */
+/* Puts or deletes one row, and replaces its old checksum in *sum with the new one. */
 static int commit_row(struct commit *c, const struct vxc_store_change *change, uint64_t *sum)
 {
     MDB_val old = {0, NULL};
@@ -152,7 +154,7 @@ static int commit_row(struct commit *c, const struct vxc_store_change *change, u
     } else if (rc != MDB_NOTFOUND) {
         return rc;
     } else if (change->deleted) {
-        return 0; /* born and deleted since the last commit */
+        return 0; /* created and deleted since the last commit */
     }
     rc = put_row(c, change, c->appending ? MDB_APPEND : 0, &value);
     if (rc == 0) {
@@ -276,8 +278,8 @@ static bool belongs_to(const struct vxc_store_change *change, const struct vxc_s
            memcmp(change->key.data, header->key.data, VXC_ROW_OBJECT_ID_SIZE) == 0;
 }
 
-/* Writes the elements of the header's generation from position `at` on; *end is behind the object.
- */
+/* Writes the elements of the header's generation, starting at change `at`. *end is the position
+ * after the object's changes. */
 static int commit_elements(struct commit *c, const struct vxc_store_change *header, size_t at,
                            uint64_t *digest, size_t *end)
 {
@@ -292,7 +294,7 @@ static int commit_elements(struct commit *c, const struct vxc_store_change *head
         vxc_check(element.key.size >= VXC_ROW_ELEMENT_KEY_MIN);
         if (header->deleted || vxc_load_be64(element.key.data + VXC_ROW_OBJECT_ID_SIZE) !=
                                    vxc_load_u64(header->value.data)) {
-            continue; /* of a generation that is gone: never written, or garbage by now */
+            continue; /* an old generation: never written, or already garbage */
         }
         rc = commit_row(c, &element, digest);
         if (rc != 0) {
@@ -303,8 +305,8 @@ static int commit_elements(struct commit *c, const struct vxc_store_change *head
     return 0;
 }
 
-/* One object: its header, which sorts first, and its elements. The header is written last, when the
- * digest is known; a new one also first, to keep appending in key order. */
+/* Writes an object's header, which sorts first, and its elements. The header is written last, when
+ * the digest is known. A new header is also written first, to keep appending in key order. */
 static int commit_object(struct commit *c, const struct vxc_store_change *change, size_t at,
                          size_t *end)
 {
@@ -313,7 +315,7 @@ static int commit_object(struct commit *c, const struct vxc_store_change *change
     uint64_t digest;
     int rc;
 
-    vxc_check(vxc_row_is_header(change->db, change->key)); /* an element came without its header */
+    vxc_check(vxc_row_is_header(change->db, change->key)); /* the header precedes its elements */
     vxc_check(change->deleted || change->value.size >= VXC_ROW_HEADER_SIZE_MIN);
     rc = find_header(c, change->key, &old);
     if (rc != 0) {
@@ -349,8 +351,8 @@ static bool has_prefix(MDB_val key, struct vxc_slice prefix)
     return key.mv_size >= prefix.size && memcmp(key.mv_data, prefix.data, prefix.size) == 0;
 }
 
-/* Reads the pages of the next rows, and returns how many rows that were. The deleting cursor cannot
- * do so, because it sees only copies of pages. Freeing a value reads only its first page. */
+/* Reads the pages of the next rows, and returns the number of rows. The deleting cursor cannot do
+ * that, because it sees only copies of pages. Freeing a value reads only its first page. */
 static size_t prefetch_garbage(struct commit *c, MDB_dbi dbi, struct vxc_slice prefix,
                                size_t budget)
 {
@@ -377,7 +379,7 @@ static size_t prefetch_garbage(struct commit *c, MDB_dbi dbi, struct vxc_slice p
     return rows;
 }
 
-/* Deletes rows whose key begins with prefix, at most *budget; *emptied when none is left. */
+/* Deletes at most *budget rows whose key begins with `prefix`. Sets *emptied if none is left. */
 static int reclaim_prefix(struct commit *c, MDB_dbi dbi, struct vxc_slice prefix, size_t *budget,
                           bool *emptied)
 {
@@ -459,7 +461,7 @@ static int reclaim(struct commit *c)
     return rc == MDB_NOTFOUND ? 0 : rc;
 }
 
-/* ---- the whole ---- */
+/* ---- transactions ---- */
 
 static int enter_database(struct commit *c, enum vxc_database db)
 {
@@ -532,17 +534,16 @@ static int commit_rows(struct commit *c)
     return rc;
 }
 
-/* A short write is how a disk becomes full. LMDB reports it as EIO; errno tells it from a disk that
- * fails, and goes on doing so when there is room again a moment later. */
+/* LMDB reports a short write on a full disk as EIO. errno distinguishes that from a real I/O error,
+ * even if space has been freed since. */
 static int name_of_failure(int rc)
 {
     return rc == EIO && errno != EIO ? ENOSPC : rc;
 }
 
-/* LMDB gives its environment up, and with it the node, when the page that names the new state finds
- * no space. Where blocks that were shared are written elsewhere it may be the only one that needs
- * some. So a byte of the page is written over with itself first, while a failure costs nothing. Of
- * the two such pages it is the one that this commit replaces. */
+/* If writing the meta page runs out of space, LMDB marks the environment as failed, which stops the
+ * node. On a copy-on-write file system, that may be the only write that needs space. So one byte of
+ * the meta page that this commit replaces is rewritten first, while a failure is still harmless. */
 static int find_space_to_commit(const struct commit *c)
 {
     mdb_filehandle_t fd;
@@ -557,7 +558,8 @@ static int find_space_to_commit(const struct commit *c)
     return rc;
 }
 
-/* Ends the transaction; on success the writer's sums and index are those of the new state. */
+/* Commits the transaction, or aborts it if `rc` is an error. Updates the writer's state on
+ * success. */
 static int finish(struct commit *c, int rc, uint64_t applied_index)
 {
     struct vxc_store_writer *writer = &c->store->writer;
@@ -584,7 +586,7 @@ static int finish(struct commit *c, int rc, uint64_t applied_index)
     return rc;
 }
 
-/* Every commit passes the gate, which finish() opens again. */
+/* On success, holds commit_mutex until finish_transaction(). */
 static int begin(struct commit *c, struct vxc_store *store)
 {
     int rc;
@@ -593,7 +595,7 @@ static int begin(struct commit *c, struct vxc_store *store)
         .store = store, .sums = store->writer.sums, .garbage_left = store->writer.garbage_left};
     vxc_store_drop_freed(store);
     (void)pthread_mutex_lock(&store->gate);
-    errno = 0; /* see name_of_failure */
+    errno = 0; /* see classify_write_error() */
     rc = vxc_lmdb_begin(store->env, 0, &c->txn);
     atomic_store(&store->writing, rc == 0);
     if (rc != 0) {
@@ -634,7 +636,7 @@ int vxc_store_commit_job(struct vxc_store *store, struct vxc_store_job *job)
     return finish(&c, rc, job->meta.applied_index);
 }
 
-/* Rewrites the commit row, for the local sum moves with the garbage rows. */
+/* Also rewrites the commit row, because deleting garbage rows changes the local sum. */
 int vxc_store_commit_reclaim(struct vxc_store *store)
 {
     struct vxc_store_meta meta = {0};

@@ -1,20 +1,19 @@
-/* Room that a state needs no more goes back to the disk.
+/* Compaction: returns the free pages of the state file to the file system.
  *
- * LMDB never makes its file smaller: free pages wait in it for rows to come. When they are most of
- * the file, the state is copied without them, and the copy takes the file's place:
+ * LMDB never shrinks its file. When most of it is free, a copy of the live pages replaces it:
  *
- *   state/compact.part    written, flushed, and walked row by row
- *   lock.mdb removed      while nobody has the environment open: it counts the old file's commits
- *   compact.part          renamed to data.mdb, then the folder flushed
+ *   1. state/compact.part is written, flushed and verified.
+ *   2. With the environment closed, lock.mdb is removed: it records the old file's last commit.
+ *   3. compact.part is renamed to data.mdb, and the directory is flushed.
  *
- * A crash leaves the old file or the new one, both with all that was committed; the next start
- * removes a compact.part. While another process reads the file nothing is done. One that begins to
- * read it meanwhile goes on with the old file, whose room is free when it ends.
+ * A crash leaves the old file or the new one, both with all committed rows; the next start removes
+ * compact.part. No compaction starts while another process reads the file. A reader that starts
+ * during one keeps the old file, whose space is freed when it exits.
  *
- * A running node does this on its storage thread, when there is nothing to commit for a second, or
- * else after a minute. A commit that comes meanwhile waits, but not for long: then the copy is
- * given up. It is tried again later, and by the next start, which takes the time that it needs. The
- * loop thread changes the files, as it renews the environment (renew.c). */
+ * A running node compacts on its storage thread after a second without commits, or else after a
+ * minute. If a commit has waited too long, the copy is canceled and retried later. At startup there
+ * is no time limit. The loop thread swaps the files when it reopens the environment (renew.c).
+ */
 #include "storage/state/store/internal.h"
 
 #include "base/check.h"
@@ -35,13 +34,13 @@
 
 enum {
     STEP_SIZE = 1024 * 1024, /* bytes written at a time */
-    PATIENCE_MS = 1000,      /* that a commit waits for a copy */
-    SWAP_MS = 2000,          /* that the storage thread waits for the loop thread … */
-    SWAP_ASK_MS = 10,        /* … and asks it again */
-    BUSY_MS = 60 * 1000,     /* with that much free until a store without a pause is compacted */
+    PATIENCE_MS = 1000,      /* how long a commit waits before the copy is canceled */
+    SWAP_MS = 2000,          /* how long to wait for the loop thread to swap the files */
+    SWAP_ASK_MS = 10,        /* between wakeups of the loop thread */
+    BUSY_MS = 60 * 1000,     /* how long a busy store postpones compaction */
 };
 
-/* bytes that are worth a copy; less of them is soon filled again */
+/* Less free space is not worth a copy, because it is soon reused. */
 #define FREE_BYTES_MIN (64ull * VXC_MIB)
 
 void (*vxc_store_compact_watch)(const char *step);
@@ -53,7 +52,7 @@ static void step(const char *name)
     }
 }
 
-/* ---- how much is free ---- */
+/* ---- deciding whether to compact ---- */
 
 uint64_t vxc_store_measure(const struct vxc_store *store, MDB_txn *txn)
 {
@@ -102,9 +101,9 @@ static bool has_much_free(const struct vxc_store *store)
            keeps_half_of_its_gain(store);
 }
 
-/* The old file would stay on the disk for as long as somebody reads it, beside the new one, and
- * nobody could see what takes the room. A snapshot prevents the swap; unlike the loop's own reads,
- * it can fall several commits behind. */
+/* Whether a reader prevents compaction. Another process would keep the deleted old file on disk,
+ * where an operator cannot see it. A snapshot prevents the swap; unlike the loop's own reads, it
+ * can fall several commits behind. */
 static bool is_read(const struct vxc_store *store)
 {
     const uint64_t own = vxc_lmdb_readers(store->env, store->env_pid).own_txnid;
@@ -124,8 +123,8 @@ static bool has_room(const struct vxc_store *store)
                             store->options.reserve_bytes;
 }
 
-/* Otherwise a small copy can use the space of the reserve. If another program takes that space
- * first, deletes still have the free pages of the old file. */
+/* On a full disk, a small copy can use the space of the reserve. If another program takes that
+ * space first, deletes still have the free pages of the old file. */
 static bool fits_reserve(const struct vxc_store *store)
 {
     const uint64_t size = store->writer.live_bytes + STEP_SIZE;
@@ -155,7 +154,7 @@ void vxc_store_drop_compact(const struct vxc_store *store)
     (void)unlink(part); /* usually there is none */
 }
 
-/* Says whether to go on, with the bytes that are written. */
+/* Called with the bytes written so far. Returning false cancels the copy. */
 typedef bool (*go_on_cb)(struct vxc_store *store, uint64_t done);
 
 static int write_steps(struct vxc_store *store, struct vxc_compact_copy *copy, int fd,
@@ -200,7 +199,7 @@ static int write_copy(struct vxc_store *store, int fd, go_on_cb go_on, struct vx
     return rv;
 }
 
-/* Makes compact.part, whole and flushed; on failure there is none. */
+/* Writes, flushes and verifies compact.part. Removes it on failure. */
 static int make_copy(struct vxc_store *store, go_on_cb go_on, struct vxc_error *err)
 {
     struct vxc_verify_report report = {0};
@@ -228,7 +227,7 @@ static int make_copy(struct vxc_store *store, go_on_cb go_on, struct vxc_error *
     return rv;
 }
 
-/* ---- the change of files ---- */
+/* ---- swapping the files ---- */
 
 bool vxc_store_swap_files(struct vxc_store *store)
 {
@@ -244,14 +243,14 @@ bool vxc_store_swap_files(struct vxc_store *store)
     }
     step("lock removed");
     if (rename(part, file) != 0) {
-        return false; /* the old one is still there, and LMDB makes a new lock file */
+        return false; /* the old file remains, and LMDB creates a new lock file */
     }
     step("renamed");
     return true;
 }
 
-/* Before anything that relies on the new file being there after a power cut: a flush of the state
- * lets the log be cut. */
+/* Makes the rename durable. This must precede a sync of the state, which allows the Raft log to be
+ * compacted. */
 static void flush_folder(const struct vxc_store *store)
 {
     const int fd = open(store->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -270,7 +269,7 @@ void vxc_store_tell_compact(const struct vxc_store *store, const struct vxc_stor
     }
 }
 
-/* ---- while the store is opened ---- */
+/* ---- compaction at startup ---- */
 
 static bool tell_progress(struct vxc_store *store, uint64_t done)
 {
@@ -289,7 +288,7 @@ int vxc_store_compact_at_open(struct vxc_store *store, struct vxc_error *err)
 
     if (!has_much_free(store) || is_read(store) || !find_space(store) ||
         make_copy(store, tell_progress, &ignored) != 0) {
-        return 0; /* it stays as large as it is */
+        return 0; /* compaction is optional */
     }
     news.before = vxc_store_file_bytes(store);
     vxc_store_close_env(store);
@@ -309,7 +308,7 @@ int vxc_store_compact_at_open(struct vxc_store *store, struct vxc_error *err)
     return rv;
 }
 
-/* ---- while it is used: on the storage thread ---- */
+/* ---- compaction on the storage thread ---- */
 
 bool vxc_store_wants_compaction(struct vxc_store *store, bool idle)
 {
@@ -328,7 +327,8 @@ bool vxc_store_wants_compaction(struct vxc_store *store, bool idle)
            (has_room(store) || fits_reserve(store));
 }
 
-/* A commit or a flush may wait for a moment, the loop thread and the end may not. */
+/* A commit or a sync may wait briefly for the copy. Closing or a blocked thread cancels it at
+ * once. */
 static bool nobody_waits(struct vxc_store *store, uint64_t done)
 {
     const uint64_t now_ms = vxc_clock_now_ms();
@@ -346,7 +346,7 @@ static bool nobody_waits(struct vxc_store *store, uint64_t done)
     return go_on;
 }
 
-/* With the mutex held. Has the loop thread put the copy in its place? */
+/* Asks the loop thread to swap the files, and returns whether it did. The mutex must be held. */
 static bool await_swap(struct vxc_store *store)
 {
     uint64_t until_ms;
@@ -365,8 +365,8 @@ static bool await_swap(struct vxc_store *store)
     return done;
 }
 
-/* Its last descriptor: the system takes a large file apart when that is closed, which takes a
- * while, and the loop thread has no time for it. */
+/* Holds the old file open. Closing the last descriptor of a large deleted file is slow, and must
+ * not happen on the loop thread. */
 static int hold_old_file(const struct vxc_store *store)
 {
     char file[4200];
@@ -384,7 +384,7 @@ void vxc_store_compact(struct vxc_store *store)
     bool done;
 
     store->compacting = true;
-    store->reclaiming = true; /* the environment is in use */
+    store->reclaiming = true;
     (void)pthread_mutex_unlock(&store->mutex);
     writer->waits_since_ms = vxc_clock_now_ms();
     read = is_read(store);

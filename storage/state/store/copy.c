@@ -69,7 +69,7 @@ static int verify(struct vxc_store_copy *copy, struct vxc_error *err)
 
 /* ---- reading the file ---- */
 
-/* The next copied pages from `first` on that are worth one request; empty after the last. */
+/* The run of copied pages from `first` on that one request should read; empty after the last. */
 static struct vxc_lmdb_run request_from(const struct vxc_store_copy *copy, uint64_t first)
 {
     const uint64_t page_size = copy->store->page_size;
@@ -107,7 +107,7 @@ static void prefetch_next(struct vxc_store_copy *copy)
     copy->requested_end = run.first + run.count;
 }
 
-/* Enters the next request, and keeps a few in flight. */
+/* Moves on to the next request, and keeps a few in flight. */
 static void advance_window(struct vxc_store_copy *copy)
 {
     const uint64_t page_size = copy->store->page_size;

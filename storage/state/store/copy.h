@@ -1,10 +1,11 @@
 /* One commit of a state as a stream of bytes: an LMDB file with only live data (lmdb/page_copy.h).
  *
- *     begin → read until it returns fewer bytes than requested → end
+ *     begin, read until it returns fewer bytes than requested, end
  *
  * The first read verifies the whole commit, as a start does, and then the pages are copied. Both
  * passes read the file in order and through a window of the page cache (disk/page_cache.h). A read
- * transaction pins the pages until the end. One thread at a time, beside the store's commits. */
+ * transaction pins the pages until the end. One thread at a time, concurrently with commits.
+ */
 #ifndef VXC_STORAGE_STATE_STORE_COPY_H
 #define VXC_STORAGE_STATE_STORE_COPY_H
 
@@ -22,8 +23,8 @@ struct vxc_store_copy {
     struct vxc_cache_window window;
     uint64_t next_page;
     uint64_t used_end, requested_end; /* page numbers */
-    uint8_t *buffer;      /* two pages: one of the copy, and one of a file that is not mapped */
-    size_t pending_bytes; /* at the end of the first, which have not been returned yet */
+    uint8_t *buffer;                  /* two pages: output, and input if the file is not mapped */
+    size_t pending_bytes;             /* unreturned bytes at the end of the output page */
 };
 
 /* Pins the last commit. The caller prevents commits and the closing of the environment until this
@@ -31,8 +32,8 @@ struct vxc_store_copy {
 int vxc_store_copy_begin(struct vxc_store_copy *copy, struct vxc_store *store,
                          struct vxc_pages_progress progress, struct vxc_error *err);
 
-/* Returns `size` bytes, or fewer at the end. The first call takes long: `progress` paces and
- * cancels it. VXC_ECORRUPT, at the latest in place of the last bytes. Do not read after a
+/* Returns `size` bytes, or fewer at the end. The first call is slow; `progress` can throttle or
+ * cancel it. VXC_ECORRUPT comes at the latest instead of the last bytes. Do not read after a
  * failure. */
 int vxc_store_copy_read(struct vxc_store_copy *copy, void *data, size_t size, size_t *got,
                         struct vxc_error *err);

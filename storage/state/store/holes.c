@@ -1,11 +1,12 @@
-/* Free pages that slow down the writing of large values.
+/* Triggers a compaction when fragmented free pages slow down writes of large values.
  *
- * A value larger than a page needs consecutive pages. LMDB looks for them in its list of free
- * pages, from the lowest one up and anew for each value. After scattered deletes that list holds
- * many holes that are too small, and each large value pays for all of them.
+ * A value larger than a page needs consecutive pages. For each value, LMDB searches its free list
+ * from the lowest page up. After scattered deletes that list holds many holes that are too small,
+ * and each search skips all of them.
  *
  * The cost of those searches is estimated before each commit and added up. Once it reaches the cost
- * of a compaction (compact.c), which leaves no holes, the commit waits for one. */
+ * of a compaction (compact.c), which leaves no holes, the commit waits for one.
+ */
 #include "storage/state/store/internal.h"
 
 #include "base/check.h"
@@ -15,8 +16,8 @@
 #include "storage/state/lmdb/pages.h"
 
 enum {
-    HOLES_IGNORED = 8192,    /* pages; to pass so many costs about as much as to write the value */
-    COPY_BYTES_PER_STEP = 4, /* that a compaction copies in the time of one step of a search */
+    HOLES_IGNORED = 8192,    /* pages; skipping this many costs about as much as the write */
+    COPY_BYTES_PER_STEP = 4, /* a compaction copies this much in the time of one search step */
 };
 
 static int read_free_pages(const struct vxc_store *store, struct vxc_lmdb_free_set *set)
@@ -31,7 +32,7 @@ static int read_free_pages(const struct vxc_store *store, struct vxc_lmdb_free_s
     return rc;
 }
 
-/* Free pages that LMDB passes while it places `values` of `need` pages each. */
+/* Counts the free pages that LMDB skips to place `values` values of `need` pages each. */
 static uint64_t count_steps(const struct vxc_lmdb_free_set *set, uint64_t values, uint64_t need)
 {
     struct vxc_lmdb_run run = {0};

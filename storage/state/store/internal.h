@@ -1,6 +1,6 @@
-/* Inside the store: what its parts share. store.c opens, describes and closes; read.c serves
- * the loop thread; writer.c is the storage thread and its job slot; commit.c is what
- * one commit does to LMDB. Nobody else includes this, or lmdb.h. */
+/* Declarations shared by the parts of the store. store.c opens and closes it, read.c serves the
+ * loop thread, writer.c runs the storage thread, and commit.c writes one LMDB transaction.
+ */
 #ifndef VXC_STORAGE_STATE_STORE_INTERNAL_H
 #define VXC_STORAGE_STATE_STORE_INTERNAL_H
 
@@ -15,7 +15,7 @@
 #include "storage/state/read_ahead.h"
 #include "storage/state/store/store.h"
 
-/* Rows of the store itself in `meta`; all other rows there belong to src/fsm. */
+/* The store's own rows in `meta`; all other rows there belong to src/fsm. */
 #define VXC_STORE_KEY_PREFIX        "store."
 #define VXC_STORE_KEY_FORMAT        "store.format"
 #define VXC_STORE_KEY_COMMIT        "store.commit"
@@ -29,8 +29,9 @@ enum {
     VXC_STORE_GARBAGE_KEY_SIZE = 1 + 8 + 8,    /* database, object id, generation */
 };
 
-/* The two sums that a commit moves: `total` is replicated and compared between nodes, `local`
- * covers what differs between them (meta and garbage, less the row that holds the sums). */
+/* The checksum sums that a commit updates. `total` is the state digest, which is compared between
+ * nodes. `local` covers node-specific rows: meta and garbage, except the row that holds the
+ * sums. */
 struct vxc_store_sums {
     uint64_t total;
     uint64_t local;
@@ -38,46 +39,46 @@ struct vxc_store_sums {
 
 struct vxc_store_job {
     struct vxc_store_changes changes;
-    bool sorted;                /* once, for all retries */
-    struct vxc_store_meta meta; /* its configuration lies in the buffer below */
+    bool sorted;                /* sorted once for all retries */
+    struct vxc_store_meta meta; /* its configuration points into the buffer below */
     struct vxc_buffer configuration;
 };
 
-/* What large values have cost since the last compaction (holes.c). */
+/* The cost of finding free pages for large values since the last compaction (holes.c). */
 struct vxc_store_holes {
-    uint64_t steps;         /* free pages that LMDB has passed for them */
-    uint64_t values, pages; /* of those that are not yet in `steps` */
-    uint64_t from_ms;       /* nothing is counted before */
+    uint64_t steps;         /* free pages that LMDB has skipped */
+    uint64_t values, pages; /* large values not yet counted in `search_steps` */
+    uint64_t from_ms;       /* counting is suspended until this time */
 };
 
-/* State of the storage thread; nobody else touches it while the thread runs. */
+/* State private to the storage thread while that thread runs. */
 struct vxc_store_writer {
-    struct vxc_store_sums sums;  /* of the last LMDB commit */
-    uint64_t applied_index;      /* of the last LMDB commit */
-    uint64_t readers_checked_us; /* when dead readers were last looked for */
-    uint64_t advised_ms;         /* when the map last got its advice */
-    uint64_t undropped_txnid;    /* the first whose freed pages may still be cached */
-    uint64_t kept_bytes;         /* of page buffers that LMDB keeps, at the most */
-    uint64_t much_ms;            /* when a transaction last left much */
-    uint64_t paused_us;          /* by the running commit */
+    struct vxc_store_sums sums;  /* as of the last LMDB commit */
+    uint64_t applied_index;      /* as of the last LMDB commit */
+    uint64_t readers_checked_us; /* time of the last check for dead readers */
+    uint64_t advised_ms;         /* time of the last madvise() of the map */
+    uint64_t undropped_txnid;    /* first transaction whose freed pages may still be cached */
+    uint64_t kept_bytes;         /* upper bound on the page buffers that LMDB retains */
+    uint64_t much_ms;            /* when a transaction last needed VXC_STORE_KEPT_BYTES */
+    uint64_t paused_us;          /* total pauses of the running commit */
     bool garbage_left;
-    uint64_t file_bytes; /* before the last commit that was tried */
-    bool pages_released; /* for the commit that has no space: nothing more is to be gained */
-    /* The last commit replaced many pages. LMDB reuses them only after one more, so an empty commit
-     * precedes the next: the file then holds two versions of the state at most, not three. */
+    uint64_t file_bytes; /* file size before the last commit attempt */
+    bool pages_released; /* release_pages() has nothing left for the failing commit */
+    /* The last commit replaced many pages. LMDB reuses them only after one more commit, so an empty
+     * one precedes the next. The file then holds at most two versions of the state, not three. */
     bool freed_much;
-    uint64_t live_bytes; /* of pages that the last LMDB commit uses */
-    /* of compactions (compact.c), ms by the clock of this machine */
-    uint64_t free_since_ms; /* when most of the file was first found free; 0 = it is not */
+    uint64_t live_bytes; /* size of the pages that the last LMDB commit uses */
+    /* compaction (compact.c); local clock */
+    uint64_t free_since_ms; /* since when the file has been mostly free; 0 = it is not */
     uint64_t waits_since_ms;
-    uint64_t compact_from_ms; /* none before */
+    uint64_t compact_from_ms; /* earliest time for the next compaction */
     uint64_t compact_pause_ms;
-    bool compacts_first; /* the pending commit has asked for this one */
+    bool compacts_first; /* the pending commit requested the running compaction */
     struct vxc_store_holes holes;
     struct vxc_read_ahead read_ahead; /* for reclaiming */
 };
 
-/* A smaller copy of the file waits for the loop thread to put it in its place. */
+/* Progress of a request that the loop thread replace data.mdb with the compacted copy. */
 enum vxc_store_swap { VXC_SWAP_NONE, VXC_SWAP_DUE, VXC_SWAP_DONE, VXC_SWAP_FAILED };
 
 /* The thread that observes a long commit (watch.c). */
@@ -100,7 +101,7 @@ struct vxc_store {
     struct vxc_store_options options;
     char *path;
     MDB_env *env;
-    int env_pid;                 /* the process id by which LMDB knows us; see lmdb/env.c */
+    int env_pid;                 /* our id in LMDB's reader table; see lmdb/env.c */
     uint64_t page_size;          /* bytes */
     struct vxc_mapped_file file; /* data.mdb and LMDB's whole map */
     MDB_dbi dbis[VXC_DB_COUNT];
@@ -110,7 +111,7 @@ struct vxc_store {
     MDB_txn *reader; /* begun once, then reset and renewed */
     bool reading;
     struct vxc_store_cursor *idle_cursors;
-    struct vxc_read_ahead read_ahead; /* of all cursors: a long scan opens one in each turn */
+    struct vxc_read_ahead read_ahead; /* shared by all cursors: a long scan opens one per turn */
     uint64_t marked_page;             /* see vxc_store_mark_used() */
     struct vxc_store_meta meta; /* of the last collected commit; configuration in the buffer */
     struct vxc_buffer configuration;
@@ -118,127 +119,128 @@ struct vxc_store {
     struct vxc_store_free_pages free_pages;
     struct vxc_store_space last_space;
 
-    /* loop thread: written without the mutex, so kept apart from the flags under it, which the
-     * compiler may read in one wide load together with their neighbours */
+    /* Written by the loop thread without the mutex. Kept away from the flags under the mutex,
+     * because the compiler may load those together with their neighbors. */
     bool thread_started;
     pthread_t thread;
 
     atomic_bool writing; /* this store holds LMDB's writer mutex */
     atomic_bool expects_large_commit;
     atomic_bool marks_reads;        /* the map has MADV_RANDOM (cache.c) */
-    atomic_bool reserve_lent;       /* to a compaction */
+    atomic_bool reserve_lent;       /* a compaction is using the reserve's space */
     _Atomic uint64_t claimed_bytes; /* see vxc_store_set_claimed(); UINT64_MAX = not set */
     struct vxc_store_writer writer;
     struct vxc_store_watch watch;
     atomic_uint_least64_t paced_until_us; /* monotonic; 0 = the commit is not paced */
 
-    pthread_mutex_t gate; /* held by a commit; whoever holds it knows that none comes in between */
+    pthread_mutex_t gate; /* held during a commit; other threads take it to exclude commits */
 
-    /* shared, under the mutex */
+    /* shared; protected by the mutex */
     pthread_mutex_t mutex;
-    pthread_cond_t work; /* to the storage thread: a job or closing */
-    pthread_cond_t done; /* to waiters: a job has ended */
+    pthread_cond_t work; /* wakes the storage thread for a job or for closing */
+    pthread_cond_t done; /* wakes waiters when a job has finished */
     bool closing;
-    bool abandoned;      /* a commit that meets no space is not tried again */
-    bool commit_pending; /* given, not yet in LMDB */
+    bool abandoned;      /* do not retry a commit that runs out of space */
+    bool commit_pending; /* submitted, not yet in LMDB */
     bool commit_done;    /* in LMDB, not yet collected */
     bool hurried;        /* clients wait for the pending commit */
-    bool awaits_retry;   /* the pending commit has met no space, and no try is running */
+    bool awaits_retry;   /* the pending commit has failed, and no attempt is running */
     bool sync_pending;
     bool compacting;
-    bool reclaiming;  /* the storage thread deletes garbage outside of commits, or copies */
+    bool reclaiming;  /* the storage thread is using the environment outside a commit */
     unsigned waiters; /* threads that wait for a commit or a sync */
     enum vxc_store_swap swap;
-    bool renewal_due;             /* the loop thread is asked to close and open the environment */
-    bool trim_due;                /* that is done: free memory goes back to the system */
-    uint64_t digest_done;         /* total after the commit that is done */
-    atomic_bool reserve_is_whole; /* not only its first part is preallocated */
-    bool reserve_due;             /* that is new, and the storage thread has yet to act on it */
-    uint64_t allocated_bytes;     /* of the file, with the reserve behind its end; 0 = unknown */
-    atomic_uint copies;           /* copy.h: those that pin a commit */
+    bool renewal_due;     /* the loop thread should reopen the environment */
+    bool trim_due;        /* after reopening, free memory should be returned to the system */
+    uint64_t digest_done; /* the state digest after the finished commit */
+    atomic_bool reserve_is_whole; /* preallocate the whole reserve, not just its first part */
+    bool reserve_due;             /* the storage thread has yet to grow the reserve */
+    uint64_t allocated_bytes;     /* the file plus the reserve past its end; 0 = unknown */
+    atomic_uint copies;           /* number of copies (copy.h) that pin a commit */
     struct vxc_store_job job;
     struct vxc_store_stats stats;
     int event_fd;
 };
 
-/* Translates an LMDB code into err, with the path and what was being done. */
+/* Translates an LMDB code into `err`, naming the path and the operation. */
 int vxc_store_fail(const struct vxc_store *store, struct vxc_error *err, int rc, const char *doing);
 
-/* ---- LMDB's environment with its databases (store.c) ---- */
+/* ---- the LMDB environment (store.c) ---- */
 
-/* Opens the environment of a state that is there, and its databases. */
+/* Opens the environment and the databases of an existing state. */
 int vxc_store_open_env(struct vxc_store *store, struct vxc_error *err);
 void vxc_store_close_env(struct vxc_store *store);
 
-/* ---- memory that LMDB keeps (renew.c) ---- */
+/* ---- reopening to release LMDB's page buffers (renew.c) ---- */
 
-/* Notes that a transaction has written about so many pages. Storage thread. */
+/* Records that a transaction has written about `pages` pages. Storage thread. */
 void vxc_store_note_pages(struct vxc_store *store, uint64_t pages);
-/* Is it time to give back what large transactions took? Storage thread. */
+/* Whether the buffers of large transactions should be released now. Storage thread. */
 bool vxc_store_wants_renewal(const struct vxc_store *store);
 /* Storage thread, with the mutex held, which it releases while it unmaps the state. */
 void vxc_store_request_renewal(struct vxc_store *store);
-/* Closes and opens the environment when that was asked for and nothing is in the way. Loop thread,
- * with the mutex held. */
+/* Reopens the environment if that was requested and it is not in use. Loop thread, with the mutex
+ * held. */
 void vxc_store_renew(struct vxc_store *store);
 bool vxc_store_keeps_much(const struct vxc_store *store);
 
-/* The reader of another process that holds back most; pid 0 = there is none. */
+/* The oldest reader in another process; pid 0 = none. */
 struct vxc_store_reader vxc_store_oldest_reader(const struct vxc_store *store);
 
 /* ---- disk space (space.c) ---- */
 
-/* Notes whether an earlier run has grown the reserve. */
+/* Detects whether an earlier run has grown the reserve. */
 void vxc_store_resume_reserve(struct vxc_store *store);
 /* Preallocates as much of the reserve as the disk has space for. Takes and returns the value of
- * allocated_bytes. Storage thread, or before there is one. */
+ * allocated_bytes. Storage thread, or before it starts. */
 uint64_t vxc_store_top_up(const struct vxc_store *store, uint64_t allocated);
 /* Bytes that must become free on the file system before the state file may grow. */
 uint64_t vxc_store_unmet_claim(const struct vxc_store *store);
-/* Bytes that are allocated behind the last page. */
+/* Bytes that are allocated past the last page. */
 uint64_t vxc_store_reserve_on_disk(const struct vxc_store *store);
-/* Releases them for a compaction, and allocates the reserve again, if it was lent, for the file
- * that is then in use. Same thread, without the mutex. */
+/* Lending releases the reserve's space for a compaction. Regaining preallocates a lent reserve
+ * again, for the file then in use. Call both on the same thread, without the mutex. */
 bool vxc_store_lend_reserve(struct vxc_store *store);
 void vxc_store_regain_reserve(struct vxc_store *store);
-/* Whether commits have to wait for a long reader, so that they leave half of the reserve. Storage
+/* Whether commits must wait for a long-running reader, to preserve half of the reserve. Storage
  * thread, without the mutex. */
 bool vxc_store_awaits_reader(struct vxc_store *store);
 
-/* ---- files that have become smaller (compact.c) ---- */
+/* ---- compaction (compact.c) ---- */
 
 /* Bytes of the pages that are in use, as the transaction sees them. */
 uint64_t vxc_store_measure(const struct vxc_store *store, MDB_txn *txn);
 /* Bytes up to the last page that was ever used. */
 uint64_t vxc_store_file_bytes(const struct vxc_store *store);
-/* Removes a copy that nobody finished. */
+/* Removes an unfinished compacted copy. */
 void vxc_store_drop_compact(const struct vxc_store *store);
-/* Before there are threads: makes the file smaller when most of it is free. Fails only when the
- * state cannot be opened again. */
+/* Compacts a mostly free file before the storage thread starts. Fails only if the state cannot be
+ * reopened. */
 int vxc_store_compact_at_open(struct vxc_store *store, struct vxc_error *err);
-/* The same on the storage thread, with the mutex held, which it lets go while it copies. */
+/* Both run on the storage thread with the mutex held, which is released during the copy. */
 bool vxc_store_wants_compaction(struct vxc_store *store, bool idle);
 void vxc_store_compact(struct vxc_store *store);
-/* The same in front of the pending commit, which waits for as long as no client does. */
+/* Compacts before the pending commit. The copy is canceled if clients wait too long. */
 void vxc_store_compact_first(struct vxc_store *store);
-/* Calls that if the commit would search too long for free pages (holes.c). */
+/* Compacts first if the pending commit would search too long for free pages (holes.c). */
 void vxc_store_close_holes(struct vxc_store *store);
-/* Loop thread, while the environment is closed. False: the old file is still there. */
+/* Replaces data.mdb with the copy; false if the old file remains. Loop thread, with the environment
+ * closed. */
 bool vxc_store_swap_files(struct vxc_store *store);
 void vxc_store_tell_compact(const struct vxc_store *store, const struct vxc_store_compaction *news);
 
-/* For tests: called at each step that a crash could follow. NULL: nobody looks. */
+/* For tests: called at each possible crash point, unless NULL. */
 extern void (*vxc_store_compact_watch)(const char *step);
 
 /* ---- meta rows (meta.c) ---- */
 
-/* Value of a row as it lies in LMDB: checksum, then body. VXC_ENOTFOUND, VXC_ECORRUPT with database
- * and key. */
+/* Verifies the checksum of a stored value and returns its body. VXC_ECORRUPT names the database and
+ * key. */
 int vxc_store_row_decode(enum vxc_database db, struct vxc_slice key, MDB_val value,
                          struct vxc_slice *body, struct vxc_error *err);
 void vxc_store_commit_encode(const struct vxc_store_meta *meta, const struct vxc_store_sums *sums,
                              uint8_t out[VXC_STORE_COMMIT_SIZE]);
-/* VXC_ECORRUPT when the size is wrong. Leaves the configuration alone. */
+/* VXC_ECORRUPT if the body is too short. Does not set the configuration. */
 int vxc_store_commit_decode(struct vxc_slice body, struct vxc_store_meta *meta,
                             struct vxc_store_sums *sums, struct vxc_error *err);
 int vxc_store_format_check(struct vxc_slice body, struct vxc_error *err);
@@ -252,12 +254,12 @@ struct vxc_verify_walk;
 int vxc_verify_for_copy(struct vxc_mapped_file file, struct vxc_pages_copy *copy,
                         struct vxc_error *err);
 
-/* Takes over the read transaction, also when it returns NULL for lack of memory. */
+/* Takes ownership of the read transaction, even if it returns NULL (out of memory). */
 struct vxc_verify_walk *vxc_verify_walk_begin(const struct vxc_store *store, MDB_txn *txn);
 /* Checks the rows in about the first `bytes` of LMDB's compact copy, and the digests after the last
  * row. VXC_ECORRUPT. */
 int vxc_verify_walk_to(struct vxc_verify_walk *walk, uint64_t bytes, struct vxc_error *err);
-/* NULL is fine. */
+/* Accepts NULL. */
 void vxc_verify_walk_end(struct vxc_verify_walk *walk);
 
 /* ---- reads (read.c) ---- */
@@ -272,23 +274,23 @@ void vxc_store_free_cursors(struct vxc_store *store);
 
 /* Sets `file` and the read-ahead for a new environment. The reader must be active. */
 void vxc_store_open_cache(struct vxc_store *store);
-/* Storage thread: follows changes of the file size and of the available memory. */
+/* Storage thread: adapts the map's advice to the file size and the available memory. */
 void vxc_store_update_advice(struct vxc_store *store);
 /* Storage thread: drops the pages that earlier commits have freed. Call it before a commit, when
  * the loop thread no longer reads them. */
 void vxc_store_drop_freed(struct vxc_store *store);
-/* Loop thread: a request has read this value from the map. */
+/* Loop thread: records with the kernel that a request has read this value from the map. */
 void vxc_store_mark_used(struct vxc_store *store, MDB_val value);
 
-/* ---- one commit (commit.c); return LMDB codes ---- */
+/* ---- one commit (commit.c); these return LMDB codes ---- */
 
-/* Sorts the job's changes, unless that is done. */
+/* Sorts the job's changes, unless they are already sorted. */
 void vxc_store_prepare_job(struct vxc_store_job *job);
 /* Writes the job's rows and meta, and reclaims some garbage, in one LMDB transaction. */
 int vxc_store_commit_job(struct vxc_store *store, struct vxc_store_job *job);
-/* Only reclaims. */
+/* Commits a transaction that only reclaims garbage. */
 int vxc_store_commit_reclaim(struct vxc_store *store);
-/* The rows of an empty state. */
+/* Commits the initial rows of an empty state. */
 int vxc_store_commit_birth(struct vxc_store *store);
 
 /* ---- early writes of a large transaction (spill.c) ---- */
@@ -301,7 +303,7 @@ int vxc_store_spill(struct vxc_store *store, MDB_txn *txn, uint64_t pages);
 
 /* ---- paced commits (pace.c) ---- */
 
-/* Whether the running commit should pause while it writes so many pages. */
+/* Whether the running commit should pause while it writes `pages` pages. */
 bool vxc_store_is_paced(const struct vxc_store *store, uint64_t pages);
 /* Writes the file's modified pages, about `pages`, to the disk. Returns 0 or an errno value. */
 int vxc_store_write_out(struct vxc_store *store, int fd, uint64_t pages);
@@ -314,7 +316,7 @@ void vxc_store_watch_stop(struct vxc_store *store);
 
 int vxc_store_writer_start(struct vxc_store *store, struct vxc_error *err);
 void vxc_store_writer_stop(struct vxc_store *store);
-/* Storage thread: makes the loop thread collect, and waits for a signal, at most so long. */
+/* Storage thread: wakes the loop thread, then waits up to `ms` for a signal. */
 void vxc_store_wake_loop(struct vxc_store *store, uint64_t ms);
 
 #endif

@@ -1,8 +1,9 @@
+/* Validates stored rows, and encodes and decodes the store's own meta rows. */
 #include "storage/state/store/internal.h"
 
 #include <stdio.h>
 
-/* Readable form of a key for messages: printable ASCII as it is, the rest as \xx. */
+/* Formats a key for messages, escaping unprintable bytes as \xx. */
 static const char *printable(struct vxc_slice key, char *out, size_t capacity)
 {
     size_t used = 0;

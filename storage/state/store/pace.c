@@ -15,10 +15,11 @@
 #include <unistd.h>
 
 enum {
-    PAGES_MIN = 64,  /* fewer delay at most one write to the log */
-    SLICE_PAGES = 4, /* modified, on average; more if there would be too many slices */
+    PAGES_MIN = 64,  /* fewer pages delay at most one Raft log write */
+    SLICE_PAGES = 4, /* modified pages per slice on average; more if SLICES_MAX applies */
     SLICE_US = 1000, /* from one slice to the next, unless writing it takes longer */
-    SLICES_MAX = VXC_COMMIT_PACE_MS_MAX * 1000 / SLICE_US * 3 / 4, /* some take longer */
+    /* 3/4: some slices take longer */
+    SLICES_MAX = VXC_COMMIT_PACE_MS_MAX * 1000 / SLICE_US * 3 / 4,
 };
 
 void vxc_store_pace(struct vxc_store *store, bool paced)

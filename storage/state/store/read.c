@@ -1,3 +1,4 @@
+/* Reads of the last commit on the loop thread: lookups, cursors and the meta rows. */
 #include "storage/state/store/internal.h"
 
 #include "base/check.h"
@@ -11,15 +12,14 @@ struct vxc_store_cursor {
     MDB_cursor *cursor;
     struct vxc_row_key prefix;
     struct vxc_row_key from;
-    uint64_t renewals; /* of the environment before it was made: another one has no such cursor */
+    uint64_t renewals; /* reopen count at creation; the cursor is stale if that changes */
     const void *leaf;  /* see vxc_read_ahead_step() */
     bool begun;
 };
 
 static MDB_val to_val(struct vxc_slice s)
 {
-    return (MDB_val){s.size,
-                     (void *)(uintptr_t)s.data}; /* LMDB takes keys as void * but reads only */
+    return (MDB_val){s.size, (void *)(uintptr_t)s.data}; /* LMDB does not modify keys */
 }
 
 int vxc_store_begin_read(struct vxc_store *store, struct vxc_error *err)
@@ -97,7 +97,7 @@ static void copy_key(struct vxc_row_key *key, struct vxc_slice from)
     key->size = (uint16_t)from.size;
 }
 
-/* A cursor from the idle list, or a new one: short scans come once per message. */
+/* Reuses an idle cursor if possible, because every message may need a short scan. */
 static struct vxc_store_cursor *take_cursor(struct vxc_store *store, enum vxc_database db)
 {
     struct vxc_store_cursor **link = &store->idle_cursors;
@@ -157,7 +157,7 @@ int vxc_store_cursor_next(struct vxc_store_cursor *cursor, struct vxc_slice *key
     MDB_val v;
     int rc;
 
-    vxc_check(cursor->store->reading); /* a cursor ends with the reads of its turn */
+    vxc_check(cursor->store->reading); /* a cursor is valid only within its turn */
     if (cursor->cursor == NULL) {
         return VXC_ENOTFOUND;
     }
@@ -192,7 +192,8 @@ int vxc_store_cursor_next(struct vxc_store_cursor *cursor, struct vxc_slice *key
 static void free_cursor(struct vxc_store_cursor *cursor)
 {
     if (cursor->cursor != NULL) {
-        mdb_cursor_close(cursor->cursor); /* of a read: needs neither transaction nor environment */
+        /* a read cursor may outlive its transaction and environment */
+        mdb_cursor_close(cursor->cursor);
     }
     vxc_free(cursor);
 }

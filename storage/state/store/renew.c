@@ -1,10 +1,9 @@
-/* Memory that LMDB keeps is given back.
+/* Reopens the environment to release LMDB's page buffers.
  *
- * LMDB keeps the buffers of all pages that it has held at one time, up to
- * VXC_COMMIT_PAGES_BYTES_MAX, until its environment is closed. So after a load the environment is
- * closed and opened again: on the loop thread, which is where reads are, when nothing of it is in
- * use. That takes milliseconds, because the storage thread unmaps the pages before it requests the
- * renewal. Afterwards it returns the freed memory to the system.
+ * LMDB keeps the buffers of its largest transaction, up to VXC_COMMIT_PAGES_BYTES_MAX, until the
+ * environment is closed. After a burst of writes, the loop thread, which does the reads, therefore
+ * reopens it while it is unused. That takes milliseconds, because the storage thread unmaps the
+ * pages first. The storage thread then returns the freed memory to the system.
  */
 #include "storage/state/store/internal.h"
 
@@ -54,7 +53,7 @@ void vxc_store_request_renewal(struct vxc_store *store)
 
 /* ---- on the loop thread ---- */
 
-/* Another thread copies the state: an image for a peer or for a client. */
+/* Whether another thread is copying the state for a snapshot. */
 static bool is_copied(const struct vxc_store *store)
 {
     return vxc_lmdb_readers(store->env, store->env_pid).own_txnid != VXC_LMDB_NO_TXN;
@@ -62,7 +61,7 @@ static bool is_copied(const struct vxc_store *store)
 
 void vxc_store_renew(struct vxc_store *store)
 {
-    /* The storage thread does nothing else until it is told: what is pending has not begun. */
+    /* While the storage thread waits for a swap, it starts no pending job. */
     const bool swaps = store->swap == VXC_SWAP_DUE;
     const bool works = !swaps && (store->commit_pending || store->sync_pending);
     struct vxc_store_compaction news = {.finished = true};
@@ -70,7 +69,7 @@ void vxc_store_renew(struct vxc_store *store)
 
     if (!store->renewal_due || store->reading || store->commit_done || works || store->reclaiming ||
         pthread_mutex_trylock(&store->gate) != 0) {
-        return; /* the storage thread asks again */
+        return; /* the storage thread repeats the request */
     }
     /* Reopening would fail while another process holds the writer mutex. */
     if (!is_copied(store) &&

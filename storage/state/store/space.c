@@ -1,11 +1,12 @@
 /* Disk space of the state: the reserve, and the free pages that a commit can reuse.
  *
  * LMDB copies every page that it changes, so a delete needs space before it frees any. The reserve
- * is allocated behind the end of data.mdb (FALLOC_FL_KEEP_SIZE), where no other program can take it
+ * is allocated past the end of data.mdb (FALLOC_FL_KEEP_SIZE), where no other program can take it
  * and the next commit finds it without having to release anything. It is topped up after commits. A
  * small state needs only a part of it, because a commit copies no more pages than there are.
  *
- * This file only measures. src/consensus/policy/space.h decides what is admitted. */
+ * This file only measures. src/consensus/policy/space.h decides what is admitted.
+ */
 #include "storage/state/store/internal.h"
 
 #include "base/minmax.h"
@@ -17,14 +18,14 @@
 #include <unistd.h>
 
 enum {
-    ALLOCATE_STEP = VXC_MIB, /* bytes; also what the reserve may lack before it is topped up */
+    ALLOCATE_STEP = VXC_MIB, /* bytes; also the shortfall that triggers a top-up */
     /* A commit writes 8 bytes per page that it frees, and the free list is copied once more. */
     FREE_LIST_DIVISOR = 256,
 };
 
 /* ---- the reserve ---- */
 
-/* A commit takes whole entries, and each operation of an entry can copy a page. Only with pages
+/* A commit holds whole entries, and each operation of an entry can copy a page. Only with pages
  * larger than 4 KiB does that exceed the configured reserve. */
 static uint64_t reserve_bytes(const struct vxc_store *store, uint64_t live)
 {
@@ -68,7 +69,7 @@ static bool allocate(int fd, uint64_t from, uint64_t to)
     return fallocate(fd, FALLOC_FL_KEEP_SIZE, (off_t)from, (off_t)(to - from)) == 0;
 }
 
-/* The log's next segment and the margins of src/consensus/policy/space.c. */
+/* Space for the Raft log's next segment and the margins of src/consensus/policy/space.c. */
 static uint64_t usual_claim(struct vxc_capacity disk)
 {
     return vxc_capacity_segment_bytes(disk) * 3 / 2 + VXC_DISK_FLOOR_BYTES;
@@ -110,11 +111,12 @@ static uint64_t top_up(const struct vxc_store *store, uint64_t allocated, bool i
         mdb_env_get_fd(store->env, &fd) != 0 || fstat(fd, &st) != 0) {
         return allocated;
     }
-    /* A failed commit leaves pages behind the last one in use, and an earlier run its reserve. */
+    /* A failed commit leaves pages past the last used one, and an earlier run leaves its
+     * reserve. */
     allocated = vxc_max_u64(vxc_max_u64(allocated, used), (uint64_t)st.st_size);
     on_disk = vxc_max_u64(allocated, (uint64_t)st.st_blocks * S_BLKSIZE);
     limit = ignores_claims ? goal : vxc_min_u64(goal, on_disk + unclaimed_bytes(store));
-    /* That reserve may have been for a larger state. */
+    /* An existing reserve may have been sized for a larger state. */
     limit = vxc_max_u64(limit, vxc_min_u64(on_disk, used + reserve_bytes(store, UINT64_MAX)));
     if (allocated + ALLOCATE_STEP <= limit && allocate(fd, allocated, limit)) {
         return limit;
@@ -227,8 +229,8 @@ static bool measure_free_pages(struct vxc_store *store, uint64_t oldest)
     return measured;
 }
 
-/* Beginning a read writes to the lock file, and blocks where that needs a new block and there is
- * none (lmdb/lock_guard.c). A commit that has just succeeded shows that it does not. */
+/* Beginning a read writes to the lock file, which blocks on a full copy-on-write disk
+ * (lmdb/lock_guard.c). A commit that has just succeeded shows that it will not block. */
 static bool can_read(const struct vxc_store *store, const struct vxc_store_space *space,
                      bool committed)
 {
@@ -254,7 +256,8 @@ static void count_free_pages(struct vxc_store *store, struct vxc_store_space *sp
     if (vxc_min_u64(space->disk_free, space->map_free) >= VXC_DISK_PLENTY_BYTES + space->reserve) {
         return;
     }
-    has_copies = atomic_load(&store->copies) > 0; /* first, so that an ending one still counts */
+    /* read first, so that a finishing copy still counts */
+    has_copies = atomic_load(&store->copies) > 0;
     readers = vxc_lmdb_readers(store->env, store->env_pid);
     oldest = vxc_min_u64(oldest, vxc_min_u64(readers.own_txnid, readers.other_txnid));
     if ((pages->txnid == info.me_last_txnid && pages->oldest == oldest) ||
@@ -297,7 +300,7 @@ bool vxc_store_space(struct vxc_store *store, struct vxc_store_space *space)
                                       .has_garbage = store->stats.garbage_left,
                                       .compacting = store->compacting};
     (void)pthread_mutex_unlock(&store->mutex);
-    /* The new blocks would count neither as free nor as preallocated. */
+    /* Blocks that are being allocated would count neither as free nor as preallocated. */
     if (is_allocating && store->last_space.page_size != 0) {
         *space = store->last_space;
         return true;

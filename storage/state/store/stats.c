@@ -57,10 +57,10 @@ void vxc_store_write_figures(MDB_env *env, FILE *out)
         const char *name = vxc_database_name((enum vxc_database)db);
         MDB_dbi dbi;
 
-        if (mdb_dbi_open(txn, name, 0, &dbi) == 0) { /* a new state has not all of them */
+        if (mdb_dbi_open(txn, name, 0, &dbi) == 0) { /* a new state lacks some */
             write_database(txn, dbi, name, out);
         }
     }
     mdb_txn_abort(txn);
-    (void)mdb_reader_list(env, on_reader, out); /* fails with the callback only */
+    (void)mdb_reader_list(env, on_reader, out); /* fails only if the callback does */
 }

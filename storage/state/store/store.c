@@ -60,7 +60,7 @@ int vxc_store_fail(const struct vxc_store *store, struct vxc_error *err, int rc,
 static int open_env(struct vxc_store *store, const char *path, uint64_t map_size,
                     struct vxc_error *err)
 {
-    /* cache.c enables the read-ahead while the file fits in memory. */
+    /* cache.c enables read-ahead while the file fits in memory. */
     const unsigned flags =
         MDB_NOTLS | MDB_NORDAHEAD | (store->options.read_only ? MDB_RDONLY : MDB_NOMETASYNC);
     int rc = vxc_lmdb_open(path, flags, map_size, &store->env, &store->env_pid);
@@ -159,7 +159,7 @@ static int sync_parent(const char *path, struct vxc_error *err)
     return rv;
 }
 
-/* Removes what an interrupted birth left behind. */
+/* Removes the remains of an interrupted creation. */
 static void remove_folder(const char *path)
 {
     static const char *const files[] = {"data.mdb", "lock.mdb"};
@@ -167,7 +167,7 @@ static void remove_folder(const char *path)
 
     if (fd >= 0) {
         for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
-            (void)unlinkat(fd, files[i], 0); /* if it stays, mkdir or rename will say so */
+            (void)unlinkat(fd, files[i], 0); /* a failure shows up in mkdir or rename */
         }
         (void)close(fd);
         (void)rmdir(path);
@@ -185,7 +185,7 @@ static void write_in_place(const char *path)
     }
 }
 
-/* Fills the folder `path` with an empty, durable state. */
+/* Creates the directory `path` with an empty, durable state. */
 static int bear(struct vxc_store *store, const char *path, struct vxc_error *err)
 {
     int rv;
@@ -210,8 +210,8 @@ static int bear(struct vxc_store *store, const char *path, struct vxc_error *err
     return rv == 0 ? sync_folder(path, err) : rv;
 }
 
-/* A state comes to be at once: made beside, then renamed. So an empty or headless file
- * is damage. */
+/* Creates the state atomically, under a temporary name. An empty file or one without meta pages is
+ * therefore corrupt. */
 static int create_state(struct vxc_store *store, struct vxc_error *err)
 {
     char *fresh = vxc_format("%s.new", store->path);
@@ -242,7 +242,7 @@ static int extend_file(const char *file, const struct vxc_pages_meta *meta, stru
     return 0;
 }
 
-/* What must be known before LMDB touches the file: a file that ends early would end the process. */
+/* Checks the file before LMDB maps it, because reading past its end would crash the process. */
 static int check_file(struct vxc_store *store, struct vxc_error *err)
 {
     struct vxc_verify_report report;
@@ -374,7 +374,7 @@ static int open_parts(struct vxc_store *store, struct vxc_error *err)
     store->stats.live_bytes = store->writer.live_bytes;
     store->stats.garbage_left = store->writer.garbage_left;
     if (!store->options.read_only) {
-        vxc_store_end_reads(store); /* an offline tool stays at what it saw first */
+        vxc_store_end_reads(store); /* an offline tool keeps its first view */
         vxc_store_drop_compact(store);
     }
     vxc_store_resume_reserve(store);
@@ -389,7 +389,7 @@ static int open_parts(struct vxc_store *store, struct vxc_error *err)
     return vxc_store_writer_start(store, err);
 }
 
-/* Without slashes at the end, for names are made by adding to it. */
+/* Strips trailing slashes, because suffixes are appended to the path. */
 static char *copy_path(const char *path)
 {
     size_t size = strlen(path);
@@ -477,7 +477,7 @@ uint64_t vxc_store_page_size(const struct vxc_store *store)
     return store->page_size;
 }
 
-/* The pages freed from transaction `txnid` on. */
+/* Counts the pages freed from transaction `txnid` on. */
 static uint64_t pinned_pages(struct vxc_store *store, uint64_t txnid)
 {
     bool was_reading = store->reading;
@@ -488,7 +488,7 @@ static uint64_t pinned_pages(struct vxc_store *store, uint64_t txnid)
     }
     (void)vxc_lmdb_count_free(store->reader, txnid, &pages); /* only a statistic */
     if (!was_reading) {
-        vxc_store_end_reads(store); /* or this read would pin pages itself */
+        vxc_store_end_reads(store); /* otherwise this read would pin pages */
     }
     return pages;
 }

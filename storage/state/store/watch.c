@@ -1,9 +1,10 @@
 /* Distinguishes a slow commit from one that hangs.
  *
  * LMDB writes and flushes a whole transaction in one call, which can take minutes on a slow disk.
- * While the owner asks for it, a thread looks for evidence that the storage thread is advancing:
- * it has read or written bytes, it has computed, or the kernel has finished writing back a part of
- * the file. Each is optional: what the system does not report is no evidence. */
+ * On request, a thread checks for signs that the storage thread is advancing: it has read or
+ * written bytes, it has used CPU time, or the kernel has written back a part of the file. A sign
+ * that the system does not report counts as no progress.
+ */
 #include "storage/state/store/internal.h"
 
 #include "base/system/thread.h"
@@ -21,8 +22,8 @@
 enum {
     NAP_MS = 100,              /* between checks whether the thread is still needed */
     NAPS_PER_SAMPLE = 10,      /* a sample a second */
-    COMPUTE_MS_MIN = 20,       /* of CPU time per sample; a thread that only retries uses less */
-    WRITEBACK_BYTES = VXC_MIB, /* waited for at a time */
+    COMPUTE_MS_MIN = 20,       /* CPU time per sample; a thread that only retries uses less */
+    WRITEBACK_BYTES = VXC_MIB, /* range covered by each wait */
 };
 
 static uint64_t number_after(const char *text, const char *name)
@@ -114,7 +115,7 @@ static void sample(struct vxc_store *store, uint64_t *bytes, uint64_t *used_ms)
     *bytes = bytes_now;
     *used_ms = used_ms_now;
     (void)snprintf(path, sizeof path, "%s/data.mdb", store->path);
-    fd = open(path, O_RDONLY | O_CLOEXEC); /* each time: a compaction replaces the file */
+    fd = open(path, O_RDONLY | O_CLOEXEC); /* reopened each time: a compaction replaces the file */
     if (fd >= 0) {
         follow_writeback(store, fd);
         (void)close(fd); /* opened for reading */
@@ -141,7 +142,7 @@ static void *watch_thread(void *data)
 static void join(struct vxc_store_watch *watch)
 {
     if (watch->joinable) {
-        (void)pthread_join(watch->thread, NULL); /* fails for no thread of ours */
+        (void)pthread_join(watch->thread, NULL); /* cannot fail for a joinable thread */
         watch->joinable = false;
     }
 }
@@ -153,7 +154,7 @@ void vxc_store_watch(struct vxc_store *store)
     if (!store->thread_started || atomic_load(&watch->running)) {
         return;
     }
-    join(watch); /* it has finished */
+    join(watch); /* the previous thread has finished */
     atomic_store(&watch->running, true);
     watch->joinable = vxc_thread_create(&watch->thread, watch_thread, store) == 0;
     if (!watch->joinable) {

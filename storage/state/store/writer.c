@@ -1,3 +1,5 @@
+/* The storage thread, and the functions with which the loop thread submits and collects its jobs.
+ */
 #include "storage/state/store/internal.h"
 
 #include <errno.h>
@@ -11,14 +13,14 @@
 #include "base/system/thread.h"
 
 enum {
-    RETRY_MS = 200,         /* between tries of a commit that met no space */
+    RETRY_MS = 200,         /* between attempts of a failed commit */
     RECLAIM_PAUSE_MS = 20,  /* idle time before garbage is deleted outside of commits */
-    READER_CHECK_MS = 1000, /* between two looks for dead readers while there are commits */
-    READER_IDLE_MS = 5000   /* the same while there are none: nothing grows then */
+    READER_CHECK_MS = 1000, /* between checks for dead readers while commits run */
+    READER_IDLE_MS = 5000   /* between those checks while idle, when the file cannot grow */
 };
 
-/* Whether LMDB gave its environment up, as it does when a meta page could not be written: nothing
- * can be read or committed any more, so trying again is in vain even when there is room again. */
+/* Whether the environment has failed (MDB_PANIC), as it does if a meta page cannot be written.
+ * Nothing can then be read or committed, so a retry is pointless. */
 static bool is_given_up(const struct vxc_store *store)
 {
     MDB_txn *txn;
@@ -30,8 +32,8 @@ static bool is_given_up(const struct vxc_store *store)
     return rc == MDB_PANIC;
 }
 
-/* Trying again is safe then: the pages written so far belong to no state, and the next try writes
- * all of its pages again. */
+/* Whether `rc` means a lack of space. A retry is then safe: the pages written so far belong to no
+ * commit, and are all written again. */
 static bool is_no_space(const struct vxc_store *store, int rc)
 {
     return (rc == MDB_MAP_FULL || rc == ENOSPC || rc == EDQUOT || rc == EFBIG) &&
@@ -49,15 +51,15 @@ static void signal_done(struct vxc_store *store)
     uint64_t one = 1;
     ssize_t written = write(store->event_fd, &one, sizeof one);
 
-    (void)written; /* the counter cannot overflow: it is drained by each collect */
+    (void)written; /* the counter cannot overflow: each collect drains it */
     (void)pthread_cond_broadcast(&store->done);
 }
 
 /* ---- dead readers ---- */
 
-/* A process that was killed while it read leaves its transaction in the lock file, and no page that
- * was freed since can be used again: the file grows with every commit. LMDB looks for the dead only
- * when it is asked to, so that is part of the work of a busy store as well as of an idle one. */
+/* A reader that was killed leaves its transaction in the lock file. That pins all pages freed
+ * since, so the file grows with every commit. LMDB checks for dead readers only on request, so a
+ * busy store must do this too. */
 static void clear_dead_readers(struct vxc_store *store)
 {
     const uint64_t now = vxc_clock_now_us();
@@ -68,7 +70,7 @@ static void clear_dead_readers(struct vxc_store *store)
     }
 }
 
-/* ---- jobs: called with the mutex held, which they let go while they work ---- */
+/* ---- jobs: called with the mutex held, which they release while they work ---- */
 
 /* Adapts the reserve and the advice to the size of the file: after a commit, and while idle. */
 static void maintain_file(struct vxc_store *store)
@@ -76,7 +78,7 @@ static void maintain_file(struct vxc_store *store)
     const bool was_due = store->reserve_due;
     uint64_t allocated = store->allocated_bytes;
 
-    store->reclaiming = true; /* the environment is in use */
+    store->reclaiming = true;
     (void)pthread_mutex_unlock(&store->mutex);
     allocated = vxc_store_top_up(store, allocated);
     vxc_store_update_advice(store);
@@ -91,7 +93,7 @@ static int try_commit(struct vxc_store *store)
     return vxc_store_awaits_reader(store) ? ENOSPC : vxc_store_commit_job(store, &store->job);
 }
 
-/* False if it has to be tried again. */
+/* Returns false if it must be retried. */
 static bool reclaim(struct vxc_store *store)
 {
     const int rc = vxc_store_awaits_reader(store) ? ENOSPC : vxc_store_commit_reclaim(store);
@@ -102,8 +104,8 @@ static bool reclaim(struct vxc_store *store)
     return rc == 0;
 }
 
-/* Space that is in the file but not yet reusable: rows of cleared objects, and the pages that the
- * last commit freed, which LMDB releases only after one more. False if there was none to gain. */
+/* Makes more of the file reusable: the rows of cleared objects, and the pages that the last commit
+ * freed, which LMDB reuses only after another. Returns false if nothing was gained. */
 static bool release_pages(struct vxc_store *store)
 {
     struct vxc_store_writer *writer = &store->writer;
@@ -115,7 +117,7 @@ static bool release_pages(struct vxc_store *store)
     return true;
 }
 
-/* False when it has to be tried again. */
+/* Returns false if the commit must be retried. */
 static bool run_commit(struct vxc_store *store)
 {
     const bool was_full = store->stats.no_space;
@@ -129,13 +131,13 @@ static bool run_commit(struct vxc_store *store)
     vxc_store_heed_guard();
     clear_dead_readers(store);
     if (store->writer.freed_much) {
-        (void)reclaim(store); /* if it fails, the file grows as it would have without it */
+        (void)reclaim(store); /* on failure, the file merely grows more */
     }
     store->writer.paused_us = 0;
     rc = try_commit(store);
     vxc_store_pace(store, false);
     full = is_no_space(store, rc);
-    /* The second try may succeed: then the failure is not reported. */
+    /* The failure is not reported if a second attempt succeeds. */
     if (full && (release_pages(store) || !was_full)) {
         rc = try_commit(store);
         full = is_no_space(store, rc);
@@ -157,7 +159,7 @@ static bool run_commit(struct vxc_store *store)
         return false;
     }
     store->renewal_due = false;
-    if (vxc_store_wants_renewal(store)) { /* a busy store has no idle moment */
+    if (vxc_store_wants_renewal(store)) { /* a busy store is never idle */
         vxc_store_request_renewal(store);
     }
     store->stats.kept_bytes = store->writer.kept_bytes;
@@ -177,7 +179,7 @@ static bool run_commit(struct vxc_store *store)
     return true;
 }
 
-/* Each commit has flushed its pages; what is left is the page that names the newest state. */
+/* Each commit has flushed its data pages, so only the meta page remains. */
 static void run_sync(struct vxc_store *store)
 {
     uint64_t covered = store->writer.applied_index;
@@ -199,14 +201,14 @@ static void run_reclaim(struct vxc_store *store)
     clear_dead_readers(store);
     store->reclaiming = true;
     (void)pthread_mutex_unlock(&store->mutex);
-    (void)reclaim(store); /* without space it is tried again */
+    (void)reclaim(store); /* retried later on failure */
     (void)pthread_mutex_lock(&store->mutex);
     store->reclaiming = false;
     store->stats.garbage_left = store->writer.garbage_left;
     store->stats.live_bytes = store->writer.live_bytes;
 }
 
-/* Its rows are in the log; the next start replays them. */
+/* The commit's rows are in the Raft log, so nothing is lost. */
 static void drop_commit(struct vxc_store *store)
 {
     store->commit_pending = store->awaits_retry = false;
@@ -215,7 +217,7 @@ static void drop_commit(struct vxc_store *store)
 
 /* ---- the thread ---- */
 
-/* Waits for work at most `ms`; true when the time has run out. */
+/* Waits up to `ms` for work. Returns true on timeout. */
 static bool wait_for_work(struct vxc_store *store, uint64_t ms)
 {
     return !vxc_thread_wait(&store->work, &store->mutex, vxc_clock_now_ms() + ms);
@@ -232,7 +234,8 @@ static bool has_job(const struct vxc_store *store)
     return store->commit_pending || store->sync_pending || store->closing;
 }
 
-/* Memory that a load has taken: first the loop thread is asked to let go of it. */
+/* Releases LMDB's buffers in two calls: the first has the loop thread reopen the environment, and
+ * the second trims the heap. */
 static void give_back_memory(struct vxc_store *store)
 {
     if (store->trim_due) {
@@ -255,8 +258,8 @@ static uint64_t idle_ms(struct vxc_store *store)
                : READER_IDLE_MS;
 }
 
-/* Nothing to do: after a pause garbage is deleted, or what is kept for nothing is given back: slots
- * of dead readers, memory. */
+/* Waits for a job. If none arrives, does maintenance: reclaims garbage, clears dead readers,
+ * compacts or releases memory. */
 static void be_idle(struct vxc_store *store)
 {
     const bool garbage = store->writer.garbage_left;
@@ -270,7 +273,7 @@ static void be_idle(struct vxc_store *store)
     } else {
         clear_dead_readers(store);
         if (vxc_store_wants_compaction(store, true)) {
-            vxc_store_compact(store); /* it renews the environment, too */
+            vxc_store_compact(store); /* also reopens the environment */
             maintain_file(store);
         } else {
             maintain_file(store);
@@ -283,8 +286,8 @@ static void *storage_thread(void *data)
 {
     struct vxc_store *store = data;
 
-    (void)pthread_setname_np(pthread_self(), "vxc-store"); /* for people who look at threads */
-    vxc_thread_lower_io_priority();                        /* the log comes first */
+    (void)pthread_setname_np(pthread_self(), "vxc-store"); /* only for diagnostics */
+    vxc_thread_lower_io_priority();                        /* the Raft log has priority */
     atomic_store(&store->watch.tid, gettid());
     (void)pthread_mutex_lock(&store->mutex);
     for (;;) {
@@ -346,14 +349,14 @@ void vxc_store_writer_stop(struct vxc_store *store)
     }
 }
 
-/* ---- the loop's side ---- */
+/* ---- called by the loop thread ---- */
 
 static void submit(struct vxc_store *store)
 {
     store->commit_pending = true;
     store->hurried = false;
     if (store->options.synchronous) {
-        (void)run_commit(store); /* without space it stays pending: see collect */
+        (void)run_commit(store); /* stays pending without space; collect retries it */
     } else {
         (void)pthread_cond_signal(&store->work);
     }
@@ -417,7 +420,7 @@ bool vxc_store_collect(struct vxc_store *store)
     ssize_t got = read(store->event_fd, &counter, sizeof counter);
     bool collected;
 
-    (void)got; /* nothing there is fine: the flag below decides */
+    (void)got; /* EAGAIN is harmless: commit_done decides */
     (void)pthread_mutex_lock(&store->mutex);
     if (store->options.synchronous && store->commit_pending) {
         (void)run_commit(store);
@@ -438,7 +441,7 @@ void vxc_store_wait(struct vxc_store *store)
     vxc_store_pace(store, false);
     (void)pthread_mutex_lock(&store->mutex);
     store->waiters++;
-    (void)pthread_cond_signal(&store->work); /* it may wait for this thread */
+    (void)pthread_cond_signal(&store->work); /* the storage thread may be awaiting a swap */
     while (store->commit_pending || store->sync_pending) {
         if (!store->options.synchronous) {
             (void)pthread_cond_wait(&store->done, &store->mutex);

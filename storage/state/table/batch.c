@@ -1,8 +1,9 @@
+/* A batch: the rows that changed between two freezes. */
 #include "storage/state/table/internal.h"
 
 #include "base/memory.h"
 
-enum { ROWS_FIRST = 16 }; /* of the first allocation of a list */
+enum { ROWS_FIRST = 16 };
 
 void vxc_rows_append(struct vxc_row ***rows, size_t *count, size_t *capacity, struct vxc_row *row)
 {

@@ -18,9 +18,9 @@
 enum {
     SLOTS = VXC_INDEX_SLOTS,
     SHARD_BITS = 12,
-    FULL_PERCENT = 82,   /* of the slots: the shard grows */
-    SPARSE_PERCENT = 20, /* it shrinks */
-    USUAL_PERCENT = 70,  /* after it has shrunk, or was sized in advance */
+    FULL_PERCENT = 82,   /* a shard grows above this load */
+    SPARSE_PERCENT = 20, /* a shard shrinks at this load */
+    USUAL_PERCENT = 70,  /* load after shrinking or reserving */
     PREFETCH_BUCKETS = 3,
 };
 
@@ -85,7 +85,7 @@ static uint64_t hash_of_row(const struct vxc_index *index, const struct vxc_row 
     return vxc_index_hash_packed(index, vxc_row_key_of(row));
 }
 
-/* For a walk over the buckets of a shard that reads every row and has reached `at`. */
+/* Prefetches rows for a walk over a shard's buckets that has reached `at`. */
 static void prefetch_rows_ahead(const struct vxc_index_shard *shard, uint32_t at)
 {
     for (unsigned slot = 0; at + PREFETCH_BUCKETS < shard->bucket_count && slot < SLOTS; slot++) {
@@ -131,7 +131,7 @@ void vxc_index_init(struct vxc_index *index)
 {
     memset(index, 0, sizeof *index);
     if (getrandom(&index->seed, sizeof index->seed, GRND_NONBLOCK) != (ssize_t)sizeof index->seed) {
-        index->seed = (uint64_t)(uintptr_t)index; /* early at boot: address randomisation must do */
+        index->seed = (uint64_t)(uintptr_t)index; /* early at boot: rely on ASLR */
     }
 }
 
@@ -252,7 +252,8 @@ void vxc_index_insert(struct vxc_index *index, struct vxc_row *row, uint64_t has
     index->row_count++;
     shard->row_count++;
     if (is_above(shard, FULL_PERCENT)) {
-        /* By 19 to 42 %, depending on the shard, so that they do not all grow at the same time. */
+        /* Grows by 19 to 42 %, depending on the shard, so that the shards do not all grow at
+         * once. */
         const uint64_t growth = shard->bucket_count * (12 + hash % 16) / 64;
 
         resize(index, shard, shard->bucket_count + growth + 1);

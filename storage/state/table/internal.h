@@ -1,18 +1,16 @@
-/* Inside the table: what its parts share. row.c owns rows, index.c their hash index,
- * batch.c the rows of one freeze, view.c their order, scan.c the merge, table.c
- * the rest. Nobody else includes this. Rows, the index and views use packed keys.
+/* Declarations shared by the parts of the table: row.c (rows), index.c (the hash index), batch.c
+ * (the rows of one freeze), view.c (their order), scan.c (the merge) and table.c. Rows, the index
+ * and views use packed keys.
  *
- * States of a resident row, told by its epoch, which is the number of the batch that holds its last
- * change (0 = clean):
+ * A row's epoch, the number of the batch that holds its last change, determines its state:
  *
- *     clean ──put/del──▶ dirty ──freeze──▶ frozen ──thaw──▶ thawing ──settle──▶ clean, or gone
- *       ▲  (epoch 0)      (the dirty          (pinned: the     (in the store; settled a few
- *       └──load──┐         batch's)            storage thread   at a time)
- *              store                           reads it)
+ *   clean      epoch 0; equal to the stored row        put or del makes it dirty
+ *   dirty      in the current batch                    a freeze makes it frozen
+ *   frozen     immutable; the storage thread reads it  finishing the commit makes it committed
+ *   committed  in the store, but still in its batch    gradual cleanup makes it clean or frees it
  *
- * Freeze and thaw move whole batches and touch no row, so neither stalls the loop. A write to a
- * frozen row leaves it to the storage thread (detached) and puts a new row in its place in the
- * hash.
+ * Freezing and finishing a commit move whole batches and touch no row, so neither stalls the loop.
+ * A write to a frozen row detaches it from the index and inserts a new row.
  */
 #ifndef VXC_STORAGE_STATE_TABLE_INTERNAL_H
 #define VXC_STORAGE_STATE_TABLE_INTERNAL_H
@@ -24,24 +22,24 @@
 /* ---- rows (row.c) ---- */
 
 enum {
-    VXC_ROW_REFERENCED = 1, /* read since the clock's hand came by */
-    VXC_ROW_DETACHED = 2,   /* no longer in the hash; freed when its batch is settled */
+    VXC_ROW_REFERENCED = 1, /* used since the CLOCK hand last passed */
+    VXC_ROW_DETACHED = 2,   /* not in the index; freed when its batch is cleaned up */
 };
 
 enum { VXC_CACHE_LINE_SIZE = 64 }; /* bytes */
 
-/* One allocation: this head, the key, room for the value. A value that outgrows its room while the
- * row is dirty moves outside, so that a dirty row keeps its address: batches and views point to it.
- */
+/* One allocation: this header, the key and the value buffer. If the value of a dirty row outgrows
+ * that buffer, it moves to an external one. The row keeps its address, because batches and views
+ * point to it. */
 struct vxc_row {
     uint32_t epoch;
     uint32_t value_size;
     uint16_t key_size : 14;
     uint16_t deleted : 1; /* a tombstone */
-    uint16_t outside : 1; /* the room holds the address of a struct vxc_row_outside */
-    uint8_t size_class;   /* of the allocation */
+    uint16_t outside : 1; /* the inline buffer holds a pointer to a struct vxc_row_external */
+    uint8_t size_class;   /* encodes the size of the allocation */
     uint8_t marks;        /* loop thread only, so it shares no byte with the other fields */
-    uint8_t data[];       /* key, then the room */
+    uint8_t data[];       /* the key, then the inline value buffer */
 };
 
 struct vxc_row_outside {
@@ -60,7 +58,7 @@ static inline struct vxc_slice vxc_row_value_of(struct vxc_row *row)
     return vxc_slice(vxc_row_room(row), row->value_size);
 }
 
-/* Requests the head, the key and the start of the value from memory, without waiting. */
+/* Prefetches the header, the key and the start of the value. */
 static inline void vxc_row_prefetch(const struct vxc_row *row)
 {
     __builtin_prefetch(row);
@@ -68,15 +66,16 @@ static inline void vxc_row_prefetch(const struct vxc_row *row)
     __builtin_prefetch((const uint8_t *)row + 2 * VXC_CACHE_LINE_SIZE - 1);
 }
 
-/* Ends the process when memory is out: put cannot fail. The value is not filled in. */
+/* Running out of memory is fatal, because a put cannot fail. The value is left uninitialized. */
 struct vxc_row *vxc_row_create(struct vxc_slice key, size_t value_size);
 void vxc_row_free(struct vxc_row *row);
 bool vxc_row_fits(const struct vxc_row *row, size_t value_size);
-/* True when a value of this size had better go into a smaller row. */
+/* Whether a value of this size should go into a smaller row. */
 bool vxc_row_wastes(const struct vxc_row *row, size_t value_size);
-/* Makes room for value_size bytes without moving the row; the value is lost when it grows. */
+/* Gives the row a new external buffer for `value_size` bytes, without copying the value. The caller
+ * frees *old, the previous one or NULL. */
 void vxc_row_grow(struct vxc_row *row, size_t value_size, struct vxc_row_outside **old);
-/* Bytes of memory, with the overhead of allocator and hash. */
+/* Bytes of memory, including the overhead of the allocator and the index. */
 uint64_t vxc_row_bytes(struct vxc_row *row);
 
 /* ---- the index (index.c) ---- */
@@ -87,7 +86,7 @@ enum { VXC_INDEX_SLOTS = 7 }; /* rows per bucket */
 
 struct vxc_index_bucket {
     uint8_t tags[VXC_INDEX_SLOTS]; /* 0 = the slot is free */
-    uint8_t passed; /* rows that found it full and are in a later one; stays at UINT8_MAX */
+    uint8_t passed; /* rows that overflowed into later buckets; sticks at UINT8_MAX */
     struct vxc_row *rows[VXC_INDEX_SLOTS];
 };
 
@@ -98,7 +97,7 @@ struct vxc_index_shard {
 };
 
 struct vxc_index {
-    uint64_t seed; /* so that nobody can choose keys that collide */
+    uint64_t seed; /* random, so that clients cannot choose colliding keys */
     size_t row_count;
     struct {
         uint32_t shard, bucket;
@@ -113,18 +112,18 @@ void vxc_index_deinit(struct vxc_index *index); /* frees all rows in it */
 uint64_t vxc_index_hash(const struct vxc_index *index, enum vxc_database db, struct vxc_slice key);
 uint64_t vxc_index_hash_packed(const struct vxc_index *index, struct vxc_slice packed);
 struct vxc_row *vxc_index_find(const struct vxc_index *index, struct vxc_slice key, uint64_t hash);
-/* Request what a lookup will read, without waiting. Each reads what the previous one requests. */
+/* Prefetch stages of a lookup. Each reads what the previous stage prefetched. */
 void vxc_index_prefetch_shard(const struct vxc_index *index, uint64_t hash);
 void vxc_index_prefetch_bucket(const struct vxc_index *index, uint64_t hash);
 void vxc_index_prefetch_row(const struct vxc_index *index, uint64_t hash);
 void vxc_index_insert(struct vxc_index *index, struct vxc_row *row, uint64_t hash);
-/* Buckets for so many rows at once, which is cheap while there are no rows to move. */
+/* Sizes the index for `rows` rows in advance, which is cheap while it is empty. */
 void vxc_index_reserve(struct vxc_index *index, size_t rows);
 void vxc_index_remove(struct vxc_index *index, const struct vxc_row *row);
-/* Puts `row` into the place of `old`, which has the same key. */
+/* Replaces `old` with `row`, which has the same key. */
 void vxc_index_replace(struct vxc_index *index, const struct vxc_row *old, struct vxc_row *row,
                        uint64_t hash);
-/* Visits the next bucket, in a cycle over all, and frees the rows for which `evicts` is true.
+/* Visits the next bucket, in a cycle over all, and frees the rows for which `should_evict` is true.
  * Returns the number of rows visited. */
 unsigned vxc_index_sweep(struct vxc_index *index, bool (*evicts)(void *data, struct vxc_row *row),
                          void *data);
@@ -133,13 +132,14 @@ unsigned vxc_index_sweep(struct vxc_index *index, bool (*evicts)(void *data, str
 
 enum {
     VXC_VIEW_HEIGHT_MAX = 12,
-    VXC_VIEW_RUN_ROWS = 32768, /* sorting so many takes about 3 ms */
+    VXC_VIEW_RUN_ROWS = 32768, /* sorting this many takes about 3 ms */
 };
 
-struct vxc_view_node;  /* of the skip list */
-struct vxc_view_chunk; /* memory of nodes */
+struct vxc_view_node;  /* a skip list node */
+struct vxc_view_chunk; /* an arena block for nodes */
 
-/* All zero when empty. A row is either in `rows` or in the skip list. */
+/* The rows of one database and batch, in key order. All zeros when empty. A row is either in `rows`
+ * or in the skip list. */
 struct vxc_view {
     struct vxc_row **rows; /* sorted runs, then the rows that are still unsorted */
     size_t count;
@@ -147,11 +147,11 @@ struct vxc_view {
     size_t run_rows;
     struct vxc_view_node *tower[VXC_VIEW_HEIGHT_MAX]; /* the first node of each level */
     unsigned height;
-    uint64_t random; /* state of the heights of nodes */
+    uint64_t random; /* PRNG state for node heights */
     struct vxc_view_chunk *chunks;
 };
 
-/* All zero before its first use. It may miss rows that are added after the seek. */
+/* All zeros before its first use. A cursor may miss rows that are added after the seek. */
 struct vxc_view_cursor {
     struct vxc_row *row; /* NULL = the end */
     const struct vxc_view *view;
@@ -167,7 +167,7 @@ void vxc_rows_sort(struct vxc_row **rows, size_t count);
 size_t vxc_view_add(struct vxc_view *view, struct vxc_row *row);
 /* Frees everything but the rows. */
 void vxc_view_clear(struct vxc_view *view);
-/* Moves the cursor to the first row ≥ from. Returns the number of runs that it searched. */
+/* Moves the cursor to the first row >= `from`. Returns the number of runs that it searched. */
 size_t vxc_view_seek(struct vxc_view *view, struct vxc_slice from, struct vxc_view_cursor *cursor);
 void vxc_view_step(struct vxc_view_cursor *cursor);
 void vxc_view_cursor_deinit(struct vxc_view_cursor *cursor);
@@ -176,21 +176,21 @@ void vxc_view_cursor_deinit(struct vxc_view_cursor *cursor);
 
 /* The rows changed between two freezes. */
 struct vxc_batch {
-    struct vxc_batch *next; /* in the queue of those to be settled */
+    struct vxc_batch *next; /* in the queue of committed batches */
     uint32_t epoch;
     struct vxc_row **rows;   /* in the order of their first change */
-    struct vxc_row **sorted; /* the same by key; set by the storage thread for its commit */
+    struct vxc_row **sorted; /* the rows in key order; set by the storage thread */
     size_t count;
     size_t capacity;
     uint64_t bytes; /* memory of its rows */
     struct vxc_view views[VXC_DB_COUNT];
-    struct vxc_store_meta meta; /* once frozen; its configuration is in the buffer */
+    struct vxc_store_meta meta; /* set by the freeze; its configuration is in the buffer below */
     struct vxc_buffer configuration;
 };
 
-/* The number of freezes from this batch to the one with `epoch`. Epochs form a cycle that omits 0,
- * the epoch of clean rows. Only the few batches that are not yet settled have rows with their
- * epoch, so a number is free long before it is used again. */
+/* The number of freezes from this batch to the one with `epoch`. Epochs wrap around and skip 0, the
+ * epoch of clean rows. Only the few batches that are not yet cleaned up have rows with their epoch,
+ * so a number is free long before it is reused. */
 static inline uint32_t vxc_batch_distance(const struct vxc_batch *batch, uint32_t epoch)
 {
     return epoch - batch->epoch - (epoch < batch->epoch ? 1 : 0);
@@ -199,9 +199,9 @@ static inline uint32_t vxc_batch_distance(const struct vxc_batch *batch, uint32_
 void vxc_rows_append(struct vxc_row ***rows, size_t *count, size_t *capacity, struct vxc_row *row);
 
 struct vxc_batch *vxc_batch_create(uint32_t epoch);
-/* Frees list and views, not the rows. NULL is fine. */
+/* Frees the row list and the views, but not the rows. Accepts NULL. */
 void vxc_batch_free(struct vxc_batch *batch);
-/* Frees the views and the sorted list only: the rows are still to be settled. */
+/* Frees only the views and the sorted list; the rows still need cleanup. */
 void vxc_batch_drop_views(struct vxc_batch *batch);
 /* Adds a row, once per row and batch. Returns the number of rows that it had to sort. */
 size_t vxc_batch_add(struct vxc_batch *batch, struct vxc_row *row);
@@ -211,17 +211,17 @@ size_t vxc_batch_add(struct vxc_batch *batch, struct vxc_row *row);
 enum {
     VXC_TABLE_EXPECTED = VXC_TABLE_EXPECT_AHEAD / 2,
     VXC_TABLE_GAPS = 16,     /* ranges without live rows remembered per database */
-    VXC_TABLE_GAP_ROWS = 16, /* dead rows that a scan must have met to remember a range */
+    VXC_TABLE_GAP_ROWS = 16, /* tombstones that a scan must skip to remember a range */
 };
 
-/* No row in [low, high) is live. Found by scans, cut short by puts. */
+/* A range [low, high) without live rows. Scans discover gaps, and puts shorten them. */
 struct vxc_table_gap {
     struct vxc_row_key low;
     struct vxc_row_key high;
 };
 
 struct vxc_table_gaps {
-    struct vxc_table_gap *gaps; /* VXC_TABLE_GAPS of them; NULL until the first */
+    struct vxc_table_gap *gaps; /* VXC_TABLE_GAPS entries; allocated on first use */
     unsigned count;
     unsigned replace_next;
 };
@@ -230,7 +230,8 @@ struct vxc_table {
     struct vxc_store *store; /* borrowed */
     uint64_t clean_bytes_max;
     struct vxc_index index;
-    /* Hashes of expected keys whose row has not been requested yet. The counters wrap around. */
+    /* Ring of the hashes of expected keys whose rows are not yet prefetched. The counters wrap
+     * around. */
     uint64_t expected[VXC_TABLE_EXPECTED];
     unsigned expected_begin, expected_end;
     bool expects_more;       /* the last call was vxc_table_expect, not a get */
@@ -238,11 +239,11 @@ struct vxc_table {
     /* Oldest first, with consecutive epochs. The first is in the running commit. */
     struct vxc_batch *frozen[VXC_TABLE_FROZEN_MAX];
     unsigned frozen_count;
-    struct vxc_batch *thawing; /* queue: in the store, rows still to be settled; oldest first */
-    size_t thawing_next;       /* first unsettled row of the oldest */
-    uint64_t thawing_rows;     /* unsettled ones that have not been changed again */
+    struct vxc_batch *thawing; /* queue of committed batches that await cleanup; oldest first */
+    size_t thawing_next;       /* next row to clean up in the oldest committed batch */
+    uint64_t thawing_rows;     /* rows that await cleanup and were not changed again */
     uint64_t thawing_bytes;
-    size_t cached_in_turn; /* bytes of rows that were loaded or settled */
+    size_t cached_in_turn; /* bytes of rows that entered the cache in this turn */
     struct vxc_table_gaps gaps[VXC_DB_COUNT];
     struct vxc_table_scan *idle_scans;
     size_t open_scans;
@@ -257,7 +258,7 @@ struct vxc_table {
     uint64_t stalled_us_total;
 };
 
-/* Called before and `after` a read of the store. */
+/* Measures stalls. Call it before and `after` each read of the store. */
 static inline void vxc_table_lap(struct vxc_table *table, bool after)
 {
     const uint64_t us = table->meter.lap_us != NULL ? table->meter.lap_us(&table->meter, after) : 0;
@@ -267,10 +268,10 @@ static inline void vxc_table_lap(struct vxc_table *table, bool after)
     table->work += us * VXC_WORK_PER_STALLED_US;
 }
 
-/* Latches the first failure of the store. */
+/* Records the first failure of the store. */
 void vxc_table_latch(struct vxc_table *table, const struct vxc_error *err);
 
-/* A live row may have come to be at key: ranges that said otherwise end before it. */
+/* Truncates the gaps that contain `key`, because a live row may now exist there. */
 void vxc_table_gaps_cut(struct vxc_table *table, enum vxc_database db, struct vxc_slice key);
 void vxc_table_scans_free(struct vxc_table *table);
 

@@ -1,7 +1,7 @@
-/* What holds for the table between any two calls, while no scan is open. */
+/* Invariants of the table, which hold between any two calls while no scan is open. */
 #include "storage/state/table/internal.h"
 
-enum { SHARDS_PER_ITEM = 8 }; /* passing so many empty shards costs as much as checking a row */
+enum { SHARDS_PER_ITEM = 8 }; /* this many empty shards cost as much to check as one row */
 
 struct sum {
     uint64_t rows, bytes;
@@ -29,7 +29,7 @@ static uint32_t age(const struct vxc_table *table, const struct vxc_batch *batch
     return vxc_batch_distance(batch, table->dirty->epoch);
 }
 
-/* A row's epoch tells its state only if the batches are numbered in order. */
+/* A row's epoch determines its state only if the batches are numbered in order. */
 static void check_batch_order(const struct vxc_table *table)
 {
     uint64_t applied_index = vxc_store_meta(table->store)->applied_index;
@@ -165,7 +165,7 @@ void vxc_table_invariant(const struct vxc_table *table, uint64_t step)
     }
 }
 
-/* ---- for the invariants of the rows' owners ---- */
+/* ---- for the invariant checks of other modules ---- */
 
 int vxc_table_peek(const struct vxc_table *table, enum vxc_database db, struct vxc_slice key,
                    struct vxc_slice *body)

@@ -5,13 +5,13 @@
 #include <string.h>
 
 enum {
-    WORD_BYTES = 7,       /* of the key in a word; the eighth counts them */
-    WORD_MORE = 8,        /* count byte of a word behind which the key goes on */
-    INSERTION_MAX = 16,   /* items below which insertion sort wins */
-    RADIX_MIN = 1024,     /* items from which sorting words by their bytes wins */
+    WORD_BYTES = 7,       /* key bytes per word; the eighth byte counts them */
+    WORD_MORE = 8,        /* value of the count byte if the key continues */
+    INSERTION_MAX = 16,   /* insertion sort is faster up to this many items */
+    RADIX_MIN = 1024,     /* radix sort is faster from this many items */
     RADIX = 256,          /* values of a byte */
-    PREFETCH = 16,        /* keys fetched ahead of their turn */
-    STACK_DEPTH_MAX = 256 /* ranges put off: at most two per halving, see sort */
+    PREFETCH = 16,        /* prefetch distance, in keys */
+    STACK_DEPTH_MAX = 256 /* deferred ranges; see quick_sort() */
 };
 
 struct range {
@@ -20,7 +20,8 @@ struct range {
     uint32_t depth; /* bytes that all keys of the range share */
 };
 
-/* Seven bytes in the high part, in the low byte how many were there: a shorter key sorts first. */
+/* Returns seven key bytes in the high part and their count in the low byte, so a shorter key sorts
+ * first. */
 static uint64_t word_at(const struct vxc_key_sort_item *item, uint32_t depth)
 {
     uint32_t left = item->size > depth ? item->size - depth : 0;
@@ -30,7 +31,7 @@ static uint64_t word_at(const struct vxc_key_sort_item *item, uint32_t depth)
         const uint8_t *p = item->key + depth;
         uint64_t raw;
 
-        memcpy(&raw, p, sizeof raw); /* the eighth byte is there, for the key goes on */
+        memcpy(&raw, p, sizeof raw); /* the key has at least eight more bytes */
         return (__builtin_bswap64(raw) & ~(uint64_t)0xff) | WORD_MORE;
     }
     for (uint32_t i = 0; i < left; i++) {
@@ -109,7 +110,7 @@ static void swap_items(struct vxc_key_sort_item *a, struct vxc_key_sort_item *b)
     *b = t;
 }
 
-/* Splits into words below, equal to and above the pivot (Dijkstra's flag). */
+/* Splits into words below, equal to and above the pivot (Dutch national flag). */
 static void partition(const struct range *r, uint64_t pivot, size_t *below_end, size_t *equal_end)
 {
     size_t low = 0;
@@ -129,8 +130,8 @@ static void partition(const struct range *r, uint64_t pivot, size_t *below_end, 
     *equal_end = high;
 }
 
-/* Works on the smallest part and puts the larger ones off, so that a part put off is at least half
- * as large as the next: the stack holds at most two ranges per halving, 128 for any count. */
+/* Continues with the smallest part and defers the two larger ones. The stack therefore holds at
+ * most two ranges per halving, or 128 for any count. */
 __attribute__((noinline)) static void quick_sort(struct range r)
 {
     struct range stack[STACK_DEPTH_MAX];
@@ -176,9 +177,9 @@ __attribute__((noinline)) static void quick_sort(struct range r)
     }
 }
 
-/* ---- many items ---- */
+/* ---- radix sort ---- */
 
-/* Moves the items into *to by one byte of their words, keeping the order of equal ones. */
+/* One stable radix pass: distributes the items into `to` by one byte of their words. */
 static void scatter(const struct vxc_key_sort_item *from, struct vxc_key_sort_item *to,
                     size_t count, unsigned shift, const size_t counts[RADIX])
 {
@@ -194,8 +195,7 @@ static void scatter(const struct vxc_key_sort_item *from, struct vxc_key_sort_it
     }
 }
 
-/* Orders a range by its words alone, from the last byte to the first; bytes that are the same in
- * all words cost nothing but their count. */
+/* Sorts a range by its words alone (LSD radix sort). Skips bytes that are equal in all words. */
 __attribute__((noinline)) static void sort_words(const struct range *r,
                                                  struct vxc_key_sort_item *spare)
 {
@@ -223,8 +223,8 @@ __attribute__((noinline)) static void sort_words(const struct range *r,
     }
 }
 
-/* Words first, then what goes on behind equal words (the two sorts are kept out of its stack
- * frame). It calls itself once per seven bytes of key at most, 73 times for the longest. */
+/* Sorts by words, and recurses into runs of equal words: once per seven key bytes, at most 73
+ * levels. The two sorts are not inlined, to keep this stack frame small. */
 static void sort_range(struct range r, struct vxc_key_sort_item *spare)
 {
     if (r.count < RADIX_MIN || spare == NULL) {
@@ -243,7 +243,7 @@ static void sort_range(struct range r, struct vxc_key_sort_item *spare)
             struct range run = {r.items + begin, end - begin, r.depth + WORD_BYTES};
 
             load_words(&run);
-            if (run.count <= INSERTION_MAX) { /* most runs: spare them the large frames */
+            if (run.count <= INSERTION_MAX) { /* the usual case: avoids the large stack frames */
                 insertion_sort(&run);
             } else {
                 sort_range(run, spare);
@@ -258,6 +258,6 @@ void vxc_key_sort(struct vxc_key_sort_item *items, size_t count)
     struct range r = {items, count, 0};
 
     load_words(&r);
-    sort_range(r, spare); /* without spare memory it only takes longer */
+    sort_range(r, spare); /* without scratch memory it is only slower */
     vxc_free(spare);
 }

@@ -1,7 +1,7 @@
-/* Sorting of row keys, seven bytes of each key at a time, which stand beside the pointer while they
- * are looked at: by their bytes (radix) while there are many, by multikey quicksort when few are
- * left. Keys often share a long prefix, which a plain comparison sort would read at
- * every step. */
+/* Sorts row keys seven bytes at a time, cached next to each key's pointer: by radix sort for large
+ * ranges, and by multikey quicksort for small ones. Keys often share a long prefix, which a plain
+ * comparison sort would reread at every step.
+ */
 #ifndef VXC_STORAGE_STATE_TABLE_KEY_SORT_H
 #define VXC_STORAGE_STATE_TABLE_KEY_SORT_H
 
@@ -14,7 +14,7 @@ struct vxc_key_sort_item {
     uint32_t size;      /* bytes of key */
 };
 
-/* Sorts by memcmp order, a prefix first, as LMDB does. Equal keys end up side by side. */
+/* Sorts in memcmp order, with a prefix before longer keys, as LMDB does. */
 void vxc_key_sort(struct vxc_key_sort_item *items, size_t count);
 
 #endif

@@ -19,8 +19,8 @@ struct vxc_packed_key {
 /* The result is in `buffer`. */
 struct vxc_slice vxc_key_pack(enum vxc_database db, struct vxc_slice key,
                               struct vxc_packed_key *buffer);
-/* For a search: `from` may end within the id or the generation. A valid row is at or after the
- * result exactly if its key is at or after `from`. */
+/* Packs a lower bound for a search; `from` may end within the id or the generation. A valid row is
+ * at or after the result exactly if its key is at or after `from`. */
 struct vxc_slice vxc_key_pack_bound(enum vxc_database db, struct vxc_slice from,
                                     struct vxc_packed_key *buffer);
 /* The result is in `buffer` or part of `packed`. */

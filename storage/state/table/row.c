@@ -1,3 +1,4 @@
+/* Allocation of in-memory rows and their value buffers. */
 #include "storage/state/table/internal.h"
 
 #include "base/memory.h"
@@ -7,11 +8,11 @@
 enum {
     HEAD_SIZE = offsetof(struct vxc_row, data),
     ALLOCATOR_HEAD = 8,             /* bytes that malloc puts before each block */
-    ROUND_SMALL = 16,               /* bytes; allocation step of small rows, and of malloc */
+    ROUND_SMALL = 16,               /* bytes; the size step of small rows, and of malloc */
     ROUND_SHIFT = 3,                /* larger rows grow in steps of an eighth */
-    CAPACITY_MIN = 8,               /* bytes; the address of an outside value fits */
+    CAPACITY_MIN = 8,               /* bytes; holds the pointer to an external buffer */
     OVERHEAD = ALLOCATOR_HEAD + 13, /* bytes per row: 13 are its share of the index */
-    WASTE_MIN = 1024, /* bytes of room from which a much smaller value moves to a smaller row */
+    WASTE_MIN = 1024,               /* bytes; smaller buffers never count as oversized */
     WASTE_FACTOR = 4,
 };
 
@@ -33,9 +34,9 @@ uint8_t *vxc_row_room(struct vxc_row *row)
     return row->outside ? outside_of(row)->data : row->data + row->key_size;
 }
 
-/* Steps of allocation, so that a value may change its size a little in place. A block fills its
- * step together with malloc's head: without that, the head would take a step of its own. Classes
- * are numbered like floating-point numbers with ROUND_SHIFT bits of mantissa. */
+/* Size classes let a value change its size a little in place. Each class includes malloc's header,
+ * which would otherwise cost an extra step. Classes are numbered like floating-point numbers with
+ * ROUND_SHIFT bits of mantissa. */
 static uint8_t class_of(size_t size)
 {
     const size_t steps = (size + ALLOCATOR_HEAD - 1) / ROUND_SMALL;

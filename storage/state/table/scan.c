@@ -1,3 +1,4 @@
+/* Ordered scans of the table, which merge the rows in memory with those of the store. */
 #include "storage/state/table/internal.h"
 
 #include "base/memory.h"
@@ -8,36 +9,36 @@ enum {
     PAGE_SIZE_MIN = 4096, /* bytes that a page fault reads */
 };
 
-/* A scan merges ordered sources: the dirty rows, each frozen batch, the store. On equal keys
- * the newest wins, in that order. A source is moved on only when the next row is asked for, so that
- * "first row" costs one step of each. */
+/* A scan merges ordered sources: the dirty rows, each frozen batch and the store. On equal keys the
+ * newest wins, in that order. A source advances only when the next row is requested, so reading
+ * just the first row costs one step of each. */
 struct vxc_table_scan {
     struct vxc_table_scan *next_idle;
     struct vxc_table *table;
     enum vxc_database db;
     struct vxc_row_key prefix;
     struct vxc_row_key from;
-    bool after; /* a row equal to `from` is left out */
+    bool after;                                               /* skip a row equal to `from` */
     struct vxc_view_cursor batches[1 + VXC_TABLE_FROZEN_MAX]; /* the newest first */
     unsigned batch_count;
     struct vxc_row_key unpacked; /* the key of the last row that came from a batch */
     struct vxc_store_cursor *stored;
-    bool stored_loaded; /* the two below hold the store's next row */
+    bool stored_loaded; /* stored_key and stored_body hold the store's next row */
     bool stored_ended;
     struct vxc_slice stored_key;
     struct vxc_slice stored_body;
-    uintptr_t stored_page;  /* on which the last row from the store ends; 0 = none */
-    struct vxc_row_key low; /* no live row met since here; size 0 and !low_known = unknown */
+    uintptr_t stored_page;  /* the page where the last stored row ends; 0 = none */
+    struct vxc_row_key low; /* start of the current range without live rows, if low_known */
     bool low_known;
-    bool low_gap; /* low comes from a remembered gap: any dead row is reason to widen it */
-    /* a walk over whole objects leaves out elements of old generations */
+    bool low_gap; /* `low` is from a known gap, which a single tombstone extends */
+    /* a scan over whole objects skips elements of old generations */
     bool whole_objects;
     bool header_known;
     bool header_live;
     uint64_t header_id;
     uint64_t header_generation;
-    struct vxc_buffer copy; /* of a header read from the store */
-    struct vxc_error err;   /* set by a failed step; here, so that no step has to clear it */
+    struct vxc_buffer copy; /* copy of a header read from the store */
+    struct vxc_error err; /* set by a failed step; a field, so that steps need not initialize one */
 };
 
 /* One row of the merge. */
@@ -65,7 +66,7 @@ static bool begins_with_prefix(const struct vxc_table_scan *scan, struct vxc_sli
 
 /* ---- ranges without live rows ---- */
 
-/* The least key behind all that begin with prefix; all 0xff if there is none. */
+/* The smallest key after all keys that begin with `prefix`; all 0xff if there is none. */
 static void key_after_prefix(struct vxc_row_key *key, struct vxc_slice prefix)
 {
     copy_key(key, prefix);
@@ -109,7 +110,7 @@ void vxc_table_gaps_cut(struct vxc_table *table, enum vxc_database db, struct vx
         copy_key(&gap->high, key);
         if (vxc_slice_equal(vxc_row_key_slice(&gap->low), key)) {
             *gap = gaps->gaps[--gaps->count];
-            i--; /* the one that took its place */
+            i--; /* recheck the gap that moved into this slot */
         }
     }
 }
@@ -126,7 +127,7 @@ static void remember_gap(struct vxc_table *table, enum vxc_database db,
     if (gaps->gaps == NULL) {
         gaps->gaps = vxc_calloc(VXC_TABLE_GAPS, sizeof *gaps->gaps);
         if (gaps->gaps == NULL) {
-            return; /* only speed is lost */
+            return; /* gaps are only an optimization */
         }
     }
     gap = find_gap(gaps, vxc_row_key_slice(low));
@@ -142,9 +143,8 @@ static void remember_gap(struct vxc_table *table, enum vxc_database db,
     copy_key(&gap->high, high);
 }
 
-/* Called when the next live row, or the end, is found `dead_rows` behind scan->low. Walks over
- * whole objects remember nothing: their dead rows may come alive with a later put of their header.
- */
+/* Called when the scan reaches a live row or the end, `dead_rows` tombstones after scan->low. Scans
+ * over whole objects record no gaps, because a later put of a header can revive their rows. */
 static void note_gap(struct vxc_table_scan *scan, size_t dead_rows, struct vxc_slice high)
 {
     if (scan->low_known && !scan->whole_objects &&
@@ -164,8 +164,8 @@ static void begin_range_after(struct vxc_table_scan *scan, struct vxc_slice key)
     }
 }
 
-/* Where to begin: at `from`, or behind a range known to hold no live row. False: nothing is left.
- */
+/* Moves the start of the scan past a known gap that contains it. Returns false if nothing is
+ * left. */
 static bool skip_known_gap(struct vxc_table_scan *scan)
 {
     struct vxc_slice from = vxc_row_key_slice(&scan->from);
@@ -336,8 +336,8 @@ static struct vxc_row *least_in_batches(const struct vxc_table_scan *scan, unsig
     return least;
 }
 
-/* Takes the least key off all sources that have it; the newest says what it holds. False at the
- * end. */
+/* Consumes the smallest key from all sources that have it, and returns the newest version. False at
+ * the end. */
 static bool take_next(struct vxc_table_scan *scan, struct candidate *out)
 {
     unsigned holders;
@@ -373,7 +373,7 @@ static bool take_next(struct vxc_table_scan *scan, struct candidate *out)
     return true;
 }
 
-/* ---- walks over whole objects ---- */
+/* ---- scans over whole objects ---- */
 
 static void note_header(struct vxc_table_scan *scan, uint64_t id, bool live, struct vxc_slice body)
 {
@@ -385,7 +385,7 @@ static void note_header(struct vxc_table_scan *scan, uint64_t id, bool live, str
     }
 }
 
-/* True for an element of a generation that its object has left behind. */
+/* Whether the row is an element of an old generation or of a deleted object. */
 static bool is_left_behind(struct vxc_table_scan *scan, const struct candidate *row)
 {
     uint64_t id;
@@ -409,7 +409,7 @@ static bool is_left_behind(struct vxc_table_scan *scan, const struct candidate *
            vxc_load_be64(row->key.data + VXC_ROW_OBJECT_ID_SIZE) != scan->header_generation;
 }
 
-/* A cleared object can have any number of rows that wait to be reclaimed. */
+/* Seeks past a generation, because a cleared object can have any number of unreclaimed rows. */
 static void skip_generation(struct vxc_table_scan *scan, struct vxc_slice key)
 {
     if (key.size >= VXC_ROW_ELEMENT_KEY_MIN && !VXC_PLANTED(scan_reads_cleared_rows)) {
@@ -420,9 +420,9 @@ static void skip_generation(struct vxc_table_scan *scan, struct vxc_slice key)
     }
 }
 
-/* ---- next ---- */
+/* ---- iteration ---- */
 
-/* A stored header carries the storage thread's digest, a resident one never does. */
+/* Zeroes the digest slot of a header from the store. In memory it is always zero. */
 static struct vxc_slice without_digest(struct vxc_table_scan *scan, const struct candidate *row)
 {
     if (!row->from_store || !vxc_row_is_header(scan->db, row->key)) {

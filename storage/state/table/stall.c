@@ -4,7 +4,7 @@
 
 #include <sys/resource.h>
 
-/* No disk is faster, so a shorter access needs no system call. */
+/* No disk read is faster than this, so a shorter access needs no check for page faults. */
 enum { STALL_US_MIN = 20 };
 
 uint64_t vxc_stall_faults(void)

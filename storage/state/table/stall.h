@@ -9,8 +9,8 @@
 
 struct vxc_stall_meter {
     void *data;
-    /* Called before an access, and `after` it. The latter returns the µs since the previous call if
-     * the thread has waited for the disk, and otherwise 0. */
+    /* Called before an access, and `after` it. The latter call returns the microseconds since the
+     * previous one if the thread has waited for the disk, and otherwise 0. */
     uint64_t (*lap_us)(struct vxc_stall_meter *meter, bool after);
 
     /* private to the system's meter */

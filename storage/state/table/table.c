@@ -4,18 +4,18 @@
 #include "base/planted.h"
 
 enum {
-    MISS_WORK = 4,               /* units of work for a read from LMDB */
-    SETTLE_PER_TURN = 2048,      /* thawing rows settled at the end of a turn */
-    SETTLE_PER_CHANGE = 2,       /* and before each put or del, to be done before the next freeze */
+    MISS_WORK = 4,          /* units of work for a read from LMDB */
+    SETTLE_PER_TURN = 2048, /* committed rows cleaned up at the end of a turn */
+    SETTLE_PER_CHANGE = 2,  /* rows cleaned up per put or del, to finish before the next freeze */
     EVICT_STEPS_PER_TURN = 8192, /* a bucket is one step, and each row in it two */
-    EVICT_BYTES_PER_STEP = 16,   /* one more step for so many bytes that the turn has cached */
-    EVICT_URGENT_TIMES = 8,    /* as many, while the cache is far above a limit that was lowered */
-    ROW_BYTES_MIN = 64,        /* of a typical small row with its overhead */
-    PREFETCH = 16,             /* rows fetched ahead of their turn */
-    CACHED_VALUE_MAX = VXC_MIB /* bytes; larger values are read from the store each time */
+    EVICT_BYTES_PER_STEP = 16,   /* one extra step per this many bytes cached in the turn */
+    EVICT_URGENT_TIMES = 8,      /* multiplies the steps while the cache is far above its limit */
+    ROW_BYTES_MIN = 64,          /* a typical small row with its overhead */
+    PREFETCH = 16,               /* prefetch distance, in rows */
+    CACHED_VALUE_MAX = VXC_MIB   /* bytes; larger values are read from the store each time */
 };
 
-/* ---- birth and death ---- */
+/* ---- creation and teardown ---- */
 
 int vxc_table_create(struct vxc_store *store, uint64_t clean_bytes_max, struct vxc_table **table)
 {
@@ -32,7 +32,7 @@ int vxc_table_create(struct vxc_store *store, uint64_t clean_bytes_max, struct v
     return 0;
 }
 
-/* Rows that only the batch knows of; the others go with the hash. */
+/* Frees a batch and its detached rows; the other rows are freed with the index. */
 static void free_detached(struct vxc_batch *batch, size_t from)
 {
     for (size_t i = from; batch != NULL && i < batch->count; i++) {
@@ -54,7 +54,7 @@ void vxc_table_free(struct vxc_table *table)
     if (table->frozen_count > 0) {
         vxc_store_abandon(table->store); /* the storage thread reads the frozen rows */
     }
-    while (table->thawing != NULL) { /* oldest first, see settle_row */
+    while (table->thawing != NULL) { /* oldest first, see clean_up_row() */
         struct vxc_batch *next = table->thawing->next;
 
         free_detached(table->thawing, table->thawing_next);
@@ -87,7 +87,7 @@ int vxc_table_error(const struct vxc_table *table, struct vxc_error *err)
     return table->error.code;
 }
 
-/* ---- settling: what a finished commit leaves behind ---- */
+/* ---- cleanup of committed batches ---- */
 
 static uint32_t next_epoch(uint32_t epoch)
 {
@@ -100,14 +100,15 @@ static bool is_frozen(const struct vxc_table *table, const struct vxc_row *row)
            vxc_batch_distance(table->frozen[0], row->epoch) < table->frozen_count;
 }
 
-/* Large values need their share of a small cache again on their way to the disk. */
+/* Whether a committed value is too large to keep: a small cache needs that memory for the next
+ * large write. */
 static bool crowds_cache(const struct vxc_table *table, const struct vxc_row *row)
 {
     return row->value_size > CACHED_VALUE_MAX && row->value_size > table->clean_bytes_max / 64;
 }
 
-/* Settles one row of a batch that is in the store. A row that was changed again belongs to a later
- * batch, and only that one may free it: batches are settled in order. */
+/* Makes a row of a committed batch clean, or frees it. A row that was changed again belongs to a
+ * later batch, which alone may free it, so batches are cleaned up in order. */
 static void settle_row(struct vxc_table *table, uint32_t epoch, struct vxc_row *row)
 {
     if (row->epoch != epoch) {
@@ -173,7 +174,7 @@ static struct vxc_row *copy_stored(struct vxc_slice packed, struct vxc_slice key
     return row;
 }
 
-/* Makes a row of the store resident and clean. */
+/* Adds a row from the store to the cache. */
 static void keep(struct vxc_table *table, struct vxc_row *row, uint64_t hash)
 {
     vxc_index_insert(&table->index, row, hash);
@@ -181,7 +182,7 @@ static void keep(struct vxc_table *table, struct vxc_row *row, uint64_t hash)
     table->clean_bytes += vxc_row_bytes(row);
 }
 
-/* A row waits for its bucket to come from memory while the next ones are read. */
+/* Each row is inserted a few rows later, once its bucket has been prefetched. */
 static void preload_database(struct vxc_table *table, enum vxc_database db)
 {
     const struct vxc_slice all = vxc_slice(NULL, 0);
@@ -190,7 +191,7 @@ static void preload_database(struct vxc_table *table, enum vxc_database db)
     struct vxc_store_cursor *cursor;
     struct vxc_error err;
     struct vxc_slice key, stored;
-    uint64_t bytes = table->clean_bytes; /* with those that wait */
+    uint64_t bytes = table->clean_bytes; /* including the rows not yet inserted */
     size_t count = 0;
 
     if (vxc_store_cursor_open(table->store, db, all, all, &cursor, &err) != 0) {
@@ -230,7 +231,7 @@ void vxc_table_preload(struct vxc_table *table, uint64_t rows)
     vxc_check(table->index.row_count == 0);
     vxc_index_reserve(&table->index, (size_t)(rows < rows_most ? rows : rows_most));
     for (int db = 0; db < VXC_DB_COUNT; db++) {
-        if (db != VXC_DB_META && db != VXC_DB_GARBAGE) { /* few rows, and not the table's */
+        if (db != VXC_DB_META && db != VXC_DB_GARBAGE) { /* few rows, mostly the store's own */
             preload_database(table, (enum vxc_database)db);
         }
     }
@@ -308,7 +309,7 @@ int vxc_table_get(struct vxc_table *table, enum vxc_database db, struct vxc_slic
     struct vxc_row *row;
 
     if (!table->expects_more && table->expected_begin != table->expected_end) {
-        prefetch_oldest(table); /* the last keys of a batch have no later calls to do it */
+        prefetch_oldest(table); /* the last expected keys have no later expect calls */
     }
     prefetch_newest(table);
     table->expects_more = false;
@@ -330,7 +331,7 @@ int vxc_table_get(struct vxc_table *table, enum vxc_database db, struct vxc_slic
 
 /* ---- put and del ---- */
 
-/* The row's memory leaves the account that its epoch names. */
+/* Subtracts the row from the memory counters of its current state. */
 static void uncount(struct vxc_table *table, struct vxc_row *row)
 {
     if (row->epoch == 0) {
@@ -351,9 +352,8 @@ static void make_dirty(struct vxc_table *table, struct vxc_row *row)
     table->dirty->bytes += vxc_row_bytes(row);
 }
 
-/* Gives up a row that another has replaced in the hash; its value may still be read until
- * *graveyard is freed. A frozen row, or a thawing one whose batch still lists it, is freed when
- * settled. */
+/* Releases a row that was replaced in the index. A clean row is returned in *to_free, so that its
+ * value stays readable. A frozen or committed row is freed when its batch is cleaned up. */
 static void give_up(struct vxc_table *table, struct vxc_row *row, struct vxc_row **graveyard)
 {
     if (row->epoch != 0) {
@@ -364,7 +364,7 @@ static void give_up(struct vxc_table *table, struct vxc_row *row, struct vxc_row
     }
 }
 
-/* Body from its two parts; the second may overlap the row's old value. */
+/* Writes the body from its two parts. `tail` may overlap the row's old value. */
 static void fill_body(struct vxc_row *row, struct vxc_slice head, struct vxc_slice tail)
 {
     uint8_t *room = vxc_row_room(row);
@@ -388,8 +388,8 @@ static void check_header(enum vxc_database db, struct vxc_slice key, struct vxc_
     }
 }
 
-/* A row in the hash, dirty, with room for `size` bytes, whose old value is still readable while
- * *graveyard and *outside are not freed. */
+/* Returns a dirty row in the index with capacity for `size` bytes. The old value stays readable
+ * until the caller frees *to_free and *old_buffer. */
 static struct vxc_row *row_for_write(struct vxc_table *table, struct vxc_row *row,
                                      struct vxc_slice packed, uint64_t hash, size_t size,
                                      struct vxc_row **graveyard, struct vxc_row_outside **outside)
@@ -474,7 +474,8 @@ void vxc_table_del(struct vxc_table *table, enum vxc_database db, struct vxc_sli
 
 /* ---- commits ---- */
 
-/* These two run on the storage thread: frozen rows do not change, and their marks are not read. */
+/* This and get_change() run on the storage thread: frozen rows do not change, and their flags are
+ * not read. */
 static void sort_changes(void *data)
 {
     struct vxc_batch *batch = data;
@@ -584,7 +585,7 @@ bool vxc_table_unfreeze(struct vxc_table *table)
     if (table->frozen_count == 0 || !vxc_store_withdraw(table->store)) {
         return false;
     }
-    settle(table, SIZE_MAX); /* a thawing batch may list rows that are freed here */
+    settle(table, SIZE_MAX); /* a committed batch may list rows that are freed here */
     for (unsigned i = 0; i < table->frozen_count; i++) {
         struct vxc_batch *batch = table->frozen[i];
 
@@ -632,8 +633,7 @@ static bool evicts(void *data, struct vxc_row *row)
     return true;
 }
 
-/* The clock: its hand goes round the buckets and takes clean rows not read since it came by last.
- */
+/* CLOCK eviction: the hand sweeps the buckets and frees clean rows not used since its last pass. */
 static void evict(struct vxc_table *table)
 {
     size_t budget = EVICT_STEPS_PER_TURN + table->cached_in_turn / EVICT_BYTES_PER_STEP;
@@ -682,7 +682,7 @@ void vxc_table_stats(const struct vxc_table *table, struct vxc_table_stats *stat
     *stats = (struct vxc_table_stats){
         .dirty_rows = table->dirty->count,
         .dirty_bytes = table->dirty->bytes,
-        .clean_rows = table->clean_rows + table->thawing_rows, /* as good as clean */
+        .clean_rows = table->clean_rows + table->thawing_rows, /* effectively clean */
         .clean_bytes = table->clean_bytes + table->thawing_bytes,
         .hits_total = table->hits_total,
         .misses_total = table->misses_total,

@@ -1,13 +1,12 @@
-/* The table: rows in memory, changed or unchanged, in front of the store. It decides the speed of
- * the node.
+/* The table: modified and cached rows in memory, in front of the store.
  *
- * A row is found in a hash table. A miss reads the store and remembers the row as clean. Clean rows
- * take at most clean_bytes_max, and those that were not used for long are evicted. put and del make
- * rows dirty. At an entry boundary freeze() hands all dirty rows to the store as one commit. Writes
- * go on meanwhile: a frozen value is kept until the commit is collected. Scans merge the store's
+ * Rows are found in a hash table. A miss reads the store and caches the row as clean. Clean rows
+ * use at most clean_bytes_max, and those not recently used are evicted. put and del make rows
+ * dirty. At an entry boundary, freeze() passes all dirty rows to the store as one commit. Writes
+ * continue meanwhile: a frozen value is kept until the commit is collected. Scans merge the store's
  * order with that of the dirty rows, which are sorted in bounded steps.
  *
- * Callers read the old row before they put a new one; size, time to live and quota need it.
+ * Callers read the old row before they put a new one, for its size, time to live and quota.
  *
  * Loop thread only. Deterministic: what scans return does not depend on when rows were frozen.
  */
@@ -26,35 +25,34 @@
 struct vxc_table;
 struct vxc_table_scan;
 
-/* Takes the store on loan; it must outlive the table. */
+/* `store` is borrowed and must outlive the table. */
 int vxc_table_create(struct vxc_store *store, uint64_t clean_bytes_max, struct vxc_table **table);
 void vxc_table_free(struct vxc_table *table);
 
-/* Reads the rows of the store, about `rows`, in their order until the clean rows reach their bound.
- * For an empty table before a long replay, which would else look for nearly each of them by itself,
- * at five times the cost. What cannot be read is left for the get that needs it. */
+/* Fills the cache of an empty table from the store, which has about `rows` rows, in key order. A
+ * long replay would otherwise look up nearly every row, at five times the cost. Read errors are
+ * left for a later get to report. */
 void vxc_table_preload(struct vxc_table *table, uint64_t rows);
 
-/* 0 with the body (borrowed until the next put, del or end_turn), or VXC_ENOTFOUND.
- * Damage or a failed read of the store is latched: see vxc_table_error(). */
+/* Returns 0 with the body (borrowed until the next put, del or end_turn), or VXC_ENOTFOUND.
+ * Corruption or a read error is latched: see vxc_table_error(). */
 int vxc_table_get(struct vxc_table *table, enum vxc_database db, struct vxc_slice key,
                   struct vxc_slice *body);
 
-/* Says that a get or put of this key comes soon, some VXC_TABLE_EXPECT_AHEAD calls of this one from
- * now: what it will look at is fetched into the processor's caches meanwhile, for in a large table
- * nearly all of its time is waiting for memory. Changes nothing. */
+/* vxc_table_expect() prefetches a row into the CPU cache, because lookups in a large table mostly
+ * wait for memory. Call it about this many keys ahead of the get or put. */
 #define VXC_TABLE_EXPECT_AHEAD 16u
 void vxc_table_expect(struct vxc_table *table, enum vxc_database db, struct vxc_slice key);
 
-/* Copies key and body. `body` may be given in two parts, written one after the other (a head that
- * the caller encodes and the user's value), so that large values are copied once. */
+/* Copies the key and the body. The body is `head` (encoded by the caller) followed by `tail` (the
+ * user's value), so that a large value is copied only once. */
 void vxc_table_put(struct vxc_table *table, enum vxc_database db, struct vxc_slice key,
                    struct vxc_slice head, struct vxc_slice tail);
 void vxc_table_del(struct vxc_table *table, enum vxc_database db, struct vxc_slice key);
 
-/* Ordered walk over rows whose key begins with prefix, from the first key ≥ from (or > from when
- * `after`). The table must not be changed while a scan is open, except by deleting or overwriting
- * the row just returned. Slices are borrowed until the next step. */
+/* Scans the rows whose key begins with `prefix`, from the first key >= `from` (> if `after`). The
+ * table must not be changed while a scan is open, except by deleting or overwriting the row just
+ * returned. Slices are borrowed until the next step. */
 struct vxc_table_scan *vxc_table_scan_open(struct vxc_table *table, enum vxc_database db,
                                            struct vxc_slice prefix, struct vxc_slice from,
                                            bool after);
@@ -62,29 +60,30 @@ bool vxc_table_scan_next(struct vxc_table_scan *scan, struct vxc_slice *key,
                          struct vxc_slice *body);
 void vxc_table_scan_close(struct vxc_table_scan *scan);
 
-/* First damage or failed read met: 0 or the code, with text. The replica stops the node on it. */
+/* Returns the first corruption or read error of the store, or 0. The replica then stops the
+ * node. */
 int vxc_table_error(const struct vxc_table *table, struct vxc_error *err);
 
 /* Frozen batches: one in the running commit, the others queued behind it. Each is one more source
  * that a scan has to merge. */
 enum { VXC_TABLE_FROZEN_MAX = 4 };
 
-/* Hands all dirty rows to the store as one commit under `meta`, which is queued if another one is
- * running. With nothing dirty it still commits meta when that moved. Precondition: fewer than
+/* Passes all dirty rows to the store as one commit with `meta`, which is queued if another one is
+ * running. Without dirty rows, it commits only if `meta` has changed. Precondition: fewer than
  * VXC_TABLE_FROZEN_MAX batches are frozen. */
 void vxc_table_freeze(struct vxc_table *table, const struct vxc_store_meta *meta);
 bool vxc_table_freezing(const struct vxc_table *table);
 unsigned vxc_table_frozen_batches(const struct vxc_table *table);
 
-/* To be called when vxc_store_collect() returned true for a commit: its rows become clean, and the
- * next queued commit starts. */
+/* Call when vxc_store_collect() has returned true. The commit's rows become clean, and the next
+ * queued commit starts. */
 void vxc_table_thaw(struct vxc_table *table);
 
-/* Makes all frozen rows dirty again if the store gives their commit back (vxc_store_withdraw). The
- * next commit then leaves out the rows that were deleted or cleared since. */
+/* Makes all frozen rows dirty again if their commit can be withdrawn (vxc_store_withdraw). The next
+ * commit then omits the rows that were deleted or cleared since. */
 bool vxc_table_unfreeze(struct vxc_table *table);
 
-/* End of a loop turn: ends the store's reads, evicts clean rows over the bound. */
+/* Call at the end of a turn. Ends the store's reads, and evicts clean rows above the limit. */
 void vxc_table_end_turn(struct vxc_table *table);
 /* True while further turns are needed to free the deleted and replaced rows of past commits. */
 bool vxc_table_is_settling(const struct vxc_table *table);
@@ -97,7 +96,7 @@ bool vxc_table_is_evicting(const struct vxc_table *table);
  * the calls, on what was cached and on the meter, so the simulator reproduces it. */
 enum {
     VXC_WORK_UNIT_BYTES = 512,   /* copying this many bytes counts as one more unit */
-    VXC_WORK_PER_STALLED_US = 2, /* a row operation takes about 0.5 µs */
+    VXC_WORK_PER_STALLED_US = 2, /* a row operation takes about 0.5 us */
 };
 uint64_t vxc_table_work(const struct vxc_table *table);
 
@@ -109,7 +108,7 @@ uint64_t vxc_table_stalled_us(const struct vxc_table *table);
 struct vxc_table_stats {
     uint64_t dirty_rows, dirty_bytes;   /* not yet frozen */
     uint64_t frozen_rows, frozen_bytes; /* in the running commit and those queued */
-    uint64_t queued_rows, queued_bytes; /* of the frozen ones, those queued */
+    uint64_t queued_rows, queued_bytes; /* the queued part of the frozen rows */
     uint64_t clean_rows, clean_bytes;
     uint64_t hits_total, misses_total;
     uint64_t stalls_total, stalled_us_total; /* reads of the store that waited for the disk */

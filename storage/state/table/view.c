@@ -10,10 +10,10 @@
 #include "storage/state/table/key_sort.h"
 
 enum {
-    CHUNK_SIZE = 64 * 1024,  /* bytes of nodes per allocation … */
-    CHUNK_SIZE_FIRST = 1024, /* … but little for a batch of few rows */
-    BULK_MIN = 32,           /* pending rows from which sorting first pays */
-    PREFETCH = 16,           /* rows fetched ahead of their turn */
+    CHUNK_SIZE = 64 * 1024,  /* bytes of nodes per allocation */
+    CHUNK_SIZE_FIRST = 1024, /* the first chunk is small, for batches with few rows */
+    BULK_MIN = 32,           /* from this many pending rows, sorting them first is faster */
+    PREFETCH = 16,           /* prefetch distance, in rows */
     HEIGHT_BITS = 2          /* each level has a quarter of the nodes of the one below */
 };
 
@@ -109,7 +109,7 @@ static unsigned random_height(struct vxc_view *view)
     return height;
 }
 
-/* For each level the link behind the last node before key. */
+/* Finds, for each level, the link that follows the last node before `key`. */
 static void find_links(struct vxc_view *view, struct vxc_slice key, uint64_t word,
                        struct vxc_view_node **links[VXC_VIEW_HEIGHT_MAX])
 {
@@ -125,7 +125,7 @@ static void find_links(struct vxc_view *view, struct vxc_slice key, uint64_t wor
     }
 }
 
-/* Puts a node for row behind the links and, for the next in order, moves them behind it. */
+/* Inserts a node for `row` at `links`, and advances them past it for the next row in order. */
 static void link_node(struct vxc_view *view, struct vxc_row *row,
                       struct vxc_view_node **links[VXC_VIEW_HEIGHT_MAX])
 {
@@ -154,7 +154,7 @@ static void insert_row(struct vxc_view *view, struct vxc_row *row)
     link_node(view, row, links);
 }
 
-/* Many rows: sorted first. Into an empty view they are appended without any search. */
+/* Sorts the rows and inserts them. An empty skip list needs no searches. */
 static void insert_many(struct vxc_view *view, struct vxc_row **rows, size_t count)
 {
     struct vxc_view_node **links[VXC_VIEW_HEIGHT_MAX];
@@ -243,7 +243,7 @@ static void sift_down(struct vxc_view_cursor *cursor, size_t at)
     }
 }
 
-/* Adds the first row ≥ from of the run that starts at `low`, if it has one. */
+/* Adds to the heap the first row >= `from` of the run that starts at `low`, if it has one. */
 static void seek_in_run(struct vxc_view_cursor *cursor, size_t low, struct vxc_slice from)
 {
     struct vxc_row *const *rows = cursor->view->rows;

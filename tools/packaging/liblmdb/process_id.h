@@ -1,4 +1,4 @@
-/* The getpid() of the bundled LMDB, which is compiled with that name redefined. */
+/* Replaces getpid() in the bundled LMDB, which is compiled with that name redefined. */
 #ifndef VXC_LIBLMDB_PROCESS_ID_H
 #define VXC_LIBLMDB_PROCESS_ID_H
 

@@ -1,6 +1,6 @@
-/* What the library of the client alone has in place of the node's: a greeting without engine and
- * LMDB, and last words without the queues in which a node keeps its log lines while nobody reads
- * them. */
+/* Replacements for node functions in the client-only library: a version greeting without the Raft
+ * engine and LMDB, and fatal error output without the node's log queues.
+ */
 #include "vxc.h"
 
 #include "base/log/async_output.h"
@@ -18,6 +18,6 @@ const char *vxc_greeting(void)
 void vxc_async_output_last(const char *text, size_t size)
 {
     if (write(STDERR_FILENO, text, size) < 0) {
-        return; /* nobody is left to be told */
+        return; /* the failure cannot be reported */
     }
 }

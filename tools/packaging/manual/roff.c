@@ -14,9 +14,9 @@ static void fail(const char *what)
     exit(1);
 }
 
-static bool is_section_new; /* of the one page that is open: nothing stands below its title yet */
+static bool is_section_new; /* the current section has only its title so far */
 
-/* A macro that begins a paragraph or a line; a title has done that already. */
+/* Starts a paragraph or line with `macro`, unless a title has just done so. */
 static void begin(FILE *page, const char *macro)
 {
     if (!is_section_new) {
@@ -25,8 +25,9 @@ static void begin(FILE *page, const char *macro)
     is_section_new = false;
 }
 
-/* One character, and how many bytes of the text it was. A backslash would be obeyed, and a hyphen
- * might end a line. Hyphens and quotes must stay ASCII, so that examples can be copied. */
+/* Writes one escaped character and returns the bytes consumed. A backslash would start an escape,
+ * and a hyphen might break the line. Hyphens and quotes must stay ASCII, so that examples can be
+ * copied. */
 static size_t put_character(FILE *page, const char *text)
 {
     if (strncmp(text, "…", strlen("…")) == 0) {
@@ -47,7 +48,7 @@ static size_t put_character(FILE *page, const char *text)
     return 1;
 }
 
-/* A line that begins with "." would be obeyed. */
+/* roff would treat a line that begins with "." as a request. */
 static void guard(FILE *page, const char *line)
 {
     if (line[0] == '.') {
@@ -55,7 +56,7 @@ static void guard(FILE *page, const char *line)
     }
 }
 
-/* As it stands: a term, or an example. */
+/* Writes escaped text without wrapping. */
 static void put(FILE *page, const char *text)
 {
     guard(page, text);
@@ -67,7 +68,7 @@ static void put(FILE *page, const char *text)
     }
 }
 
-/* Sentences, in lines that people can read in the source too. */
+/* Writes escaped text, wrapped to keep the roff source readable. */
 static void put_text(FILE *page, const char *text)
 {
     enum { COLUMNS = 72 };
@@ -86,7 +87,7 @@ static void put_text(FILE *page, const char *text)
             guard(page, ++text);
             column = 0;
         }
-        column += *text == '-' ? 2 : strchr("'`", *text) != NULL ? 4 : 1; /* they are escaped */
+        column += *text == '-' ? 2 : strchr("'`", *text) != NULL ? 4 : 1; /* width after escaping */
         text += put_character(page, text);
     }
     (void)fputc('\n', page);
@@ -144,7 +145,7 @@ void roff_subsection(FILE *page, const char *title)
 void roff_name(FILE *page, const char *name, const char *help)
 {
     roff_section(page, "NAME");
-    (void)fprintf(page, "%s \\- ", name); /* as whatis(1) finds it */
+    (void)fprintf(page, "%s \\- ", name); /* the format that whatis(1) expects */
     put(page, help);
     (void)fputc('\n', page);
 }

@@ -1,7 +1,8 @@
-/* The manual pages of vxc, from the tables of its commands and options: vxc(1), and one for each
+/* Generates the manual pages of vxc from its command and option tables: vxc(1), and one for each
  * family of commands.
  *
- *     vxc-pages DIR VERSION DATE */
+ *     vxc-pages DIR VERSION DATE
+ */
 #include "roff.h"
 
 #include "tools/vxc/cli.h"
@@ -30,7 +31,7 @@ static void put_options(FILE *page, const struct vxc_cli_command *command)
     }
 }
 
-/* ---- a family ---- */
+/* ---- command families ---- */
 
 static void put_description(FILE *page, const struct vxc_cli_command *command)
 {

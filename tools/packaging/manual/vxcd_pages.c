@@ -1,6 +1,7 @@
-/* The manual pages of vxcd, from the table of its options: vxcd(8) and vxcd.conf(5).
+/* Generates the manual pages of vxcd from its option table: vxcd(8) and vxcd.conf(5).
  *
- *     vxcd-pages DIR VERSION DATE */
+ *     vxcd-pages DIR VERSION DATE
+ */
 #include "roff.h"
 
 #include "node/config/view.h"

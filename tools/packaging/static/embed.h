@@ -1,4 +1,4 @@
-/* Data files that become part of a static program. */
+/* Embeds data files in a static program. */
 #ifndef VXC_STATIC_EMBED_H
 #define VXC_STATIC_EMBED_H
 

@@ -11,7 +11,8 @@
 VXC_EMBED(vxc_xterm, XTERM_FILE);
 VXC_EMBED(vxc_dumb, DUMB_FILE);
 
-/* A value of TERMINFO that holds the compiled description itself (terminfo(5)). Owned. */
+/* Returns a TERMINFO value that contains the compiled description (terminfo(5)). The caller frees
+ * it. */
 static char *encode(const unsigned char *entry, const unsigned char *end)
 {
     static const char prefix[] = "hex:";

@@ -1,3 +1,4 @@
+/* vxc node: lists and registers application nodes. */
 #include "base/error.h"
 
 #include "client/payload/payload.h"
@@ -34,7 +35,7 @@ static int run_list(struct vxc_cli *cli)
     return vxc_view_run(cli, vxc_view_nodes, list_rows);
 }
 
-/* ---- join: a node entry as long as this process lives ---- */
+/* ---- join ---- */
 
 static void on_notice(void *data, const struct vxc_notice *notice)
 {
@@ -45,7 +46,7 @@ static void on_notice(void *data, const struct vxc_notice *notice)
     }
 }
 
-/* Until a signal (its number) or the end of the session (0). */
+/* Waits for a signal and returns its number, or 0 if the session ends first. */
 static int stay(struct vxc_cli *cli, int signals)
 {
     struct signalfd_siginfo info;

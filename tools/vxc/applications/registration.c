@@ -36,8 +36,7 @@ static int list_registrations(struct vxc_cli *cli)
     return VXC_EXIT_DONE;
 }
 
-/* The second of a row is the address's whole list of pairs (node, record): their count comes
- * first. */
+/* A row's value is the address's list of (node, record) pairs, preceded by their count. */
 static uint32_t count_of(struct vxc_bytes list)
 {
     return list.size >= 4 ? vxc_load_u32(list.data) : 0;

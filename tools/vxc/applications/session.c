@@ -12,14 +12,14 @@
 
 #include <inttypes.h>
 
-/* The preview of an expiry fits a screen. */
+/* These limits fit the preview of `session expire` on one screen. */
 enum { PREVIEW_LOCKS_MAX = 10, PREVIEW_NAME_COLUMNS = 200 };
 
 #define SESSION_COLUMNS                                                                            \
     "name", "namespace", "timeout_ms", "idle_ms", "connected", "locks_held", "waiting",            \
         "registrations", "watches", "node", "kind", "address", "user"
 
-/* Pipes get the released columns. */
+/* Piped output keeps the columns of earlier releases. */
 static const char *const *session_columns(const struct vxc_out *out)
 {
     static const char *const piped[] = {"session", SESSION_COLUMNS, NULL};
@@ -29,8 +29,8 @@ static const char *const *session_columns(const struct vxc_out *out)
     return vxc_out_is_json(out) ? json : vxc_out_is_interactive(out) ? interactive : piped;
 }
 
-/* The namespace to which the command is limited; NULL = none. The server limits all users but
- * operators, and an earlier release does not report a session's namespace. */
+/* Finds the namespace to filter by; NULL = none. The server filters for all users except operators,
+ * and older servers do not report a session's namespace. */
 static int find_filter(struct vxc_cli *cli, const char **filter)
 {
     uint64_t format = 0;
@@ -130,7 +130,8 @@ static int run_session_list(struct vxc_cli *cli)
     return rv;
 }
 
-/* The session of the argument, valid until the next call. VXC_EXIT_FALSE: there is none. */
+/* Fetches the session named by the argument, valid until the next call. Returns VXC_EXIT_FALSE if
+ * absent. */
 static int find_session(struct vxc_cli *cli, struct vxc_message *m)
 {
     struct vxc_request request = vxc_request(VXC_CALL_SESSION_GET);
@@ -185,7 +186,8 @@ static void preview_name(const char *label, struct vxc_slice name)
     vxc_buffer_free(&text);
 }
 
-/* Prints the first locks of the session. They only inform, so a failure ends the list. */
+/* Prints the session's first locks. This is only informational, so errors just truncate the
+ * list. */
 static void preview_locks(struct vxc_cli *cli, uint64_t session, uint64_t held)
 {
     struct vxc_request request = vxc_request(VXC_CALL_LOCK_SEARCH);

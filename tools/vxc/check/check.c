@@ -1,4 +1,4 @@
-/* check: one line and an exit status, as monitoring systems read them. */
+/* vxc check: prints one line and an exit status for monitoring systems. */
 #include "node/monitor/checks.h"
 #include "tools/vxc/status/findings.h"
 #include "tools/vxc/text/text.h"
@@ -6,7 +6,7 @@
 #include <inttypes.h>
 #include <time.h>
 
-/* As the plugins of Nagios and Icinga have them. */
+/* The exit statuses of Nagios and Icinga plugins. */
 enum { EXIT_OK, EXIT_WARNING, EXIT_CRITICAL, EXIT_UNKNOWN };
 
 static const struct level {
@@ -18,15 +18,15 @@ static const struct level {
     [VXC_CRITICAL] = {"critical", "CRITICAL", EXIT_CRITICAL},
 };
 
-/* The performance data; -1 = not known. */
+/* Nagios performance data; -1 = unknown. */
 struct figures {
     uint64_t primary_id;
-    int64_t behind;            /* entries that the last reachable member lacks */
+    int64_t behind;            /* largest lag of a reachable member, in entries */
     int64_t disk_free_percent; /* of the fullest disk */
     int64_t sessions;
 };
 
-/* ---- what is asked ---- */
+/* ---- options ---- */
 
 static bool excludes(const struct vxc_cli *cli, const char *name)
 {
@@ -38,9 +38,9 @@ static bool excludes(const struct vxc_cli *cli, const char *name)
     return false;
 }
 
-/* ---- the answer ---- */
+/* ---- output ---- */
 
-/* Some of it is a server's text, which must not begin the performance data. */
+/* Replaces "|", which may occur in a server's text and would start the performance data. */
 static void put_finding(struct vxc_buffer *out, const struct vxc_finding *f)
 {
     struct vxc_finding_text line = vxc_finding_text(f);
@@ -77,13 +77,13 @@ static struct figures measure(const struct vxc_diagnosis *d)
     return r;
 }
 
-/* name=value;warning;critical;least;most, with the thresholds of the rules. */
+/* Appends name=value;warning;critical;min;max, using the health rules' thresholds. */
 static void put_numbers(struct vxc_buffer *out, const struct vxc_diagnosis *d)
 {
     const struct figures r = measure(d);
 
     if (r.sessions < 0) {
-        return; /* nobody answered */
+        return; /* no node responded */
     }
     vxc_buffer_format(out, " |");
     if (d->topology.members > 0) {
@@ -115,7 +115,7 @@ static const char *backup_caveat(const struct vxc_diagnosis *d)
     return caveat;
 }
 
-/* With -v each check has a line of its own below, and each finding its remedy. */
+/* For -v: appends one line per check, and each finding's remedy. */
 static void put_checks(struct vxc_cli *cli, struct vxc_buffer *out, const struct vxc_diagnosis *d)
 {
     for (const struct check *c = vxc_checks; c->name != NULL; c++) {
@@ -156,7 +156,7 @@ static json_t *report_json(const struct vxc_diagnosis *d, const struct level *le
                      vxc_findings_json(d, VXC_NOTICE, VXC_NOTICE));
 }
 
-/* Drops the excluded findings and prints the rest, or `well` if none is more than a notice. */
+/* Drops the excluded findings and prints the rest, or `ok_text` if all are only notices. */
 static int show(struct vxc_cli *cli, struct vxc_diagnosis *d, const char *well)
 {
     struct vxc_buffer out = {0};
@@ -178,7 +178,7 @@ static int show(struct vxc_cli *cli, struct vxc_diagnosis *d, const char *well)
         put_finding(&out, &d->findings[i]);
     }
     if (level->exit == EXIT_OK) {
-        (void)vxc_text_escape(&out, vxc_slice_of_string(well)); /* it may quote a server */
+        (void)vxc_text_escape(&out, vxc_slice_of_string(well)); /* may contain a server's text */
     }
     put_numbers(&out, d);
     if (cli->verbose && d->topology.source != NULL) {
@@ -190,7 +190,7 @@ static int show(struct vxc_cli *cli, struct vxc_diagnosis *d, const char *well)
     return level->exit;
 }
 
-/* There is no status to apply the rules to. */
+/* Reports a critical finding when no node returned a status. */
 static int show_no_response(struct vxc_cli *cli, const char *why)
 {
     static const struct vxc_rule rule = {.name = "no_response", .check = "answer"};
@@ -204,7 +204,7 @@ static int show_no_response(struct vxc_cli *cli, const char *why)
     return show(cli, &d, "");
 }
 
-/* The check could not run. */
+/* Reports UNKNOWN: the check could not run. */
 static int give_up(struct vxc_cli *cli, const char *why)
 {
     struct vxc_buffer out = {0};
@@ -223,9 +223,9 @@ static int give_up(struct vxc_cli *cli, const char *why)
     return EXIT_UNKNOWN;
 }
 
-/* ---- asking ---- */
+/* ---- running the checks ---- */
 
-/* /livez and /readyz of one node, over the port that clients use. */
+/* Checks one node like /livez or /readyz, but over the client port. */
 static int check_node(struct vxc_cli *cli, bool is_ready_asked)
 {
     const uint64_t timeout_ms =
@@ -244,7 +244,7 @@ static int check_node(struct vxc_cli *cli, bool is_ready_asked)
     if (response.err.code == VXC_EDENIED) {
         return give_up(cli, response.err.text);
     }
-    /* A restart neither fixes a certificate nor finds a cluster. */
+    /* These count as alive, because a restart fixes neither a certificate nor discovery. */
     const bool is_alive =
         response.cause == VXC_FAILURE_CERTIFICATE || response.cause == VXC_FAILURE_DISCOVERING;
 
@@ -279,7 +279,7 @@ static int check_all(struct vxc_cli *cli)
         return give_up(cli, vxc_client_message(cli->client));
     }
     if (rv != VXC_OK) {
-        members.count = 0; /* an older node, or none any more: the endpoints are left */
+        members.count = 0; /* an older node or no response: poll only the endpoints */
     }
     (void)snprintf(text, sizeof text, "no node is reachable: %.300s",
                    vxc_client_message(cli->client));
@@ -297,7 +297,7 @@ static int check_all(struct vxc_cli *cli)
     return rv;
 }
 
-/* A check that is misspelt would stay in, or a new one out: both are found out too late. */
+/* Rejects unknown names in --exclude, because a misspelling would otherwise go unnoticed. */
 static bool knows_exclusions(struct vxc_cli *cli, char *why, size_t size)
 {
     for (int i = 0; i < cli->all_count; i++) {

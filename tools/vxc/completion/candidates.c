@@ -10,20 +10,20 @@
 #include <stdlib.h>
 
 enum {
-    ARGUMENTS_MAX = 8, /* of which the place depends */
+    ARGUMENTS_MAX = 8, /* arguments stored as context */
 };
 
-/* Where the last word stands. */
+/* The parsed command line up to the word being completed. */
 struct place {
     struct vxc_cli *cli;
     const char *last;
     const struct vxc_family *family;
     const struct vxc_cli_command *command;
     const char *argv[ARGUMENTS_MAX];
-    int argc;                 /* may be more than are kept */
-    int option;               /* that waits for its value; -1 = none */
-    bool options_end;         /* "--" stands before */
-    vxc_candidate_cb on_word; /* NULL: there is nothing to say */
+    int argc;                 /* may exceed ARGUMENTS_MAX */
+    int option;               /* the option that awaits its value; -1 = none */
+    bool options_end;         /* "--" has been seen */
+    vxc_candidate_cb on_word; /* NULL = nothing to complete */
     void *data;
 };
 
@@ -34,7 +34,7 @@ static void offer(const struct place *p, const char *word, const char *help)
     }
 }
 
-/* ---- the words before ---- */
+/* ---- parsing the preceding words ---- */
 
 static void take_long(struct place *p, const char *name)
 {
@@ -75,7 +75,7 @@ static void take_argument(struct place *p, const char *word)
     if (p->family == NULL) {
         p->family = vxc_family_find(word);
         if (p->family == NULL) {
-            p->on_word = NULL; /* it is no command of ours */
+            p->on_word = NULL; /* unknown command */
         } else if (p->family->commands[0].name[0] == '\0') {
             p->command = &p->family->commands[0];
         }
@@ -113,9 +113,9 @@ static void take_word(struct place *p, const char *word)
     }
 }
 
-/* ---- names that the cluster knows ---- */
+/* ---- names from the cluster ---- */
 
-/* What stands for a name in the arguments of a family's commands, and who lists them. */
+/* Maps each placeholder in a command's arguments to the operation that lists its names. */
 static const struct source {
     const char *subject; /* the family, or the first word after "watch" */
     const char *word;
@@ -141,7 +141,7 @@ static const struct source *find_source(const char *subject, const char *word, s
     for (size_t i = 0; i < sizeof sources / sizeof sources[0]; i++) {
         const struct source *s = &sources[i];
 
-        /* "watch registrations", and "watch map NAME" */
+        /* The prefix match accepts "watch registrations"; NAME is for "watch map NAME". */
         if (strncmp(subject, s->subject, strlen(s->subject)) == 0 &&
             ((strlen(s->word) == size && memcmp(s->word, word, size) == 0) ||
              (size == 4 && memcmp(word, "NAME", 4) == 0))) {
@@ -184,8 +184,8 @@ static void offer_contexts(const struct place *p)
 
 /* ---- arguments ---- */
 
-/* One of the forms in which a place may be filled: a word as it is ("map"), or what stands for
- * something ("MAP"). `names` are the arguments before that are not words of the command. */
+/* Offers the candidates for one form of an argument: a literal ("map") or a placeholder ("MAP").
+ * `names` are the preceding arguments that are not literals. */
 static void offer_form(const struct place *p, const char *subject, const char *const *names,
                        const char *form, size_t size)
 {
@@ -229,7 +229,7 @@ static bool has_form(const char *token, size_t size, const char *word)
     return false;
 }
 
-/* One of the ways to write a command's arguments: "map|set|multimap NAME [KEY]". */
+/* Completes from one synopsis of a command's arguments: "map|set|multimap NAME [KEY]". */
 static void offer_argument(const struct place *p, const char *way, size_t way_size)
 {
     const char *const end = way + way_size;
@@ -246,13 +246,13 @@ static void offer_argument(const struct place *p, const char *way, size_t way_si
         const bool is_separator = size == 2 && memcmp(token, "--", 2) == 0;
 
         if (strncmp(form, "--", 2) == 0 && !is_separator) {
-            return; /* options; they are offered as such */
+            return; /* offer_options() handles options */
         }
         if (is_separator && p->options_end) {
             token += size + 1;
             continue;
         }
-        /* "ARGUMENT…" stands for all that follow */
+        /* A final "[ARGUMENT…]" matches all remaining arguments. */
         if (at == p->argc || (at < p->argc && token + size == end && size > 4 &&
                               memcmp(token + size - 4, "…]", 4) == 0)) {
             while (form < token + size && *form != ']') {
@@ -292,7 +292,7 @@ static void offer_arguments(const struct place *p)
     }
 }
 
-/* "vxc help" is followed by what "vxc" is followed by. */
+/* Offers the commands of `family`, or all families if it is NULL. */
 static void offer_commands(const struct place *p, const struct vxc_family *family)
 {
     if (family == NULL) {
@@ -381,7 +381,7 @@ static void offer_value(const struct place *p)
     }
 }
 
-/* ---- all of it ---- */
+/* ---- entry point ---- */
 
 void vxc_candidates(struct vxc_cli *cli, char *const *words, int count, vxc_candidate_cb on_word,
                     void *data)

@@ -1,28 +1,28 @@
-/* What may stand where the cursor is: commands, options, and names that the cluster knows now.
+/* Computes the completions at the cursor: commands, options, and names fetched from the cluster.
  *
- * All of it comes from the tables of commands and options. A word that stands for a name in the
- * arguments of a command ("MAP") says what the cluster is asked for. */
+ * The tables of commands and options drive it. A placeholder in a command's arguments ("MAP")
+ * determines which names are fetched.
+ */
 #ifndef VXC_TOOLS_COMPLETION_CANDIDATES_H
 #define VXC_TOOLS_COMPLETION_CANDIDATES_H
 
 #include "tools/vxc/cli.h"
 
-/* What the shell knows better than vxc. */
+/* Either a word, or a class of candidates that the shell must complete itself. */
 enum vxc_candidate_kind {
     VXC_CANDIDATE_WORD,
     VXC_CANDIDATE_FILES,
     VXC_CANDIDATE_DIRECTORIES,
-    VXC_CANDIDATE_COMMANDS, /* of the system */
+    VXC_CANDIDATE_COMMANDS, /* executable programs */
 };
 
-/* `word` begins as the last one does, and has nothing that a terminal obeys; `help` may be "". Both
- * are "" for all other kinds. */
+/* `word` starts with the word being completed and has no control characters; `help` may be "". Both
+ * are "" unless `kind` is VXC_CANDIDATE_WORD. */
 typedef void (*vxc_candidate_cb)(void *data, enum vxc_candidate_kind kind, const char *word,
                                  const char *help);
 
-/* `words` are those behind "vxc", up to the cursor; the last one may be "". Options among them
- * count: -e, -n, --tls. Without a server, or when it takes longer than cli->timeout_ms, there are
- * no names. */
+/* `words` are the words after "vxc", up to the cursor; the last may be "". Options among them (-e,
+ * -n, --tls) take effect. No names are offered unless a server responds within cli->timeout_ms. */
 void vxc_candidates(struct vxc_cli *cli, char *const *words, int count, vxc_candidate_cb on_word,
                     void *data);
 

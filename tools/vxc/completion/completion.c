@@ -1,19 +1,20 @@
-/* Completion in shells. Their scripts know nothing of vxc: they ask it what may stand where the
- * cursor is. */
+/* vxc completion: tab completion for bash, zsh and fish. The scripts contain no list of commands;
+ * they call vxc for the candidates.
+ */
 #include "tools/vxc/cli.h"
 #include "tools/vxc/completion/candidates.h"
 
 #include <stdlib.h>
 
 enum {
-    PATIENCE_MS = 500, /* of a person who has pressed Tab */
+    PATIENCE_MS = 500, /* short, because a user is waiting after Tab */
     WORDS_MAX = 256,
 };
 
 /* ---- the scripts ---- */
 
-/* bash breaks words at ":" and "=" too, and replaces only what stands behind the last of them.
- * Inside quotes it takes a name as it is: one that would not stay a name there is left out. */
+/* bash also splits words at ":" and "=", and replaces only the text after the last of them. Inside
+ * quotes it inserts a candidate verbatim, so those with special characters are omitted. */
 static const char bash[] =
     "# bash completion for vxc; vxc itself computes the candidates\n"
     "_vxc() {\n"
@@ -87,7 +88,7 @@ static const char fish[] =
 
 static int show(const char *script)
 {
-    (void)fputs(script, stdout); /* the end of the run looks whether all was written */
+    (void)fputs(script, stdout); /* write errors are checked at exit */
     return VXC_EXIT_DONE;
 }
 
@@ -109,9 +110,9 @@ static int run_fish(struct vxc_cli *cli)
     return show(fish);
 }
 
-/* ---- what they ask ---- */
+/* ---- commands that the scripts call ---- */
 
-/* "word", or "word<TAB>help"; "<TAB>files" when the shell knows better. */
+/* Prints "word" or "word<TAB>help"; or "<TAB>files" and the like if the shell must complete. */
 static void print(void *data, enum vxc_candidate_kind kind, const char *word, const char *help)
 {
     static const char *const kinds[] = {
@@ -142,8 +143,8 @@ static int run_words(struct vxc_cli *cli)
     return answer(cli, cli->argv, cli->argc);
 }
 
-/* Splits a line as a shell does that expands nothing. A quote may still be open at its end. Writes
- * over the line; the last word may be "". */
+/* Splits a line in place like a shell, but without expansion. The last quote may be unclosed, and
+ * the last word may be "". */
 static int split(char *line, char *words[WORDS_MAX])
 {
     char *out = line;
@@ -155,7 +156,7 @@ static int split(char *line, char *words[WORDS_MAX])
         if (quote == '\0' && (*in == ' ' || *in == '\t' || *in == '\n')) {
             if (out != words[count - 1]) {
                 *out++ = '\0';
-                count -= count == WORDS_MAX; /* nobody types so many */
+                count -= count == WORDS_MAX; /* excess words reuse the last slot */
                 words[count++] = out;
             }
         } else if (*in == quote && quote != '\0') {
@@ -171,7 +172,7 @@ static int split(char *line, char *words[WORDS_MAX])
     return count;
 }
 
-/* The line may begin with variables, and with the program's path. */
+/* The line may begin with variable assignments, followed by the program's path. */
 static int run_line(struct vxc_cli *cli)
 {
     char *words[WORDS_MAX];
@@ -182,7 +183,8 @@ static int run_line(struct vxc_cli *cli)
         char *value = strchr(words[first], '=');
 
         *value++ = '\0';
-        /* They select cluster and caller. A shell's worker must keep its environment. */
+        /* These variables select the cluster and the user. A worker of vxc shell must not change
+         * its environment. */
         if (cli->keep == NULL && strncmp(words[first], "VERTX_CLUSTER_", 14) == 0 &&
             setenv(words[first], value, 1) != 0) {
             return VXC_EXIT_DONE;

@@ -9,8 +9,8 @@
 #include <inttypes.h>
 
 enum {
-    NAMES_MAX = 200,     /* nobody reads more */
-    NAME_SIZE_MAX = 256, /* nobody completes to a longer one */
+    NAMES_MAX = 200,     /* a longer list is not useful */
+    NAME_SIZE_MAX = 256, /* longer names are skipped */
     CURSOR_SIZE_MAX = 4096,
 };
 
@@ -44,7 +44,7 @@ static void look_at(struct search *s, struct vxc_bytes name)
     }
 }
 
-/* False: there is no page behind this one, or there was no answer. */
+/* Returns false if the request failed or no further page is needed. */
 static bool look_at_page(struct search *s)
 {
     struct vxc_bytes name, rest;
@@ -68,7 +68,7 @@ void vxc_live_names(struct vxc_cli *cli, int operation, const char *object, cons
                     vxc_live_name_cb on_name, void *data)
 {
     const struct vxc_clock *clock = vxc_clock_system();
-    const uint64_t patience_ms = cli->timeout_ms; /* whatever the context says */
+    const uint64_t patience_ms = cli->timeout_ms; /* overrides the context's timeout */
     const uint64_t deadline_ms = vxc_clock_ms(clock) + patience_ms;
     struct search s = {.cli = cli,
                        .request = vxc_request(operation),
@@ -78,14 +78,14 @@ void vxc_live_names(struct vxc_cli *cli, int operation, const char *object, cons
     uint64_t now_ms = vxc_clock_ms(clock);
     bool nowhere;
 
-    s.request.flags = VXC_REQUEST_STALE; /* any node's answer will do */
+    s.request.flags = VXC_REQUEST_STALE; /* any node may respond */
     s.request.name = vxc_text(object);
     s.request.what = object[0] != '\0' ? VXC_ROWS_KEYS : 0;
     if (vxc_context_enter(cli) != 0) {
         return;
     }
     cli->timeout_ms = patience_ms;
-    /* To complete a line does not make the namespace that it names. */
+    /* Completion must not create the namespace that the line names. */
     if (operation == VXC_CALL_MEMBER_LIST || operation == VXC_CALL_USER_LIST ||
         operation == VXC_CALL_NAMESPACE_LIST) {
         cli->value[VXC_OPTION_NAMESPACE] = NULL;
@@ -106,7 +106,7 @@ void vxc_live_names(struct vxc_cli *cli, int operation, const char *object, cons
 
 void vxc_live_sites(struct vxc_cli *cli, vxc_live_name_cb on_name, void *data)
 {
-    const uint64_t timeout_ms = cli->timeout_ms; /* not that of the context */
+    const uint64_t timeout_ms = cli->timeout_ms; /* overrides the context's timeout */
     struct vxc_topology topology;
     struct vxc_members members;
 

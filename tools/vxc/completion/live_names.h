@@ -1,4 +1,4 @@
-/* Names that the cluster knows now, for who types one. */
+/* Fetches names from the cluster for tab completion. */
 #ifndef VXC_TOOLS_COMPLETION_LIVE_NAMES_H
 #define VXC_TOOLS_COMPLETION_LIVE_NAMES_H
 
@@ -6,9 +6,9 @@
 
 typedef void (*vxc_live_name_cb)(void *data, const char *name);
 
-/* Calls back for what `operation` lists (VXC_CALL_MAP_LIST, …_SCAN; `object` is the map, else ""),
- * begins with `beginning` and has nothing that a terminal obeys; not for all, when there are many.
- * Without a server, or once cli->timeout_ms are over, there are none. */
+/* Calls on_name for each printable name with this prefix that `operation` lists, up to a limit.
+ * `object` is the map or multimap for a scan, else "". Stops silently on an error or after
+ * cli->timeout_ms. */
 void vxc_live_names(struct vxc_cli *cli, int operation, const char *object, const char *beginning,
                     vxc_live_name_cb on_name, void *data);
 

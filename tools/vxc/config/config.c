@@ -1,5 +1,4 @@
-/* vxc config: the options of a node, without a server. What vxcd would make of them is asked of the
- * code that vxcd reads them with. */
+/* vxc config: shows and validates a node's options offline, using vxcd's own parser. */
 #include "tools/vxc/cli.h"
 #include "tools/vxc/config/defaults.h"
 
@@ -10,17 +9,17 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Where the packages put the file of the service. */
+/* The packaged service's configuration file. */
 #define SERVICE_FILE "/etc/vertx-cluster/vxcd.conf"
 
 struct look {
     struct vxc_cli *cli;
     bool with_origin;
-    bool as_rows; /* troubles are what is asked for, in a form for programs */
+    bool as_rows; /* print problems as JSON rows */
     unsigned warnings;
 };
 
-/* ---- what is wrong ---- */
+/* ---- errors and warnings ---- */
 
 static void on_trouble(void *data, bool is_fatal, const char *text)
 {
@@ -36,14 +35,15 @@ static void on_trouble(void *data, bool is_fatal, const char *text)
     }
     if (is_fatal || !look->cli->quiet) {
         (void)snprintf(line, sizeof line, "%s%s", is_fatal ? "" : "warning: ", text);
-        vxc_async_output_tame(line); /* it may quote the file */
+        vxc_async_output_tame(line); /* may contain text from the file */
         (void)fprintf(stderr, "%s\n", line);
     }
 }
 
 /* ---- the arguments of vxcd ---- */
 
-/* vxcd --config FILE and what follows; the words are borrowed, the array is the caller's. */
+/* Builds the argv "vxcd --config FILE words...". The words are borrowed; the caller frees the array
+ * and the copy of FILE. */
 static char **arguments_of(const char *file, int count, char **words, int *argc)
 {
     static char program[] = "vxcd";

@@ -23,7 +23,7 @@ static void put(struct vxc_cli *cli, const char *format, ...)
     vxc_out_plain(&cli->out, vxc_slice_of_string(text));
 }
 
-/* As comment lines that fit a terminal. */
+/* Prints `text` as wrapped comment lines. */
 static void put_comment(struct vxc_cli *cli, const char *text)
 {
     while (*text != '\0') {

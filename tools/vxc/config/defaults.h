@@ -1,5 +1,6 @@
-/* vxc config default: the table of options as a file to begin with, or as JSON for whoever makes a
- * page of it (docs/operators/configuration.md is compared with it by tests/cli/config.bats). */
+/* vxc config default: prints all options as a template file or as JSON. tests/cli/config.bats
+ * compares the JSON with docs/operators/configuration.md.
+ */
 #ifndef VXC_TOOLS_VXC_CONFIG_DEFAULTS_H
 #define VXC_TOOLS_VXC_CONFIG_DEFAULTS_H
 

@@ -7,9 +7,9 @@
 #include <poll.h>
 #include <stdlib.h>
 
-/* ---- which commands leave no trace ---- */
+/* ---- commands that preserve the process state ---- */
 
-/* They only ask, though they have functions of their own. */
+/* Commands that only query, although they have a `run` function. */
 static bool only_asks(const struct vxc_cli_command *command, const char *family)
 {
     static const char *const names[] = {"list", "get", "info", NULL};
@@ -28,7 +28,7 @@ static bool only_asks(const struct vxc_cli_command *command, const char *family)
     return false;
 }
 
-/* The options of a line that is being completed count as well. */
+/* Whether a line being completed has options that change the environment. */
 static bool completes_lasting(const struct vxc_cli *cli)
 {
     for (int i = 0; strcmp(cli->family->name, "completion") == 0 && i < cli->argc; i++) {
@@ -39,7 +39,8 @@ static bool completes_lasting(const struct vxc_cli *cli)
     return false;
 }
 
-/* These options change the environment, and JSON changes how the terminal is written to. */
+/* The credential options change the environment, and JSON output changes the terminal's
+ * escaping. */
 static bool stays_as_it_was(const struct vxc_cli *cli)
 {
     const bool lasting =
@@ -51,7 +52,7 @@ static bool stays_as_it_was(const struct vxc_cli *cli)
            (cli->command->run == NULL || only_asks(cli->command, cli->family->name));
 }
 
-/* ---- places ---- */
+/* ---- slots ---- */
 
 static void give_up(struct vxc_client_cache_slot *place)
 {
@@ -71,7 +72,7 @@ void vxc_keep_free(struct vxc_keep *keep)
 void vxc_keep_enter(struct vxc_cli *cli)
 {
     if (cli->keep != NULL && !stays_as_it_was(cli)) {
-        vxc_keep_free(cli->keep); /* what it starts shall not inherit them */
+        vxc_keep_free(cli->keep); /* child processes must not inherit the connections */
         cli->keep->spent = true;
     }
 }
@@ -95,8 +96,8 @@ static const char *variable(const char *name)
     return text != NULL ? text : "";
 }
 
-/* All that the options say, for comparing, and who asks: contexts differ in that. NULL = out of
- * memory. */
+/* Returns the cache key: the options and the credentials, which differ between contexts. NULL if
+ * out of memory. */
 static char *describe(const struct vxc_client_options *options, uint32_t max_staleness_ms)
 {
     const struct vxc_bytes place = options->namespace_name;
@@ -168,10 +169,10 @@ void vxc_cli_hang_up(struct vxc_cli *cli)
     cli->client = NULL;
 }
 
-/* ---- between two commands ---- */
+/* ---- between commands ---- */
 
-/* A server ends connections that say nothing. What broke is made anew when it is needed: a write
- * that goes into a broken connection may never be known to have been done. */
+/* The server closes idle connections. A broken one is dropped and reopened on demand, because a
+ * write sent on it could have an unknown outcome. */
 void vxc_keep_wait(struct vxc_keep *keep, int fd)
 {
     struct pollfd fds[VXC_KEPT_MAX + 1];

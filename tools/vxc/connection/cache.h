@@ -1,8 +1,9 @@
-/* Connections that outlive one command, for a process that runs many (shell/shell.c).
+/* Caches connections across the commands of one process (shell/shell.c).
  *
- * Most commands ask something and leave no trace: they share these connections. The others block
- * signals, open sessions or start processes. They get connections of their own, as if they ran
- * alone, and spend the process: another one is to run what comes next. */
+ * Most commands leave the process state unchanged and share these connections. The others block
+ * signals, open sessions or start processes. They get their own connections and taint the process,
+ * so a new one must run the next command.
+ */
 #ifndef VXC_TOOLS_VXC_CONNECTION_CACHE_H
 #define VXC_TOOLS_VXC_CONNECTION_CACHE_H
 
@@ -13,32 +14,32 @@
 
 struct vxc_cli;
 
-#define VXC_KEPT_MAX 4u /* for as many namespaces, servers or timeouts in turn */
+#define VXC_KEPT_MAX 4u /* distinct combinations of namespace, endpoints and timeout */
 
 struct vxc_client_cache_slot {
-    struct vxc_client *client; /* NULL = this place is free */
-    char *made_for;            /* what the client was told; owned */
-    struct vxc_cli *user;      /* the command that uses it now */
+    struct vxc_client *client; /* NULL if the slot is free */
+    char *made_for;            /* the client's settings, as text; owned */
+    struct vxc_cli *user;      /* the command now using the client */
     struct vxc_buffer checked; /* the collections that typed/guard.c has sampled; owned */
-    bool broken;               /* the next command had better not wait for it */
+    bool broken;               /* disconnected; must not be reused */
 };
 
 struct vxc_keep {
     struct vxc_client_cache_slot places[VXC_KEPT_MAX];
-    size_t next; /* to be given up when all are taken */
+    size_t next; /* the slot to evict next */
     bool spent;
-    bool is_typed;       /* a person enters the commands, not a script */
-    int inherited_count; /* options with values at the start of each command that are the shell's */
+    bool is_typed;       /* commands come from a terminal, not a script */
+    int inherited_count; /* number of leading options with values that come from the shell */
 };
 
-/* Called when a command is about to run. */
+/* Called before each command. Empties the cache if the command taints the process. */
 void vxc_keep_enter(struct vxc_cli *cli);
-/* Gives the command a connection that was kept, or keeps a new one for it. False: this command has
- * to make its own. *rv: 0 or the VXC_E… code of making the client. */
+/* Gives the command a cached client, creating one if needed. Returns false if the command must
+ * create its own. *rv is the result of the creation. */
 bool vxc_keep_client(struct vxc_cli *cli, struct vxc_client_options *options, int *rv);
-/* The command needs its client no more. */
+/* Frees the command's client, or returns it to the cache. */
 void vxc_cli_hang_up(struct vxc_cli *cli);
-/* Waits until the descriptor is readable, and keeps the connections alive meanwhile. */
+/* Keeps the connections alive until `fd` is readable. */
 void vxc_keep_wait(struct vxc_keep *keep, int fd);
 void vxc_keep_free(struct vxc_keep *keep);
 

@@ -48,7 +48,7 @@ const char *vxc_credentials_token_file(void)
 
 /* ---- unusable files ---- */
 
-/* `lead` begins the message. */
+/* `lead` is the message prefix. */
 static int fail_file(const struct vxc_cli *cli, int status, const char *lead, enum vxc_option_id id,
                      const char *name, const char *text)
 {
@@ -58,8 +58,8 @@ static int fail_file(const struct vxc_cli *cli, int status, const char *lead, en
                         is_option ? vxc_options[id].name : name, text);
 }
 
-/* A pipe can be read once, but a command may open many connections. The copy lasts as long as the
- * process, and the processes that it starts can read it too. */
+/* Copies the token to a memfd, because a pipe can be read only once but a command may open many
+ * connections. Child processes can read the copy too. */
 static int keep_in_memory(const struct vxc_cli *cli, const struct vxc_token_file *token)
 {
     const int fd = memfd_create("vxc-token", MFD_CLOEXEC);
@@ -82,7 +82,7 @@ int vxc_credentials_check(const struct vxc_cli *cli)
     struct vxc_error err = {0};
     int rv;
 
-    if (option != NULL && option[0] == '\0') { /* as from a shell variable that is not set */
+    if (option != NULL && option[0] == '\0') { /* probably an unset shell variable */
         return vxc_cli_fail(cli, VXC_EXIT_USAGE, "--token-file \"\": expected a file");
     }
     if (file == NULL) {
@@ -134,7 +134,7 @@ const char *vxc_credentials_advice(const struct vxc_cli *cli, enum vxc_failure_c
 
 /* ---- options without effect ---- */
 
-/* The keeper of `lock run` connects in a process of its own. */
+/* The supervisor of `lock run` connects from a separate process. */
 static bool has_connected(const struct vxc_cli *cli)
 {
     return cli->endpoints[0] != '\0' ||

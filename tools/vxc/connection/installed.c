@@ -16,7 +16,8 @@ struct node {
     char port[16];
 };
 
-/* "/usr/bin/vxc" → "/etc/vertx-cluster/vxcd.conf". False: vxc is in no such place. */
+/* Maps "/usr/bin/vxc" to "/etc/vertx-cluster/vxcd.conf". Returns false if the executable is not
+ * PREFIX/bin/vxc. */
 static bool find_file(char path[PATH_MAX])
 {
     static const char bin[] = "/bin/vxc";

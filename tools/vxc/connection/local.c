@@ -19,7 +19,7 @@ static int read_endpoint_file(const char *data, char *endpoint, size_t capacity)
     FILE *file = fopen(path, "re");
     if (file != NULL) {
         size = fread(endpoint, 1, capacity - 1, file);
-        (void)fclose(file); /* was only read */
+        (void)fclose(file); /* opened read-only */
     }
     endpoint[size] = '\0';
     endpoint[strcspn(endpoint, "\r\n")] = '\0';
@@ -58,8 +58,8 @@ static int fail_without_address(const struct vxc_cli *cli, const char *embedded)
     return VXC_EXIT_USAGE;
 }
 
-/* A killed server leaves its endpoint file, and another one may have its port by now. Only the
- * lock of the directory shows that the file is current. */
+/* A killed server leaves its endpoint file behind, and its port may be reused. Only the directory
+ * lock proves that the file is current. */
 static bool read_running_endpoint(const char *data, char *endpoint, size_t capacity)
 {
     return vxc_has_running_node(data) && read_endpoint_file(data, endpoint, capacity) == VXC_OK;
@@ -67,7 +67,7 @@ static bool read_running_endpoint(const char *data, char *endpoint, size_t capac
 
 static int find_embedded_server(struct vxc_cli *cli)
 {
-    static bool is_reported; /* a shell runs many commands, and a command may connect twice */
+    static bool is_reported; /* report once per process, even in a shell */
     char data[PATH_MAX];
 
     if (!find_embedded_directory(data)) {

@@ -7,8 +7,8 @@
 
 /* Sets cli->endpoints. Returns 0, or an exit status after a message. */
 int vxc_local_find_endpoint(struct vxc_cli *cli);
-/* After an earlier node has proved unreachable, names a running embedded server. vxc never switches
- * to it by itself, because a script would then write to another cluster during an outage. */
+/* Suggests a running embedded server when the preferred local node is unreachable. vxc never
+ * switches automatically, because a script would then write to another cluster during an outage. */
 void vxc_local_suggest_embedded(const struct vxc_cli *cli);
 
 #endif

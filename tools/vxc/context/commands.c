@@ -1,4 +1,4 @@
-/* context: give clusters names, and choose one. */
+/* vxc context: manages named connection settings. */
 #include "tools/vxc/context/context.h"
 
 #include "base/memory.h"
@@ -39,7 +39,7 @@ static int write_them(struct vxc_cli *cli, const struct vxc_contexts *contexts)
                : vxc_cli_fail(cli, VXC_EXIT_REFUSED, "%s", err.text);
 }
 
-/* What would surprise who believes that the context in use counts. */
+/* Reports environment variables that override the current context. */
 static void say_what_counts_more(const struct vxc_cli *cli)
 {
     static const char *const variables[] = {"VERTX_CLUSTER_ENDPOINTS", "VERTX_CLUSTER_CONTEXT"};
@@ -57,7 +57,7 @@ static void say_what_counts_more(const struct vxc_cli *cli)
 
 /* ---- add ---- */
 
-/* Other commands run in other folders. NULL = out of memory, or the folder is gone. */
+/* Later commands may run in other directories. Returns NULL if allocation or getcwd() fails. */
 static char *make_absolute(const char *path)
 {
     char *folder, *whole;
@@ -78,7 +78,7 @@ static char *make_absolute(const char *path)
     return whole;
 }
 
-/* Takes what the options say into the context. `paths` are to be freed when it is written. */
+/* Copies the options into the context. The caller frees `paths` after writing it. */
 static int take_options(struct vxc_cli *cli, struct vxc_context *context,
                         char *paths[VXC_CONTEXT_SETTINGS])
 {

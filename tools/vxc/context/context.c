@@ -9,14 +9,14 @@
 
 struct vxc_chosen {
     struct vxc_contexts contexts;
-    const struct vxc_context *context; /* NULL = it cannot be had */
+    const struct vxc_context *context; /* NULL if unknown or unreadable */
     const char *name;
-    struct vxc_error err; /* of the file */
+    struct vxc_error err; /* from reading the file */
     char title[VXC_CONTEXT_NAME_MAX + sizeof((struct vxc_cli *)0)->endpoints + 8];
-    bool told; /* it is right, and was told */
+    bool told; /* validated and reported */
 };
 
-/* How a command gets each setting: as an option, or in a variable that all clients read. */
+/* The option and the environment variable for each setting. */
 static const struct {
     enum vxc_option_id option;
     const char *variable; /* NULL = none */
@@ -29,10 +29,10 @@ static const struct {
     [VXC_CONTEXT_TIMEOUT] = {VXC_OPTION_TIMEOUT, NULL},
 };
 
-/* What this process has put into its environment, and what was there. */
+/* The variables that this process has set, and their previous values. */
 static struct {
     bool is;
-    char *before; /* owned; NULL = nothing */
+    char *before; /* owned; NULL if it was unset */
 } exported[VXC_CONTEXT_SETTINGS];
 
 enum vxc_option_id vxc_context_option(enum vxc_context_setting setting)
@@ -47,15 +47,15 @@ static const char *variable(const char *name)
     return text == NULL || text[0] == '\0' ? NULL : text;
 }
 
-/* ---- what a context gives ---- */
+/* ---- applying a context ---- */
 
 static bool is_named(const struct vxc_cli *cli)
 {
     return cli->value[VXC_OPTION_CONTEXT] != NULL;
 }
 
-/* By what counts more than the context. A variable may have been set long ago: it counts less than
- * a context that --context names. */
+/* Whether an option or variable overrides the setting. A variable may be stale, so --context takes
+ * precedence over it. */
 static bool is_given(const struct vxc_cli *cli, enum vxc_context_setting setting)
 {
     return cli->value[ways[setting].option] != NULL ||
@@ -89,7 +89,7 @@ static int take_over(struct vxc_cli *cli, const struct vxc_context *context)
                 return VXC_ENOMEM;
             }
         } else if (i == VXC_CONTEXT_TIMEOUT) {
-            (void)vxc_text_duration(value, &cli->timeout_ms); /* it was looked at */
+            (void)vxc_text_duration(value, &cli->timeout_ms); /* validated when read */
         } else {
             cli->value[ways[i].option] = value;
         }
@@ -101,9 +101,9 @@ static void restore_environment(void)
 {
     for (size_t i = 0; i < VXC_CONTEXT_SETTINGS; i++) {
         if (exported[i].is && exported[i].before != NULL) {
-            (void)setenv(ways[i].variable, exported[i].before, 1); /* it had room there before */
+            (void)setenv(ways[i].variable, exported[i].before, 1); /* best effort */
         } else if (exported[i].is) {
-            (void)unsetenv(ways[i].variable); /* fails only for what is no name */
+            (void)unsetenv(ways[i].variable); /* fails only for an invalid name */
         }
         vxc_free(exported[i].before);
         exported[i].before = NULL;
@@ -111,7 +111,8 @@ static void restore_environment(void)
     }
 }
 
-/* Would the variable, in another vxc, override a value that this run took from the context? */
+/* Whether the variable would, in a child vxc, override a value that this run took from the
+ * context. */
 static bool hides_context(const struct vxc_cli *cli, enum vxc_context_setting setting)
 {
     const struct vxc_context *context = cli->chosen != NULL ? cli->chosen->context : NULL;
@@ -133,9 +134,9 @@ void vxc_context_hand_on(const struct vxc_cli *cli)
     }
 }
 
-/* ---- which one ---- */
+/* ---- selection ---- */
 
-/* NULL: it is the one in use. "": none. */
+/* Returns NULL for the current context, and "" for none. */
 static const char *find_name(const struct vxc_cli *cli)
 {
     const char *name = cli->value[VXC_OPTION_CONTEXT];
@@ -150,7 +151,7 @@ const char *vxc_context_wanted(const struct vxc_cli *cli, const struct vxc_conte
     return name != NULL ? name : contexts->in_use;
 }
 
-/* A context that --context does not name has no part where a cluster, or a folder, is said. */
+/* Without --context, explicit endpoints or --data disable the context. */
 static bool is_apart(const struct vxc_cli *cli)
 {
     return !is_named(cli) &&
@@ -202,7 +203,7 @@ void vxc_context_leave(struct vxc_cli *cli)
     }
 }
 
-/* ---- where the cluster is ---- */
+/* ---- endpoints ---- */
 
 bool vxc_context_says_where(const struct vxc_cli *cli)
 {
@@ -244,7 +245,7 @@ int vxc_context_check(struct vxc_cli *cli)
     return 0;
 }
 
-/* ---- what is wrong ---- */
+/* ---- errors ---- */
 
 static const char *find_meant(const struct vxc_contexts *contexts, const char *name)
 {
@@ -267,7 +268,7 @@ int vxc_context_missing(const struct vxc_cli *cli, const struct vxc_contexts *co
     const char *meant = find_meant(contexts, name);
     struct vxc_buffer shown = {0};
 
-    (void)vxc_text_escape(&shown, vxc_slice_of_string(name)); /* without memory: less of it */
+    (void)vxc_text_escape(&shown, vxc_slice_of_string(name)); /* truncated if out of memory */
     (void)vxc_cli_fail(cli, status, "context \"%.*s\" not found%s%s%s", (int)shown.size,
                        shown.size > 0 ? (const char *)shown.data : "",
                        meant != NULL ? "; did you mean \"" : "", meant != NULL ? meant : "",

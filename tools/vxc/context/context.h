@@ -1,42 +1,43 @@
-/* The context that a command runs in: a cluster by its name (docs/reference/cli.md).
+/* Selects and applies a command's context: named connection settings (docs/reference/cli.md).
  *
- * --context names it, else VERTX_CLUSTER_CONTEXT, else `vxc context use` did. An option that says
- * one of its settings counts more; so does a variable, unless --context names it. Endpoints,
- * certificates and tokens belong together: only a context that --context names gives something to
- * endpoints from elsewhere. */
+ * The name comes from --context, else VERTX_CLUSTER_CONTEXT, else `vxc context use`. Options
+ * override the settings; so do variables, unless --context is given. Credentials belong to their
+ * endpoints, so a context applies to other endpoints only with --context.
+ */
 #ifndef VXC_TOOLS_CONTEXT_H
 #define VXC_TOOLS_CONTEXT_H
 
 #include "tools/vxc/cli.h"
 #include "tools/vxc/context/file.h"
 
-/* Chooses the context and takes over what the command line leaves open, once in a run. What is
- * wrong with it is told when the cluster is needed: other commands go on without. Returns 0, or an
- * exit status after a message. */
+/* Selects the context, once per run, and applies the settings that the command line omits. Errors
+ * in it are deferred to vxc_context_check(), so offline commands still work. Returns 0, or an exit
+ * status after a message. */
 int vxc_context_enter(struct vxc_cli *cli);
-/* The end of that: its strings, and what it put into the environment, go. */
+/* Frees the context and restores the environment. */
 void vxc_context_leave(struct vxc_cli *cli);
-/* Before this process becomes another program: it gets the name of the context that --context
- * named, and no certificates and tokens without their endpoints. */
+/* Prepares the environment for exec: passes on the name from --context, but no credentials without
+ * their endpoints. */
 void vxc_context_hand_on(const struct vxc_cli *cli);
 
-/* Tells what is wrong with the context, if there is one. Returns 0 or VXC_EXIT_USAGE. */
+/* Reports an invalid or missing context. Returns 0 or VXC_EXIT_USAGE. */
 int vxc_context_check(struct vxc_cli *cli);
-/* Does a context say where the cluster is? Also when it is wrong. */
+/* Whether the endpoints come from a context, even an invalid one. */
 bool vxc_context_says_where(const struct vxc_cli *cli);
-/* Its endpoints; NULL when no context says where the cluster is. Only after a check. */
+/* The context's endpoints, or NULL if they do not apply. Requires a successful
+ * vxc_context_check(). */
 const char *vxc_context_endpoints(const struct vxc_cli *cli);
-/* "production (10.0.0.1:7400): ", or "" when no context says where the cluster is. */
+/* "production (10.0.0.1:7400): ", or "" unless the endpoints come from a context. */
 const char *vxc_context_title(const struct vxc_cli *cli);
 
-/* The option that says the same as a setting. */
+/* The option that corresponds to a setting. */
 enum vxc_option_id vxc_context_option(enum vxc_context_setting setting);
-/* The name of the context that counts now, "" = none. */
+/* The name of the effective context; "" = none. */
 const char *vxc_context_wanted(const struct vxc_cli *cli, const struct vxc_contexts *contexts);
-/* Says that there is no such context, and which one may be meant. Returns status. */
+/* Reports an unknown context and suggests a similar name. Returns `status`. */
 int vxc_context_missing(const struct vxc_cli *cli, const struct vxc_contexts *contexts,
                         const char *name, int status);
-/* Says what is wrong with the file, and what to do. Returns the exit status. */
+/* Reports an error in the contexts file. Returns the exit status. */
 int vxc_context_fail_file(const struct vxc_cli *cli, const struct vxc_error *err);
 
 #endif

@@ -15,7 +15,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { ENDPOINTS_SIZE_MAX = 1023 }; /* of cli->endpoints, without its NUL */
+enum { ENDPOINTS_SIZE_MAX = 1023 }; /* capacity of cli->endpoints, without the NUL */
 
 const char *const vxc_context_settings[VXC_CONTEXT_SETTINGS] = {
     [VXC_CONTEXT_ENDPOINTS] = "endpoints",
@@ -26,7 +26,7 @@ const char *const vxc_context_settings[VXC_CONTEXT_SETTINGS] = {
     [VXC_CONTEXT_TIMEOUT] = "timeout",
 };
 
-/* ---- what may stand there ---- */
+/* ---- validation ---- */
 
 const char *vxc_context_name_fault(const char *name)
 {
@@ -115,7 +115,7 @@ void vxc_contexts_remove(struct vxc_contexts *contexts, const struct vxc_context
 void vxc_contexts_free(struct vxc_contexts *contexts)
 {
     if (contexts->lock >= 0) {
-        (void)close(contexts->lock); /* which unlocks it */
+        (void)close(contexts->lock); /* releases the lock */
     }
     vxc_free(contexts->list);
     vxc_buffer_free(&contexts->text);
@@ -129,7 +129,7 @@ static int find_path(struct vxc_contexts *contexts, struct vxc_error *err)
     const char *config = getenv("XDG_CONFIG_HOME"), *home = getenv("HOME");
     int size = 0;
 
-    if (config != NULL && config[0] == '/') { /* another one is none, says its specification */
+    if (config != NULL && config[0] == '/') { /* the XDG specification ignores relative paths */
         size = snprintf(contexts->path, PATH_MAX, "%s/vxc/contexts.conf", config);
     } else if (home != NULL && home[0] == '/') {
         size = snprintf(contexts->path, PATH_MAX, "%s/.config/vxc/contexts.conf", home);
@@ -142,7 +142,7 @@ static int find_path(struct vxc_contexts *contexts, struct vxc_error *err)
                          "cannot locate the contexts file: set HOME or XDG_CONFIG_HOME");
 }
 
-/* What `context = …` has begun is whole now. */
+/* Checks that the context just parsed has endpoints. */
 static int end_context(const struct vxc_contexts *contexts, struct vxc_error *err)
 {
     const struct vxc_context *last =
@@ -176,7 +176,7 @@ static int begin_context(struct vxc_contexts *contexts, unsigned line, const cha
                : vxc_error_set(err, VXC_ENOMEM, "out of memory");
 }
 
-/* Not for completion, which passes no error and must print nothing. */
+/* Not called for completion, which passes a NULL `err` and must print nothing. */
 static void warn_repeated(const struct vxc_contexts *contexts, unsigned line, const char *name)
 {
     vxc_cli_warn("%s:%u: \"%s\" is repeated and overrides the earlier value; remove one, or add "
@@ -231,12 +231,12 @@ static int read_file(struct vxc_contexts *contexts, struct vxc_error *err)
     struct stat status;
     int rv;
 
-    /* Who may not even look into the home, as a service that was started with another's, has no
-     * file there. */
+    /* An inaccessible home directory, such as one that a service inherited from another user,
+     * counts as having no file. */
     if (stat(contexts->path, &status) != 0) {
         return 0;
     }
-    if (!S_ISREG(status.st_mode)) { /* reading a pipe would never end */
+    if (!S_ISREG(status.st_mode)) { /* a pipe could block forever */
         return vxc_error_set(err, VXC_EINVAL, "%s is not a regular file", contexts->path);
     }
     rv = vxc_settings_read(contexts->path, &contexts->text, on_setting, contexts, err);
@@ -251,7 +251,7 @@ int vxc_contexts_read(struct vxc_contexts *contexts, struct vxc_error *err)
 
 /* ---- writing ---- */
 
-/* Makes the folders on the way, as the XDG base directory specification wants them. */
+/* Creates the parent directories with mode 0700, as the XDG specification requires. */
 static int make_folders(char *path, struct vxc_error *err)
 {
     for (char *slash = strchr(path + 1, '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
@@ -280,7 +280,7 @@ int vxc_contexts_read_to_change(struct vxc_contexts *contexts, struct vxc_error 
     contexts->lock = open(contexts->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     *slash = '/';
     if (contexts->lock >= 0) {
-        (void)flock(contexts->lock, LOCK_EX); /* some network file systems lock no folders */
+        (void)flock(contexts->lock, LOCK_EX); /* may fail on network file systems */
     }
     return read_file(contexts, err);
 }
@@ -332,7 +332,7 @@ static bool write_all(int fd, struct vxc_slice text)
     return fsync(fd) == 0;
 }
 
-/* `path` may be a link to where somebody keeps his settings; it stays one. */
+/* Replaces the file atomically. If `path` is a symbolic link, replaces its target. */
 static int replace_file(const char *path, struct vxc_slice text, struct vxc_error *err)
 {
     char *real = realpath(path, NULL);
@@ -349,7 +349,7 @@ static int replace_file(const char *path, struct vxc_slice text, struct vxc_erro
             failed = errno;
         }
         if (failed != 0) {
-            (void)unlink(aside); /* it was ours */
+            (void)unlink(aside);
         }
     }
     vxc_free(aside);
@@ -366,7 +366,7 @@ int vxc_contexts_write(const struct vxc_contexts *contexts, struct vxc_error *er
 
     if (rv != 0) {
         rv = vxc_error_set(err, rv, "out of memory");
-    } else if (text.size > VXC_SETTINGS_SIZE_MAX) { /* it could not be read again */
+    } else if (text.size > VXC_SETTINGS_SIZE_MAX) { /* too large to read back */
         rv = vxc_error_set(err, VXC_ELIMIT, "%s would exceed the size limit of %u bytes",
                            contexts->path, VXC_SETTINGS_SIZE_MAX);
     } else {

@@ -1,12 +1,13 @@
-/* The file of contexts: clusters that an operator has given names.
+/* Reads and writes the contexts file, which stores named connection settings.
  *
  *     use = "production"
  *
- *     context = "production"          # what follows is about it, up to the next one
+ *     context = "production"          # starts a section
  *     endpoints = "10.0.0.1:7400,10.0.0.2:7400"
  *     token-file = "/home/ann/production.token"
  *
- * It holds the paths of secrets, never secrets. */
+ * It holds the paths of secrets, never secrets.
+ */
 #ifndef VXC_TOOLS_VXC_CONTEXT_FILE_H
 #define VXC_TOOLS_VXC_CONTEXT_FILE_H
 
@@ -16,7 +17,7 @@
 #include <limits.h>
 #include <stdbool.h>
 
-enum { VXC_CONTEXT_NAME_MAX = 64 }; /* bytes: it has to fit into a table and a question */
+enum { VXC_CONTEXT_NAME_MAX = 64 }; /* bytes; must fit in tables and prompts */
 
 enum vxc_context_setting {
     VXC_CONTEXT_ENDPOINTS,
@@ -28,38 +29,38 @@ enum vxc_context_setting {
     VXC_CONTEXT_SETTINGS
 };
 
-/* In the file, and as options of vxc. */
+/* The settings' names, in the file and as options. */
 extern const char *const vxc_context_settings[VXC_CONTEXT_SETTINGS];
 
 struct vxc_context {
     const char *name;
-    const char *value[VXC_CONTEXT_SETTINGS]; /* NULL = not said; endpoints always are */
+    const char *value[VXC_CONTEXT_SETTINGS]; /* NULL if unset; endpoints are always set */
 };
 
 struct vxc_contexts {
     char path[PATH_MAX];
-    const char *in_use; /* a name, perhaps of none that exists; "" = none */
+    const char *in_use; /* the current context's name, possibly nonexistent; "" = none */
     struct vxc_context *list;
     size_t count;
-    struct vxc_buffer text; /* private: what was read; the strings point into it */
-    int lock;               /* private: the folder, while the file is being changed; else -1 */
+    struct vxc_buffer text; /* private: the file's content; the strings point into it */
+    int lock;               /* private: the locked directory during an update, else -1 */
 };
 
-/* Reads the file; without one there are no contexts. VXC_EINVAL: it cannot be read, or a line is
- * wrong; the text says which. To be freed in either case. */
+/* Reads the file; a missing one has no contexts. Returns VXC_EINVAL if it is unreadable or invalid.
+ * Free `contexts` in either case. */
 int vxc_contexts_read(struct vxc_contexts *contexts, struct vxc_error *err);
-/* The same for who is going to write: others who do so wait until it is freed. */
+/* Like vxc_contexts_read(), but locks out other writers until `contexts` is freed. */
 int vxc_contexts_read_to_change(struct vxc_contexts *contexts, struct vxc_error *err);
-/* Replaces the file as a whole, or leaves it as it was. */
+/* Replaces the file atomically. */
 int vxc_contexts_write(const struct vxc_contexts *contexts, struct vxc_error *err);
 void vxc_contexts_free(struct vxc_contexts *contexts);
 
 const struct vxc_context *vxc_contexts_find(const struct vxc_contexts *contexts, const char *name);
-/* Appends a context, which may be filled then. Strings are borrowed. NULL = out of memory. */
+/* Appends an empty context, whose strings are borrowed. Returns NULL if out of memory. */
 struct vxc_context *vxc_contexts_add(struct vxc_contexts *contexts, const char *name);
 void vxc_contexts_remove(struct vxc_contexts *contexts, const struct vxc_context *context);
 
-/* Why this can be no name, or no value of the setting; NULL when it can. */
+/* Return why the name or value is invalid, or NULL if it is valid. */
 const char *vxc_context_name_fault(const char *name);
 const char *vxc_context_value_fault(enum vxc_context_setting setting, const char *value);
 

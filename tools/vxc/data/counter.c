@@ -1,3 +1,4 @@
+/* The `vxc counter` commands. */
 #include "tools/vxc/transfer/transfer.h"
 
 #define NAME64 VXC_OPTION_BIT(NAME64)
@@ -7,7 +8,6 @@ static int run_import(struct vxc_cli *cli)
     return vxc_run_import(cli, VXC_ENTRY_OF_COUNTERS);
 }
 
-/* A counter that was never written counts as 0, as in the protocol. */
 static int run_export(struct vxc_cli *cli)
 {
     return vxc_run_export(cli, VXC_ENTRY_OF_COUNTERS);

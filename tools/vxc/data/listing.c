@@ -9,7 +9,7 @@ enum column {
     COLUMN_END,
     COLUMN_KEY,
     COLUMN_KEY_TYPE,
-    COLUMN_MEMBER, /* of a set; like a key, it is an argument of other commands */
+    COLUMN_MEMBER, /* a set member; like a key, it is an argument of other commands */
     COLUMN_VALUE,
     COLUMN_VALUE_TYPE,
     COLUMN_TTL,
@@ -27,7 +27,7 @@ static const char *const column_names[] = {
     [COLUMN_NAME] = "name",   [COLUMN_SIZE] = "size",       [COLUMN_BYTES] = "bytes",
     [COLUMN_NUMBER] = "value"};
 
-/* By enum vxc_show. The types and the TTL appear only in a table on a terminal. */
+/* Indexed by enum vxc_show. Types and TTLs appear only in a terminal table. */
 static const struct shape {
     int what;
     enum column columns[COLUMNS_MAX];
@@ -46,7 +46,7 @@ struct listing {
     enum column columns[COLUMNS_MAX + 1];
     const char *names[COLUMNS_MAX + 1];
     uint64_t rows_max;
-    struct vxc_buffer prefix; /* of the current scan */
+    struct vxc_buffer prefix; /* key prefix of the current scan */
 };
 
 static uint64_t word_at(struct vxc_slice bytes, size_t at)
@@ -60,7 +60,7 @@ static void show_stored(struct vxc_cli *cli, enum column column, struct vxc_slic
 
     if (vxc_out_is_interactive(&cli->out) && column != COLUMN_VALUE) {
         vxc_show_key(&typed, stored, column == COLUMN_KEY ? "--key64" : "--value64");
-        vxc_out_json(&cli->out, vxc_buffer_slice(&typed)); /* it is escaped already */
+        vxc_out_json(&cli->out, vxc_buffer_slice(&typed)); /* already escaped */
         vxc_buffer_free(&typed);
     } else if (vxc_out_is_interactive(&cli->out) || vxc_cli_has(cli, VXC_OPTION_TYPE)) {
         vxc_show_column(&cli->out, stored);
@@ -185,7 +185,7 @@ int vxc_cli_list(struct vxc_cli *cli, const struct vxc_request *request, bool no
                  ? list_with_ttls(&l, request)
                  : list_pages(&l, request);
     }
-    if (rv == 0 || cli->out.rows > 0) { /* rows that were printed are terminated */
+    if (rv == 0 || cli->out.rows > 0) { /* terminate partial output too */
         vxc_out_end(&cli->out);
     }
     vxc_buffer_free(&l.prefix);

@@ -1,3 +1,4 @@
+/* The `vxc map` commands. */
 #include "tools/vxc/transfer/transfer.h"
 
 #define NAME64   VXC_OPTION_BIT(NAME64)

@@ -6,7 +6,7 @@
 
 #include <stdlib.h>
 
-#define SUGGESTED_FROM_MAX 64u   /* names that a mistyped one is compared with */
+#define SUGGESTED_FROM_MAX 64u   /* names considered for a spelling suggestion */
 #define CURSOR_SIZE_MAX    4096u /* bytes */
 
 bool vxc_namespace_only_reads(const struct vxc_cli *cli)
@@ -18,12 +18,13 @@ bool vxc_namespace_only_reads(const struct vxc_cli *cli)
                        VXC_EFFECTS_READ | VXC_EFFECTS_DELETE | VXC_EFFECTS_REPLACE);
 }
 
-/* ---- is it there? ---- */
+/* ---- existence check ---- */
 
 struct names {
     char *list[SUGGESTED_FROM_MAX];
     size_t count;
-    bool are_all; /* the default one is among them: who may not see that sees only his own */
+    /* includes the default namespace; a user who cannot see that gets a filtered list */
+    bool are_all;
 };
 
 static void keep_name(struct names *names, struct vxc_bytes name)
@@ -84,12 +85,12 @@ static bool has_name(const struct vxc_cli *cli)
     return name != NULL && name[0] != '\0';
 }
 
-/* To a user with grants for single namespaces, a missing one looks like a forbidden one. */
+/* A user with per-namespace grants cannot distinguish a missing namespace from a forbidden one. */
 static int fail_hidden(const struct vxc_cli *cli, const char *name)
 {
     struct vxc_buffer shown = {0};
 
-    (void)vxc_text_escape(&shown, vxc_slice_of_string(name)); /* without memory: less of it */
+    (void)vxc_text_escape(&shown, vxc_slice_of_string(name)); /* truncated if out of memory */
     (void)vxc_cli_fail(cli, VXC_EXIT_REFUSED,
                        "namespace \"%.*s\" does not exist, or this user has no permission for it "
                        "(see vxc namespace list)",
@@ -109,9 +110,9 @@ static int look(struct vxc_cli *cli, bool must_be_visible, bool *nowhere)
     if (!has_name(cli)) {
         return 0;
     }
-    cli->value[VXC_OPTION_NAMESPACE] = NULL; /* the question is asked in the default one */
+    cli->value[VXC_OPTION_NAMESPACE] = NULL; /* list from the default namespace */
     rv = find(cli, vxc_slice_of_string(name), &names, &found);
-    if (rv == 0 && !found && names.are_all) { /* else the server says what may not be seen */
+    if (rv == 0 && !found && names.are_all) { /* otherwise the server reports any denial */
         say_missing(cli, name, &names);
         *nowhere = true;
     } else if (rv == 0 && !found && must_be_visible) {
@@ -122,7 +123,7 @@ static int look(struct vxc_cli *cli, bool must_be_visible, bool *nowhere)
     }
     cli->value[VXC_OPTION_NAMESPACE] = name;
     vxc_reply_free(&cli->kept);
-    vxc_cli_hang_up(cli); /* the next client says hello with the namespace */
+    vxc_cli_hang_up(cli); /* the next client's hello names the namespace */
     return rv;
 }
 
@@ -189,7 +190,7 @@ int vxc_namespace_take_argument(struct vxc_cli *cli)
     return 0;
 }
 
-/* ---- what is found there ---- */
+/* ---- empty results ---- */
 
 int vxc_namespace_show_nothing(struct vxc_cli *cli)
 {

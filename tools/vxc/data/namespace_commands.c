@@ -84,8 +84,8 @@ static int run_namespace_prune(struct vxc_cli *cli)
     return rv;
 }
 
-/* The request is sent from the default namespace, because a hello would create the named one. As a
- * command with a function, it also makes a shell close the connections that it keeps (connection/cache.h). */
+/* The request is sent from the default namespace, because a hello would create the named one.
+ * Having a `run` function also makes a shell close its cached connections (connection/cache.h). */
 static int run_namespace_remove(struct vxc_cli *cli)
 {
     struct vxc_request request = vxc_request(VXC_CALL_NAMESPACE_REMOVE);

@@ -1,14 +1,14 @@
-/* txn: several operations on maps, sets and counters, all or none, described in JSON.
+/* vxc txn: runs an atomic transaction on maps, sets and counters, described in JSON.
  *
  *   {"if":   [{"map":"m","key":"k","equal":"v"}, {"set":"s","value":"x","absent":true},
  *             {"counter":"c","less":10}],
- *    "then": [{"op":"map put","map":"m","key":"k","value":"w"}, {"op":"counter
- * add","counter":"c","delta":1}], "else": [{"op":"map get","map":"m","key":"k"}]}
+ *    "then": [{"op":"map put","map":"m","key":"k","value":"w"},
+ *             {"op":"counter add","counter":"c","delta":1}],
+ *    "else": [{"op":"map get","map":"m","key":"k"}]}
  *
- * An operation is named like the command that does it alone, and has a member per argument of that
- * command; bytes that are no text are given as key64, value64, expected64. Of a condition with
- * several relations each has to hold. Prints {"succeeded":…,
- * "replies":[…]}; exit 4 when a condition did not hold (then `else` was carried out).
+ * An operation is named after the equivalent command, and has one field per argument; binary data
+ * uses key64, value64 and expected64. All comparisons in a condition must hold. Prints
+ * {"succeeded":...,"replies":[...]}, and exits 4 if a condition failed and `else` ran.
  */
 #include "base/error.h"
 
@@ -46,7 +46,7 @@ static int put_reply(struct vxc_buffer *out, bool decodes, const struct vxc_requ
     return vxc_buffer_append(out, text, (size_t)size);
 }
 
-/* `nowhere`: the replies are those of a namespace that has nothing. */
+/* With `namespace_missing`, prints the replies that an empty namespace would give. */
 static int show(struct vxc_txn *t, struct vxc_reply *reply, bool nowhere)
 {
     const size_t branch = reply->found ? 0 : 1;
@@ -79,7 +79,7 @@ static int show(struct vxc_txn *t, struct vxc_reply *reply, bool nowhere)
 
 /* ---- a namespace that does not exist ---- */
 
-/* A transaction of nothing but reads makes no namespace either (namespace.h). */
+/* A read-only transaction must not create the namespace (namespace.h). */
 static bool only_looks(const struct vxc_txn *t)
 {
     for (size_t branch = 0; branch < 2; branch++) {
@@ -92,7 +92,7 @@ static bool only_looks(const struct vxc_txn *t)
     return true;
 }
 
-/* Does the condition hold where nothing is? A counter is 0 there. */
+/* Evaluates the condition for an empty namespace, where every counter is 0. */
 static bool holds_nowhere(const struct vxc_condition_on *c)
 {
     const bool equal = c->target == VXC_CALL_COUNTER_GET && c->number == 0;
@@ -138,7 +138,7 @@ static int encode_condition(struct vxc_typed *typed, struct vxc_condition_on *co
     return rv;
 }
 
-/* Applies --type, or checks the writes. */
+/* Encodes the operations for --type, or else checks that Vert.x could read the writes. */
 static int prepare(struct vxc_txn *t, struct vxc_typed *typed,
                    uint64_t lost_ttls_ms[2][VXC_TRANSACTION_OPS_MAX])
 {

@@ -1,4 +1,4 @@
-/* watch: events as JSON lines, one object per event. */
+/* vxc watch: prints each event as a JSON line. */
 #include "base/error.h"
 #include "base/limits.h"
 #include "base/minmax.h"
@@ -22,23 +22,23 @@ struct watcher {
     uint64_t seen;
     uint64_t count_max;
     bool lost;
-    uint64_t alone_since_ms;      /* 0 = a server is there */
-    char why[VXC_ERROR_TEXT_MAX]; /* none is */
-    bool told;                    /* so */
+    uint64_t alone_since_ms;      /* 0 while connected */
+    char why[VXC_ERROR_TEXT_MAX]; /* cause of the disconnection */
+    bool told;                    /* the outage was reported */
     struct vxc_buffer output;
-    size_t written; /* bytes of it */
+    size_t written; /* bytes of `output` already written */
 };
 
 enum {
-    ABSENCE_MS = 2000,   /* a new primary is there sooner */
-    OUTPUT_WAIT_MS = 20, /* for standard output, between two turns of the client */
+    ABSENCE_MS = 2000,   /* longer than a normal election */
+    OUTPUT_WAIT_MS = 20, /* wait for stdout between polls of the client */
 };
 
 static const struct {
     const char *name;
     int watched;
     int contains; /* the operation that finds a key of a collection; 0 for the other kinds */
-    int args_min, args_max; /* behind the kind */
+    int args_min, args_max; /* arguments after the kind */
 } kinds[] = {
     {"map", VXC_WATCHED_MAP, VXC_CALL_MAP_CONTAINS, 1, 2},
     {"set", VXC_WATCHED_SET, VXC_CALL_SET_CONTAINS, 1, 2},
@@ -83,9 +83,9 @@ static const char *event_name(int type)
     }
 }
 
-/* ---- one line ---- */
+/* ---- formatting an event ---- */
 
-/* Out of memory shows when the line is written: it is then empty. */
+/* Ignores allocation failures, which drop the text. */
 static void put(struct watcher *w, const char *text)
 {
     (void)vxc_buffer_append(&w->output, text, strlen(text));
@@ -99,7 +99,7 @@ static void put_bytes(struct watcher *w, const char *name, struct vxc_bytes byte
     }
 }
 
-/* A key or value of a collection. A terminal gets extra fields for what it could not read. */
+/* Appends a key or value. A terminal also gets a readable form of serialized objects. */
 static void put_stored(struct watcher *w, const char *name, struct vxc_bytes bytes)
 {
     if (bytes.data != NULL &&
@@ -175,7 +175,7 @@ static void put_event(struct watcher *w, const struct vxc_notice *n)
     put(w, "}\n");
 }
 
-/* Notes whether a server is there: tell_absence() says it when that lasts. */
+/* Tracks the connection state for report_outage(). */
 static void note_connection(struct watcher *w, const struct vxc_notice *notice)
 {
     if (notice->type == VXC_NOTICE_DISCONNECTED) {
@@ -228,8 +228,8 @@ static void write_output(struct watcher *w, size_t size)
     }
 }
 
-/* A blocked write would stop the renewal of the session, so output for a slow reader is queued.
- * Above the limit the write blocks, which slows the server down instead. */
+/* A blocked write would stop session renewals, so output for a slow reader is queued. Above the
+ * limit the write blocks, which applies backpressure to the server. */
 static void offer_output(struct watcher *w)
 {
     struct pollfd out = {.fd = STDOUT_FILENO, .events = POLLOUT};
@@ -242,7 +242,7 @@ static void offer_output(struct watcher *w)
     }
 }
 
-/* After a signal, only the current line is worth waiting for. */
+/* After a signal, writes only the rest of the current line. */
 static void finish_line(struct watcher *w)
 {
     size_t size = 0;
@@ -279,7 +279,7 @@ static int find_kind(struct vxc_cli *cli, size_t *kind)
         meant != NULL ? "\"?" : "");
 }
 
-/* With --type, or on a terminal in a collection of Vert.x, the watched key gets its type tag. */
+/* Adds the type tag to the watched key: with --type, or on a terminal for a Vert.x collection. */
 static int resolve_key(struct vxc_typed *typed, size_t kind, struct vxc_request *watch)
 {
     struct vxc_request read = vxc_request(kinds[kind].contains);
@@ -328,7 +328,8 @@ static int add_watch(struct vxc_typed *typed, size_t kind)
     return rv != 0 ? rv : vxc_cli_call(cli, &request, &reply);
 }
 
-/* Returns after how many ms to look again; -1: when something happens. */
+/* Reports a lasting disconnection once. Returns the ms until the next check, or -1 if none is
+ * due. */
 static int64_t tell_absence(struct watcher *w)
 {
     const uint64_t now_ms = vxc_clock_now_ms();
@@ -345,7 +346,7 @@ static int64_t tell_absence(struct watcher *w)
     return -1;
 }
 
-/* Until enough was seen, a signal came (its status), or the session ended. */
+/* Runs until --count is reached, a signal arrives or the session ends. Returns the exit status. */
 static int watch(struct watcher *w, int signals)
 {
     struct signalfd_siginfo info;
@@ -356,7 +357,7 @@ static int watch(struct watcher *w, int signals)
 
         offer_output(w);
         if (ferror(stdout)) {
-            return VXC_EXIT_DONE; /* who reads has enough; finish tells */
+            return VXC_EXIT_DONE; /* finish_output() reports the error */
         }
         if (has_signal && read(signals, &info, sizeof info) > 0) {
             finish_line(w);
@@ -393,7 +394,7 @@ static int run_watch(struct vxc_cli *cli)
     if (rv == 0) {
         rv = vxc_namespace_look(cli, &is_new);
     }
-    if (rv == 0 && is_new) { /* a session lives in one, and may be there before the first writer */
+    if (rv == 0 && is_new) { /* the session needs the namespace, even before the first write */
         vxc_cli_print_message(
             cli, "creating the namespace for this watch; it remains after the watch exits");
     }
@@ -412,7 +413,7 @@ static int run_watch(struct vxc_cli *cli)
         vxc_cli_print_message(cli, "watching %s", cli->argc > 1 ? cli->argv[1] : cli->argv[0]);
         rv = watch(&w, signals);
         cli->on_notice = NULL;
-        (void)vxc_client_session_close(cli->client); /* else its lease ends it */
+        (void)vxc_client_session_close(cli->client); /* on failure, the lease expires */
     }
     vxc_typed_deinit(&typed);
     vxc_buffer_free(&w.output);

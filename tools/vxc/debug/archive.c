@@ -1,3 +1,4 @@
+/* Writes a gzip-compressed tar archive of small files. */
 #include "tools/vxc/debug/debug.h"
 
 #include "base/memory.h"
@@ -8,7 +9,7 @@
 #include <unistd.h>
 #include <zlib.h>
 
-enum { BLOCK_SIZE = 512 }; /* bytes, of the format */
+enum { BLOCK_SIZE = 512 }; /* bytes in a tar block */
 
 struct vxc_archive {
     gzFile file;
@@ -16,7 +17,7 @@ struct vxc_archive {
     int failed; /* errno of the first write that failed */
 };
 
-/* The header of POSIX.1-1988 (ustar): texts and octal numbers at fixed places. */
+/* The POSIX.1-1988 (ustar) header: strings and octal numbers at fixed offsets. */
 struct header {
     char name[100], mode[8], uid[8], gid[8], size[12], mtime[12], checksum[8], type;
     char link[100], magic[6], version[2], user[32], group[32], major[8], minor[8], prefix[155];
@@ -58,7 +59,7 @@ void vxc_archive_add(struct vxc_archive *archive, const char *name, struct vxc_s
     (void)snprintf(h.gid, sizeof h.gid, "%07o", 0u);
     (void)snprintf(h.size, sizeof h.size, "%011llo", (unsigned long long)bytes.size);
     (void)snprintf(h.mtime, sizeof h.mtime, "%011llo", (unsigned long long)time(NULL));
-    memset(h.checksum, ' ', sizeof h.checksum); /* as it is counted */
+    memset(h.checksum, ' ', sizeof h.checksum); /* the field is summed as spaces */
     for (size_t i = 0; i < sizeof h; i++) {
         sum += ((const unsigned char *)&h)[i];
     }
@@ -70,7 +71,7 @@ void vxc_archive_add(struct vxc_archive *archive, const char *name, struct vxc_s
 
 int vxc_archive_end(struct vxc_archive *archive)
 {
-    static const char nothing[2 * BLOCK_SIZE]; /* the format's end */
+    static const char nothing[2 * BLOCK_SIZE]; /* end-of-archive marker */
     int failed;
 
     put(archive, nothing, sizeof nothing);

@@ -1,4 +1,4 @@
-/* vxc debug: gathers, packs, and says what people are about to send. */
+/* vxc debug: collects the diagnostics, writes the archive and lists its contents for review. */
 #include "tools/vxc/debug/debug.h"
 
 #include "base/error.h"
@@ -16,11 +16,12 @@
 #include <unistd.h>
 
 enum {
-    PATIENCE_MS = 4000, /* for each part that asks the machine */
-    BETWEEN_MS = 3000,  /* from one status to the next: what stands still is seen by that */
+    PATIENCE_MS = 4000,
+    BETWEEN_MS = 3000, /* between the two status polls, to reveal a lack of progress */
 };
 
-/* What asks the machine, each in a process of its own: a disk that hangs costs one part. */
+/* The parts that inspect this host. Each runs in a subprocess, so a hung disk loses only that
+ * part. */
 static const struct part {
     const char *name;
     const char *what;
@@ -58,7 +59,7 @@ static struct vxc_buffer *add(struct debug *g, const char *name, const char *wha
     return &g->files[g->count++].bytes;
 }
 
-/* Out of memory leaves a part out. */
+/* If memory runs out, the file stays empty. */
 static void add_json(struct debug *g, const char *name, const char *what, json_t *value)
 {
     char *text = vxc_redact_json(value) ? json_dumps(value, JSON_INDENT(1)) : NULL;
@@ -72,7 +73,7 @@ static void add_json(struct debug *g, const char *name, const char *what, json_t
     json_decref(value);
 }
 
-/* All that each member says of itself. */
+/* The full status of each member, with the current time. */
 static json_t *status_json(const struct vxc_status_poll *census)
 {
     json_t *list = json_array();
@@ -130,7 +131,7 @@ static int gather(struct debug *g)
             (void)poll(NULL, 0, took_ms < BETWEEN_MS ? (int)(BETWEEN_MS - took_ms) : 0);
         }
         vxc_status_poll_free(census);
-        g->doctor.status = NULL; /* it was part of that */
+        g->doctor.status = NULL; /* it pointed into the freed poll */
         rv = vxc_poll_once(g->cli, &g->doctor.members, census);
         add_json(g, "status-2.json", "status of all members a few seconds later",
                  status_json(census));
@@ -185,7 +186,7 @@ static int write_archive(struct debug *g, int fd)
                : vxc_cli_fail(g->cli, VXC_EXIT_REFUSED, "%s: %s", g->path, strerror(failed));
 }
 
-/* To whom it may go is decided by who reads this. */
+/* Lists the contents, so that the user can decide whether to share the archive. */
 static void describe(const struct debug *g)
 {
     for (size_t i = 0; i < g->count; i++) {
@@ -232,7 +233,7 @@ static int run(struct vxc_cli *cli)
     }
     g->cli = cli;
     name_files(g);
-    rv = open_archive(g, &file, &fd); /* a file that cannot be made is told at once */
+    rv = open_archive(g, &file, &fd); /* first, to fail early */
     if (rv == 0) {
         rv = gather(g);
         if (rv == 0) {

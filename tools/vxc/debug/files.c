@@ -1,4 +1,4 @@
-/* The data directory: names, sizes and times of its files, and what LMDB says of the state. */
+/* vxc debug: the names, sizes and times of the files in the data directory, and LMDB statistics. */
 #include "tools/vxc/debug/debug.h"
 
 #include "base/system/clock.h"

@@ -1,8 +1,8 @@
-/* The newest lines of the node's log, from the file or the journal that its errors go to.
+/* vxc debug: the end of the server log, from the file or journal that receives the node's stderr.
  *
- * Events name users, objects and keys here and there, and a file may have the words of other
- * programs. So a line is kept as far as each field in it is known to be harmless, and one that no
- * node has written is counted only. */
+ * Some events name users, objects and keys, and a file may contain output of other programs. So
+ * only fields known to be harmless are kept, and lines that vxcd did not write are only counted.
+ */
 #include "tools/vxc/debug/debug.h"
 
 #include <ctype.h>
@@ -17,8 +17,8 @@ enum {
     FIELD_SIZE = 48,
 };
 
-/* Fields whose texts are ours: places, roles, codes. Of all others numbers are kept.
- * tests/cli/debug.bats compares this list with the events in the source. */
+/* Fields without user data, such as addresses, roles and codes. Other fields are kept only if they
+ * are numeric. tests/cli/debug.bats compares this list with the events in the source. */
 static const char *const harmless[] = {
     "action",     "address",       "admin",      "after",      "at_restart",     "before",
     "beginning",  "bound",         "cluster_id", "code",       "damaged_state",  "data",
@@ -30,7 +30,7 @@ static const char *const harmless[] = {
     "signal",     "site",          "socket",     "state",      "time",           "ts",
     "type",       "unit",          "version",    "waited_for", "what",           "why",
 };
-/* Fields that are somebody's name or key, also when that is a number. */
+/* Fields with names or keys from users, which are redacted even if they are numeric. */
 static const char *const somebodys[] = {"name",  "user", "key",   "map",    "lock",     "object",
                                         "value", "info", "owner", "client", "namespace"};
 
@@ -57,7 +57,7 @@ static bool may_stay(const char *name, size_t name_size, const char *value, size
            (IS_AMONG(harmless, name, name_size) || is_number(value, value_size));
 }
 
-/* Bytes of the name that stands before "=" at the beginning of the text; 0 = there is none. */
+/* Returns the length of the field name if the text starts with "name=", else 0. */
 static size_t field_at(const char *text)
 {
     const size_t size = strspn(text, "abcdefghijklmnopqrstuvwxyz_0123456789");
@@ -65,7 +65,8 @@ static size_t field_at(const char *text)
     return size > 0 && size < FIELD_SIZE && text[size] == '=' ? size : 0;
 }
 
-/* With its quotes. A quote within a text is escaped, or is not followed by a separator. */
+/* Length of a value, including its quotes. An inner quote is escaped, or is not followed by a
+ * separator. */
 static size_t value_size(const char *value)
 {
     size_t size = 1;
@@ -79,7 +80,7 @@ static size_t value_size(const char *value)
     return size + (value[size] == '"');
 }
 
-/* A corruption error contains the key of the corrupt row. */
+/* Writes a value up to any key in it: a corruption error contains the key of the corrupt row. */
 static void put_value(const char *value, size_t size, FILE *out)
 {
     const size_t kept = vxc_redact_prefix_size(value, size);
@@ -90,7 +91,8 @@ static void put_value(const char *value, size_t size, FILE *out)
     }
 }
 
-/* Up to the first field that may not be shown: a name with blanks could look like more fields. */
+/* Writes a line up to its first private field, because a value with spaces could be mistaken for
+ * further fields. */
 static void put_line(const char *line, FILE *out)
 {
     const char *at = line;
@@ -136,7 +138,7 @@ static void put_json(const char *line, FILE *out)
     json_decref(event);
 }
 
-/* "2026-03-01T12:00:00.000Z warn …", "time=…", or an object. */
+/* An event line is "2026-03-01T12:00:00.000Z warn …", "time=…", or a JSON object. */
 static bool is_event(const char *line)
 {
     return (isdigit((unsigned char)line[0]) && line[4] == '-' && strlen(line) > 24 &&
@@ -145,7 +147,7 @@ static bool is_event(const char *line)
            strncmp(line, "level=", 6) == 0 || line[0] == '{';
 }
 
-/* What vxcd says when it starts, or why it does not. */
+/* Whether the line is one of vxcd's startup messages or errors. */
 static bool is_ours(const char *line)
 {
     return strncmp(line, "vxcd: ", 6) == 0 || strncmp(line, "listening on ", 13) == 0 ||
@@ -154,7 +156,8 @@ static bool is_ours(const char *line)
            (strncmp(line, "state: ", 7) == 0 && isdigit((unsigned char)line[7]));
 }
 
-/* Quotes have what was given: an option with a wrong value, say. */
+/* Cuts the line at the first quote or key, because quoted text is user input, such as an option
+ * value. */
 static void put_saying(const char *line, FILE *out)
 {
     const size_t size = vxc_redact_prefix_size(line, strcspn(line, "\""));
@@ -186,7 +189,7 @@ static void put_lines(FILE *log, FILE *out)
         const char *at = line;
 
         if (at[0] == '<' && isdigit((unsigned char)at[1]) && at[2] == '>') {
-            at += 3; /* the priority, for the journal */
+            at += 3; /* skip the journal priority */
         }
         if (is_ours(at)) {
             put_saying(at, out);
@@ -201,7 +204,7 @@ static void put_lines(FILE *log, FILE *out)
     (void)fprintf(out, "%lu other lines " VXC_DEBUG_LEFT_OUT "\n", others);
 }
 
-/* ---- where it is ---- */
+/* ---- finding the log ---- */
 
 static FILE *open_stderr(int pid)
 {
@@ -216,7 +219,7 @@ static FILE *open_stderr(int pid)
     file = fopen(path, "re");
     if (file != NULL && st.st_size > TAIL_SIZE && fseek(file, -TAIL_SIZE, SEEK_END) == 0) {
         while (!feof(file) && fgetc(file) != '\n') {
-            /* the rest of a line */
+            /* skip the partial first line */
         }
     }
     return file;
@@ -229,11 +232,11 @@ static FILE *open_journal(const char *unit)
 
     if (name[strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789@:._-")] !=
         '\0') {
-        return NULL; /* it would need quotes; no package has such a one */
+        return NULL; /* it would need shell quoting; packaged units do not */
     }
     (void)snprintf(command, sizeof command,
                    "journalctl -q --no-pager -o cat -n 5000 -u %s 2>/dev/null", name);
-    return popen(command, "re"); /* NOLINT(cert-env33-c): the words are ours */
+    return popen(command, "re"); /* NOLINT(cert-env33-c): the unit name was validated */
 }
 
 void vxc_debug_write_log(void *data, FILE *out)
@@ -257,6 +260,6 @@ void vxc_debug_write_log(void *data, FILE *out)
         put_lines(log, out);
     }
     if (log != NULL) {
-        (void)pclose(log); /* was only read */
+        (void)pclose(log); /* opened for reading */
     }
 }

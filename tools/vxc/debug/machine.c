@@ -1,4 +1,5 @@
-/* The machine, and the process of the node: versions, limits, memory, where its threads stand. */
+/* vxc debug: versions, limits and memory of the host and the node's process, and its thread states.
+ */
 #include "tools/vxc/debug/debug.h"
 
 #include "base/system/memory_limit.h"
@@ -57,7 +58,7 @@ void vxc_debug_write_machine(void *data, FILE *out)
     }
 }
 
-/* "name state where": a thread that hangs stands in one place of the kernel. */
+/* Writes a thread's name, state and wait channel, which shows where in the kernel it is blocked. */
 static void write_thread(int pid, const char *id, FILE *out)
 {
     char path[400], name[64] = "", state[64] = "", place[128] = "";
@@ -91,7 +92,7 @@ void vxc_debug_write_process(void *data, FILE *out)
         }
     }
     if (threads != NULL) {
-        (void)closedir(threads); /* was only read */
+        (void)closedir(threads); /* opened for reading */
     }
     for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
         (void)snprintf(path, sizeof path, "/proc/%d/%s", d->pid, files[i]);

@@ -1,5 +1,6 @@
-/* The options that a node was given, each with where it comes from: of the process that runs, else
- * of this shell, from which it may have been started. */
+/* vxc debug: the running node's options and their sources. If no node runs, it lists the variables
+ * of the calling shell instead.
+ */
 #include "tools/vxc/debug/debug.h"
 
 #include "base/text/settings.h"
@@ -12,7 +13,7 @@
 
 enum {
     NAME_SIZE = 64,
-    VALUE_SIZE_MAX = 600,      /* bytes; the list of a large cluster fits */
+    VALUE_SIZE_MAX = 600,      /* bytes; fits the member list of a large cluster */
     ALL_SIZE_MAX = 256 * 1024, /* bytes of a command line or an environment */
 };
 
@@ -20,11 +21,11 @@ enum {
 
 struct options {
     FILE *out;
-    bool given[VXC_OPTIONS_MAX]; /* by a source of higher precedence */
-    char file[PATH_MAX];         /* of --config */
+    bool given[VXC_OPTIONS_MAX]; /* already set by a source of higher precedence */
+    char file[PATH_MAX];         /* the value of --config */
 };
 
-/* The option's row in the table, or -1. */
+/* Returns the option's index in the table of options, or -1. */
 static int find(const char *name, struct vxc_config_description *option)
 {
     for (size_t i = 0; vxc_config_describe(i, option); i++) {
@@ -35,7 +36,7 @@ static int find(const char *name, struct vxc_config_description *option)
     return -1;
 }
 
-/* "VERTX_CLUSTER_NODE_ID" and "node_id" are "node-id". */
+/* Converts "VERTX_CLUSTER_NODE_ID" or "node_id" to "node-id". */
 static void plain_name(const char *from, size_t size, char name[NAME_SIZE])
 {
     if (size > strlen(PREFIX) && strncmp(from, PREFIX, strlen(PREFIX)) == 0) {
@@ -49,7 +50,8 @@ static void plain_name(const char *from, size_t size, char name[NAME_SIZE])
     name[size] = '\0';
 }
 
-/* A text of one line, without blanks within: neither a key nor a sentence. */
+/* Whether the value is short and has no whitespace, so that it is neither a private key nor free
+ * text. */
 static bool is_plain(const char *value)
 {
     const size_t size = strlen(value);
@@ -79,9 +81,9 @@ static void write_option(struct options *o, const char *name, const char *value,
     o->given[at] = true;
 }
 
-/* ---- the places ---- */
+/* ---- sources of options ---- */
 
-/* Texts, each with its end, as the kernel has them. */
+/* Reads /proc/PID/`name`, a sequence of NUL-terminated strings. Returns its size. */
 static size_t read_texts(int pid, const char *name, char *texts)
 {
     char path[64];
@@ -155,7 +157,7 @@ static int on_setting(void *data, unsigned line, const char *written, const char
     return 0;
 }
 
-/* A relative path is meant from where the node was started. */
+/* A relative --config path is resolved against the node's working directory. */
 static void write_file(struct options *o, int pid)
 {
     char path[PATH_MAX + 64];

@@ -4,8 +4,8 @@
 
 #include <string.h>
 
-/* Earlier releases write a key after this word, without a field. Their lines remain in the log
- * after an upgrade, and their status is collected during one. */
+/* Earlier releases write a key after this word, not as a field. Their lines remain in the log after
+ * an upgrade, and their status is collected during one. */
 #define RELEASED_KEY_PREFIX "key "
 
 static size_t size_through(const char *text, size_t size, const char *mark)

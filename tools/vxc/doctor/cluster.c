@@ -1,5 +1,6 @@
-/* The cluster: the findings of the health rules, and the checks that need this host's process,
- * clock or files. */
+/* vxc doctor's cluster checks: the findings of the health rules, and the checks that need this
+ * host's process, clock or files.
+ */
 #include "tools/vxc/doctor/doctor.h"
 
 #include "node/site.h"
@@ -101,8 +102,9 @@ static void check_clock(struct vxc_doctor *d)
     }
 }
 
-/* A node that has its lock and does not respond hangs or is starting. Otherwise it is a finding
- * only for endpoints that the user has set, because a directory may be checked before a start. */
+/* A node that holds its directory lock but does not respond is hung or starting. Otherwise no
+ * response is a finding only for endpoints that the user set, because a directory may be checked
+ * before a start. */
 static void check_response(struct vxc_doctor *d)
 {
     const bool has_responded = d->cause != VXC_FAILURE_OTHER && d->cause != VXC_FAILURE_DISCOVERING;
@@ -149,10 +151,10 @@ static void on_certificate(void *data, const struct vxc_tls_certificate *one)
     vxc_buffer_free(&name);
 }
 
-/* Those that vxc presents, and the CA that it trusts. */
+/* Checks the expiry of vxc's client certificate and of the CAs that it trusts. */
 static void check_own_certificates(struct vxc_doctor *d)
 {
-    const char *directory = getenv("VERTX_CLUSTER_CLIENT_TLS"); /* --tls is put there too */
+    const char *directory = getenv("VERTX_CLUSTER_CLIENT_TLS"); /* --tls also sets this variable */
     struct vxc_error err;
 
     if (directory != NULL && directory[0] != '\0' &&

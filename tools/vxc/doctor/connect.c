@@ -1,4 +1,4 @@
-/* Which cluster vxc doctor asks, and how it is asked. */
+/* Selects the cluster that vxc doctor examines, and polls its members. */
 #include "tools/vxc/doctor/doctor.h"
 
 #include "base/error.h"
@@ -9,10 +9,10 @@
 #include <poll.h>
 #include <stdlib.h>
 
-enum { ELECTION_MS = 1500 }; /* members find another primary within that */
+enum { ELECTION_MS = 1500 }; /* long enough to elect a new primary */
 
-/* The address of the node there, and where the other members were last ("1=host:port,2=…"): they
- * may know more of a node that is down than it does. */
+/* Lists the address of the node in directory `data` and the last known addresses of its peers
+ * ("1=host:port,2=…"), which can report on that node if it is down. */
 static bool read_endpoints(const char *data, char *list, size_t size)
 {
     char own[VXC_MEMBER_ADDRESS_SIZE], peers[4096];
@@ -40,8 +40,8 @@ static bool has_variable(void)
     return variable != NULL && variable[0] != '\0';
 }
 
-/* Names a server to the client: with --data the node of that directory, which need not belong to
- * the cluster that the shell is used to. Where nothing is named, one that runs in a usual place. */
+/* Selects the endpoints. With --data, that directory's node takes precedence over the environment
+ * and the context. The last resort is a node in a default directory. */
 static bool find_server(struct vxc_doctor *d)
 {
     const char *data = d->cli->value[VXC_OPTION_DATA];
@@ -67,7 +67,7 @@ static int put_option(struct vxc_buffer *out, const char *option, const char *va
     return rv != 0 ? rv : vxc_start_put_word(out, value);
 }
 
-/* How another command reaches the same cluster. */
+/* Builds the command prefix with which suggested commands reach the same cluster. */
 static int name_vxc(struct vxc_doctor *d)
 {
     const struct vxc_cli *cli = d->cli;

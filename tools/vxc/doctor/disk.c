@@ -1,4 +1,6 @@
-/* The volume of the data directory: what kind it is, and how long its room lasts. */
+/* vxc doctor's checks of the data directory's volume: file system type, mount options and free
+ * space.
+ */
 #include "tools/vxc/doctor/doctor.h"
 
 #include "base/limits.h"
@@ -17,37 +19,38 @@
 #include <unistd.h>
 
 enum {
-    PATIENCE_MS = 3000,    /* for the volume to answer: a dead server of files never does */
-    DAY_S = 24 * 3600,     /* growth within a day says nothing of the next one */
-    LASTS_DAYS_MIN = 14,   /* time to buy a disk */
-    CRITICAL_SEGMENTS = 4, /* of free space; below that, writes can be rejected at any moment */
-    USUAL_SEGMENTS = 4,    /* of a log that retains nothing */
-    YEARS_DAYS = 730,      /* nobody plans for longer */
-    INODES_MIN = 100,      /* a node has some thirty files */
+    PATIENCE_MS = 3000,  /* a dead file server never responds */
+    DAY_S = 24 * 3600,   /* younger data gives no useful growth rate */
+    LASTS_DAYS_MIN = 14, /* enough time to add disk space */
+    /* segments of free space; below that, writes can be rejected at any moment */
+    CRITICAL_SEGMENTS = 4,
+    USUAL_SEGMENTS = 4, /* segments in a log that retains no old entries */
+    YEARS_DAYS = 730,   /* from here on, the estimate is reported as "years" */
+    INODES_MIN = 100,   /* a node has about thirty files */
 };
 
 /* Bytes; less leaves no space for data on any file system. */
 #define ROOM_CRITICAL (64ull * VXC_MIB)
-/* Within this, a load that the state cannot follow uses up the disk in a minute. */
+/* Bytes; a write load that outpaces the state's commits can use this up in a minute. */
 #define ROOM_LOW (1024ull * VXC_MIB)
 
 struct sight {
-    int error; /* errno of what failed */
+    int error; /* errno, or 0 */
     enum vxc_volume kind;
     char type[VXC_VOLUME_TYPE_SIZE];
-    char options[256]; /* of the mount */
+    char options[256]; /* mount options */
     bool read_only;
     uint64_t free_bytes;
-    uint64_t segment_bytes;     /* of a Raft log on this file system */
-    uint64_t files, free_files; /* 0, 0 = it does not count them */
-    uint64_t state_bytes;       /* on the disk */
-    int64_t age_s;              /* of the data; 0 = not known */
+    uint64_t segment_bytes;     /* Raft log segment size on this file system */
+    uint64_t files, free_files; /* inodes; both 0 if not reported */
+    uint64_t state_bytes;       /* allocated size of data.mdb */
+    int64_t age_s;              /* age of the data; 0 if unknown */
 };
 
-/* ---- what there is to see; in a process of its own ---- */
+/* ---- inspecting the volume, in a subprocess ---- */
 
-/* The options with which the device is mounted: the first and the last of a line such as
- * "36 35 98:0 / /srv rw,noatime shared:1 - ext4 /dev/sdb1 rw,nobarrier". */
+/* Finds the device's mount options: the last field of a mountinfo line such as "36 35 98:0 / /srv
+ * rw,noatime shared:1 - ext4 /dev/sdb1 rw,nobarrier". */
 static void find_options(dev_t device, char *options, size_t size)
 {
     FILE *mounts = fopen("/proc/self/mountinfo", "re");
@@ -57,7 +60,7 @@ static void find_options(dev_t device, char *options, size_t size)
         const char *last = strrchr(line, ' ');
         unsigned above, below;
 
-        /* NOLINTNEXTLINE(cert-err34-c): the kernel writes no number that does not fit */
+        /* NOLINTNEXTLINE(cert-err34-c): the kernel's numbers cannot overflow */
         if (last != NULL && sscanf(line, "%*u %*u %u:%u", &above, &below) == 2 &&
             makedev(above, below) == device) {
             (void)snprintf(options, size, ",%.*s,", (int)strcspn(last + 1, "\n"), last + 1);
@@ -68,7 +71,7 @@ static void find_options(dev_t device, char *options, size_t size)
     }
 }
 
-/* The folder of the log is made once, when the data begin. */
+/* Returns the age of the log directory, which is created only once, or 0 if unknown. */
 static int64_t age_of(int folder)
 {
     const struct vxc_clock *clock = vxc_clock_system();
@@ -126,7 +129,7 @@ static void look(void *data, FILE *out)
     (void)fwrite(&s, sizeof s, 1, out);
 }
 
-/* ---- the kind ---- */
+/* ---- file system ---- */
 
 static bool is_type(const struct sight *s, const char *names)
 {
@@ -190,10 +193,10 @@ static void judge_mount(struct vxc_doctor *d, const struct sight *s)
     }
 }
 
-/* ---- the room ---- */
+/* ---- free space ---- */
 
-/* Days until the state has filled the volume, if it goes on to grow as it did; -1 = nobody knows,
- * or it does not grow. */
+/* Days until the state fills the volume at its average growth rate; -1 if the rate is unknown or
+ * 0. */
 static int64_t lasts_days(const struct sight *s)
 {
     const uint64_t a_day = s->age_s < DAY_S ? 0 : s->state_bytes / (uint64_t)(s->age_s / DAY_S);

@@ -1,4 +1,3 @@
-/* vxc doctor: what is found, put in order and shown. */
 #include "tools/vxc/doctor/doctor.h"
 
 #include "base/error.h"
@@ -8,9 +7,9 @@
 #include <stdarg.h>
 #include <stdlib.h>
 
-/* ---- what checks say ---- */
+/* ---- reporting results ---- */
 
-/* Paths and what servers say may have any bytes; a report has lines of text. */
+/* Returns a JSON string, escaped if necessary: paths and server messages may contain any bytes. */
 static json_t *text_of(const char *bytes)
 {
     struct vxc_buffer escaped = {0};
@@ -32,7 +31,7 @@ static json_t *formatted(const char *format, va_list args)
     return text_of(text);
 }
 
-/* Out of memory shortens a report. */
+/* If memory runs out, the result is omitted from the report. */
 static json_t *add(json_t *list, const char *check, json_t *what)
 {
     json_t *one = json_pack("{s:s, s:o}", "check", check, "what", what);
@@ -95,11 +94,11 @@ struct vxc_doctor_size vxc_doctor_size(uint64_t bytes)
     return size;
 }
 
-/* ---- the examination ---- */
+/* ---- running the checks ---- */
 
 int vxc_doctor_examine(struct vxc_doctor *d, struct vxc_cli *cli)
 {
-    enum { PATIENCE_MS = 8000 }; /* a disk that works takes some ms, and 500 on a bad day */
+    enum { PATIENCE_MS = 8000 }; /* a healthy disk takes a few ms, and 500 at worst */
     const bool told = vxc_cli_has(cli, VXC_OPTION_TIMEOUT) && cli->timeout_ms < PATIENCE_MS;
     int rv;
 
@@ -139,7 +138,7 @@ void vxc_doctor_free(struct vxc_doctor *d)
     json_decref(d->unknown);
 }
 
-/* The heaviest first; among equals the order of the checks. */
+/* Most severe first; equal severities keep the order of the checks. */
 static json_t *in_order(json_t *findings)
 {
     json_t *sorted = json_array();
@@ -165,7 +164,7 @@ json_t *vxc_doctor_json(const struct vxc_doctor *d)
                      "well", d->well);
 }
 
-/* ---- showing ---- */
+/* ---- output ---- */
 
 static const char *member(const json_t *one, const char *name)
 {
@@ -203,7 +202,7 @@ static void show_lists(struct vxc_cli *cli, const json_t *report)
     vxc_buffer_free(&out);
 }
 
-/* A line for each thing that was looked at. */
+/* Prints one JSON line per result. */
 static void show_lines(struct vxc_cli *cli, json_t *report)
 {
     const char *kind;

@@ -1,11 +1,11 @@
-/* vxc doctor: what on this machine, and in the cluster, could harm a node.
+/* vxc doctor: finds problems of this host and of the cluster that could harm a node.
  *
- * Each check looks at one thing and says one of three things: what is wrong, with what to do about
- * it (vxc_doctor_find, vxc_doctor_do); that it is well (vxc_doctor_well); or that it could not be
- * looked at (vxc_doctor_unknown). Advice without harm is no finding.
+ * Each check reports a finding with a remedy (vxc_doctor_add_finding, vxc_doctor_advise), a pass
+ * (vxc_doctor_add_passed), or that it could not run (vxc_doctor_add_unknown). Only harmful
+ * conditions are findings.
  *
- * Whatever may hang, the disk above all, is asked by a process of its own that nobody has to wait
- * for (subprocess.c).
+ * Anything that may hang, especially disk access, runs in a subprocess with a timeout
+ * (subprocess.c).
  */
 #ifndef VXC_TOOLS_DOCTOR_DOCTOR_H
 #define VXC_TOOLS_DOCTOR_DOCTOR_H
@@ -20,38 +20,41 @@ struct vxc_doctor {
     json_t *findings;
     json_t *well;
     json_t *unknown;
-    json_t *last;            /* of the findings; borrowed */
-    char data[PATH_MAX];     /* the data directory, or the folder where one would be made */
-    bool has_data;           /* it is one */
+    json_t *last;            /* borrowed from `findings` */
+    char data[PATH_MAX];     /* the data directory, or a candidate location for one */
+    bool has_data;           /* `data_dir` is an existing data directory */
     bool is_client;          /* this host has endpoints, but neither a data directory nor --data */
-    char *word;              /* the same, as a shell reads it */
-    char *vxc;               /* "vxc" with the options that reach the cluster, for commands */
-    int pid;                 /* of the node that runs on it; 0 = none that can be seen from here */
-    char unit[256];          /* its service of systemd; "" = it is none */
-    const json_t *status;    /* of that node; NULL = it does not answer, or none runs */
-    struct vxc_error answer; /* to the first question to the cluster */
-    enum vxc_failure_cause cause; /* of `answer` */
-    bool was_asked;               /* the node was, for its status */
+    char *word;              /* `data_dir`, quoted for a shell */
+    char *vxc;               /* "vxc" with the connection options, for suggested commands */
+    int pid;                 /* of the node that runs on `data_dir`; 0 = none visible */
+    char unit[256];          /* the node's systemd service; "" = none */
+    const json_t *status;    /* the node's status; NULL if it is unresponsive or not running */
+    struct vxc_error answer; /* result of the first request to the cluster */
+    enum vxc_failure_cause cause; /* of `first_result` */
+    bool was_asked;               /* the node's status was requested */
     char endpoints[1024];         /* found in a data directory */
     struct vxc_members members;
     struct vxc_status_poll census;
-    struct vxc_diagnosis diagnosis; /* of the census */
-    unsigned patience_ms;           /* with a disk */
+    struct vxc_diagnosis diagnosis; /* derived from `status_poll` */
+    unsigned patience_ms;           /* for the fsync test */
 };
 
-/* Looks at everything. 0 or an exit status, said. To be freed in any case. */
+/* Runs all checks. Returns 0, or an exit status after printing the error. Call vxc_doctor_free() in
+ * either case. */
 int vxc_doctor_examine(struct vxc_doctor *d, struct vxc_cli *cli);
-/* For the end of the command: `status`, unless the cluster denied access, which is reported. */
+/* Returns `status`, unless the cluster denied access: then prints that error and returns its exit
+ * status. */
 int vxc_doctor_exit(const struct vxc_doctor *d, int status);
 void vxc_doctor_free(struct vxc_doctor *d);
-/* {"findings":[…],"well":[…],"unknown":[…]}, the findings by weight; borrowed lists. */
+/* Returns {"findings":[…],"well":[…],"unknown":[…]}, with findings sorted by severity. The lists
+ * share their elements with `d`. */
 json_t *vxc_doctor_json(const struct vxc_doctor *d);
 
-/* ---- what a check says ---- */
+/* ---- reporting results ---- */
 
 void vxc_doctor_find(struct vxc_doctor *d, enum vxc_severity weight, const char *check,
                      const char *format, ...) __attribute__((format(printf, 4, 5)));
-/* What to do about the last finding: in words, and as a command for a shell. */
+/* Attaches a remedy to the last finding: an explanation and a shell command. */
 void vxc_doctor_do(struct vxc_doctor *d, const char *advice, const char *command, ...)
     __attribute__((format(printf, 3, 4)));
 void vxc_doctor_well(struct vxc_doctor *d, const char *check, const char *format, ...)
@@ -59,48 +62,50 @@ void vxc_doctor_well(struct vxc_doctor *d, const char *check, const char *format
 void vxc_doctor_unknown(struct vxc_doctor *d, const char *check, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
-/* Bytes, as people read them: "1.5 GiB". */
+/* A human-readable size: "1.5 GiB". */
 struct vxc_doctor_size {
     char text[24];
 };
 struct vxc_doctor_size vxc_doctor_size(uint64_t bytes);
 
-/* ---- where (target.c) ---- */
+/* ---- finding the node (target.c) ---- */
 
-/* Finds the data directory, the server and the node of this machine. 0 or an exit status, said. */
+/* Finds the data directory, the cluster and the local node. Returns 0, or an exit status after
+ * printing the error. */
 int vxc_doctor_find_place(struct vxc_doctor *d);
-/* Where data lie when nobody says where; ends with NULL. */
+/* The default data directories; ends with NULL. */
 extern const char *const vxc_doctor_usual[];
-/* The first line of a small file in a data directory; false: there is none. */
+/* Reads the first line of a file in a data directory; false if it is missing or empty. */
 bool vxc_doctor_read_line(const char *data, const char *name, char *line, size_t size);
 
-/* Finds a server and asks all members for their status, no longer than a person likes to wait
- * (connect.c). 0 or an exit status, said. */
+/* Finds a server and polls the status of all members, with a short timeout (connect.c). Returns 0,
+ * or an exit status after printing the error. */
 int vxc_doctor_ask_cluster(struct vxc_doctor *d);
 
 /* ---- the checks ---- */
 
-void vxc_doctor_check_disk(struct vxc_doctor *d);    /* disk.c: file system, room */
+void vxc_doctor_check_disk(struct vxc_doctor *d);    /* disk.c */
 void vxc_doctor_check_flushes(struct vxc_doctor *d); /* flush.c */
 void vxc_doctor_check_limits(struct vxc_doctor *d);  /* limits.c */
 void vxc_doctor_check_memory(struct vxc_doctor *d);  /* memory.c */
 void vxc_doctor_check_cluster(struct vxc_doctor *d); /* cluster.c */
 
-/* ---- in a process of its own (subprocess.c) ---- */
+/* ---- subprocesses (subprocess.c) ---- */
 
 enum vxc_subprocess_run {
     VXC_APART_DONE,
-    VXC_APART_FAILED, /* it ended by a signal, or there was no process to be had */
-    VXC_APART_HANGS,  /* it was left alone, and ends when it can */
+    VXC_APART_FAILED, /* killed by a signal, or could not be started */
+    VXC_APART_HANGS,  /* sent SIGTERM; it may still be running */
 };
 
-/* Runs work(data, out) there, for at most so long; *got has what it wrote to `out`, the beginning
- * when it did not end. The work ends early when vxc_apart_is_over() says so. */
+/* Runs work(data, out) in a subprocess for at most `timeout_ms`. *output receives what it wrote to
+ * `out`, even if incomplete. `work` should return once vxc_subprocess_is_canceled() is true. */
 enum vxc_subprocess_run vxc_subprocess_run(void (*work)(void *data, FILE *out), void *data,
                                            unsigned patience_ms, struct vxc_buffer *got);
 bool vxc_apart_is_over(void);
 
-/* A line "name: value" or "name value" of a file below /proc; false when there is none. */
+/* Reads the value from a "name: value" or "name value" line of a /proc or /sys file; false if there
+ * is none. */
 bool vxc_apart_line(const char *path, const char *name, char *value, size_t size);
 
 #endif

@@ -1,10 +1,9 @@
-/* How long a flush takes: each write waits for one.
+/* vxc doctor's test of fsync latency, which every write waits for.
  *
- * A file of its own beside the log is written as the log writes: whole blocks of a range that was
- * written before, past the page cache, each made durable before the next. It is FILE_SIZE
- * bytes long, and with all that is written over it the disk gets one MiB, behind everybody else's
- * requests. The file is removed by the process that made it, also when that is told to end,
- * and by its parent when that is not there any more.
+ * A temporary file in the data directory is written like the Raft log: whole blocks of a prewritten
+ * range, bypassing the page cache, each flushed before the next. The test writes about 1 MiB in
+ * total, at low I/O priority. The subprocess removes the file, even if canceled; if it is killed,
+ * its parent does.
  */
 #include "tools/vxc/doctor/doctor.h"
 
@@ -24,20 +23,20 @@
 enum {
     BLOCKS = 56,
     FILE_SIZE = BLOCKS * 4096,
-    FLUSHES = 200,       /* so many blocks are written and flushed … */
-    MEASURE_PARTS = 4,   /* … or as many as a part of the patience allows */
-    PAUSE_MS = 2,        /* between two of them, for whoever else needs the disk */
-    LOWEST_OF_CLASS = 7, /* of the eight levels of the usual class of requests */
+    FLUSHES = 200,       /* maximum number of samples */
+    MEASURE_PARTS = 4,   /* sampling stops after the timeout divided by this */
+    PAUSE_MS = 2,        /* between flushes, for other users of the disk */
+    LOWEST_OF_CLASS = 7, /* of the best-effort I/O class */
 };
 static_assert(BLOCKS * VXC_LOG_BLOCK_SIZE == FILE_SIZE, "whole blocks");
 
-/* µs: a hard disk takes 15,000 and works. From the first on every write is felt by people,
- * from the second on now and then one, and a vote is late for an election. */
+/* A hard disk takes about 15,000 us, which is acceptable. A slow median delays every write
+ * noticeably; a slow p99 delays some writes, and votes in an election. */
 #define USUAL_SLOW_US 20000u
 #define WORST_SLOW_US 100000u
 
 struct figures {
-    int error; /* errno of what failed; 0 = nothing */
+    int error; /* errno, or 0 */
     unsigned count;
     uint64_t p50_us;
     uint64_t p99_us;
@@ -51,8 +50,7 @@ static int by_size(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-/* Requests of this process come after those of others. Its turns on the processor do not: they are
- * few, and waiting for one would count as the disk's time. */
+/* CPU priority stays unchanged, because scheduling delays would be measured as disk latency. */
 static void stand_behind(void)
 {
     enum { WHO_PROCESS = 1, CLASS_USUAL = 2, CLASS_SHIFT = 13 };
@@ -106,7 +104,7 @@ static void measure(void *data, FILE *out)
     folder = open(d->data, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     rv = folder < 0 ? -1 : 0;
     if (rv == 0) {
-        (void)unlinkat(folder, FILE_NAME, 0); /* left by one that was killed, if at all */
+        (void)unlinkat(folder, FILE_NAME, 0); /* in case a killed run left it */
         rv = vxc_disk_open_block(folder, FILE_NAME, O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW, &fd);
     }
     if (rv == 0) {
@@ -117,15 +115,15 @@ static void measure(void *data, FILE *out)
         if (rv == 0) {
             (void)write_blocks(fd, d->patience_ms, &f);
         }
-        (void)unlinkat(folder, FILE_NAME, 0); /* it was there */
-        (void)close(fd);                      /* nobody needs what is in it */
+        (void)unlinkat(folder, FILE_NAME, 0); /* it exists */
+        (void)close(fd);                      /* the contents are not needed */
     } else {
         f.error = errno;
     }
     (void)fwrite(&f, sizeof f, 1, out);
 }
 
-/* ---- the judgement ---- */
+/* ---- evaluation ---- */
 
 static void judge(struct vxc_doctor *d, const struct figures *f)
 {
@@ -144,7 +142,7 @@ static void judge(struct vxc_doctor *d, const struct figures *f)
                   "cat /proc/pressure/io; vxc doctor --data /ANOTHER/DISK");
 }
 
-/* What the node itself has seen, where we may not write. */
+/* Fallback if the test could not run: reports the fsync times that the node has measured. */
 static void judge_by_node(struct vxc_doctor *d, int error)
 {
     const json_t *log = json_object_get(d->status, "log");
@@ -171,7 +169,7 @@ void vxc_doctor_check_flushes(struct vxc_doctor *d)
 
     if (end == VXC_APART_FAILED) {
         (void)snprintf(path, sizeof path, "%s/" FILE_NAME, d->data);
-        (void)unlink(path); /* the other one could not; it may not have come so far */
+        (void)unlink(path); /* the subprocess could not; the file may not exist */
     }
     if (end == VXC_APART_DONE && got.size == sizeof f) {
         memcpy(&f, got.data, sizeof f);

@@ -1,5 +1,6 @@
-/* What the system lets the node have: open files, address space, sizes of files, processor. Of the
- * process that runs, else of one that would be started from here. */
+/* vxc doctor's checks of resource limits: open files, address space, file size and CPU quota. If no
+ * node runs, it checks the limits that one would inherit from this shell.
+ */
 #include "tools/vxc/doctor/doctor.h"
 
 #include "base/limits.h"
@@ -8,9 +9,8 @@
 #include <sys/resource.h>
 
 enum {
-    THROTTLED_PERCENT =
-        5,             /* periods in which the node was stopped for a while: a heartbeat in 20 */
-    PERIODS_MIN = 600, /* a minute of them: a start may take all that there is */
+    THROTTLED_PERCENT = 5, /* of scheduling periods, or one heartbeat in 20 */
+    PERIODS_MIN = 600,     /* one minute, because startup may use the whole quota */
 };
 
 #define FILES_NEEDED ((uint64_t)VXC_CONNECTIONS_MAX + VXC_DESCRIPTORS_RESERVED)
@@ -25,7 +25,7 @@ static const char *process(const struct vxc_doctor *d, const char *name, char pa
     return path;
 }
 
-/* A row of …/limits: "Max open files    1024    20000    files". */
+/* Parses a row of /proc/PID/limits: "Max open files 1024 20000 files". */
 static bool limit_of(const struct vxc_doctor *d, const char *name, uint64_t *soft, uint64_t *hard)
 {
     char path[64], value[128], low[32], high[32];
@@ -39,7 +39,8 @@ static bool limit_of(const struct vxc_doctor *d, const char *name, uint64_t *sof
     return true;
 }
 
-/* The command that gives a node another limit: in its service, or in the shell that starts it. */
+/* Suggests the command that raises a limit, in the node's service or in the shell that starts
+ * it. */
 static void advise(struct vxc_doctor *d, const char *directive, const char *letter,
                    const char *value)
 {
@@ -56,8 +57,8 @@ static void advise(struct vxc_doctor *d, const char *directive, const char *lett
                   directive, d->unit);
 }
 
-/* vxcd takes all that its hard limit allows, and bounds its connections by it. A node that was told
- * to take fewer connections needs no more. */
+/* vxcd raises its soft limit to the hard limit, and caps its connections accordingly. A node
+ * configured for fewer connections needs fewer descriptors. */
 static void check_files(struct vxc_doctor *d)
 {
     const json_t *bound = json_object_get(json_object_get(d->status, "bounds"), "connections");
@@ -104,7 +105,7 @@ static void check_sizes(struct vxc_doctor *d)
     }
 }
 
-/* How often a node was stopped because its group had used up its share of the processor. */
+/* Checks how often the node was throttled by its cgroup's CPU quota. */
 static void check_processor(struct vxc_doctor *d)
 {
     char path[PATH_MAX], line[512], group[400] = "", value[64];

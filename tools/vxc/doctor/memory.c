@@ -1,4 +1,4 @@
-/* Memory: does the node get what it was told to take, and is it memory? */
+/* vxc doctor's memory checks: the node's budget, swapping and huge pages. */
 #include "tools/vxc/doctor/doctor.h"
 
 #include "base/limits.h"
@@ -7,13 +7,13 @@
 #include <stdlib.h>
 
 enum {
-    SHARE_PERCENT = 80, /* of what there is; the rest is for connections and the files of LMDB */
+    SHARE_PERCENT = 80, /* of available memory; the rest is for connections and LMDB's files */
 };
 
-#define SWAPPED_BYTES (16ull * VXC_MIB)   /* more than what a process never looks at again */
-#define ROWS_BYTES    (1024ull * VXC_MIB) /* a table on which huge pages are felt */
+#define SWAPPED_BYTES (16ull * VXC_MIB)   /* less may be only idle pages */
+#define ROWS_BYTES    (1024ull * VXC_MIB) /* table size from which huge pages matter */
 
-/* What the node means to take: rows are half of it. */
+/* Compares the node's memory budget, twice its limit for cached rows, with the available memory. */
 static void check_share(struct vxc_doctor *d)
 {
     const json_t *rows = json_object_get(json_object_get(d->status, "bounds"), "clean_rows");
@@ -54,7 +54,7 @@ static void check_swap(struct vxc_doctor *d)
     if (d->pid == 0 || !vxc_apart_line(path, "VmSwap", value, sizeof value)) {
         return;
     }
-    swapped = strtoull(value, NULL, 10) * 1024; /* "0 kB" */
+    swapped = strtoull(value, NULL, 10) * 1024; /* the value is in kB */
     if (swapped >= SWAPPED_BYTES) {
         vxc_doctor_find(d, VXC_WARNING, "swap",
                         "%s of the node's memory is swapped out; it stalls while paging in, and "

@@ -1,5 +1,6 @@
-/* Work that may hang or crash: a disk that does not answer holds up whoever asks it, and a damaged
- * file that is mapped ends him. */
+/* Runs work that may hang or crash in a subprocess: an unresponsive disk blocks its reader, and a
+ * corrupt mapped file can kill it.
+ */
 #include "tools/vxc/doctor/doctor.h"
 
 #include "base/system/clock.h"
@@ -14,7 +15,7 @@
 
 enum {
     PIECE_SIZE = 16 * 1024, /* bytes read at a time */
-    TIDY_MS = 300,          /* to remove its files, once it was told to end */
+    TIDY_MS = 300,          /* for the child to remove its files after SIGTERM */
 };
 
 static volatile sig_atomic_t over;
@@ -30,7 +31,7 @@ bool vxc_apart_is_over(void)
     return over != 0;
 }
 
-/* The signals that end a process tell this one to tidy up; so does the end of its parent. */
+/* Makes termination signals and the parent's exit cancel the work, so that it can clean up. */
 static void listen_to_the_end(pid_t parent)
 {
     static const int numbers[] = {SIGTERM, SIGINT, SIGHUP, SIGQUIT};
@@ -38,9 +39,9 @@ static void listen_to_the_end(pid_t parent)
     sigset_t none;
 
     for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
-        (void)sigaction(numbers[i], &action, NULL); /* these numbers are good */
+        (void)sigaction(numbers[i], &action, NULL); /* the signal numbers are valid */
     }
-    (void)signal(SIGPIPE, SIG_IGN); /* the same */
+    (void)signal(SIGPIPE, SIG_IGN);
     (void)sigemptyset(&none);
     (void)sigprocmask(SIG_SETMASK, &none, NULL);
     (void)prctl(PR_SET_PDEATHSIG, SIGTERM);
@@ -61,7 +62,7 @@ static void do_work(void (*work)(void *data, FILE *out), void *data, int to, pid
     _exit(fclose(out) == 0 ? 0 : 1);
 }
 
-/* Until the other end is closed; false when the time is over. */
+/* Reads until end of file; false on timeout or if out of memory. */
 static bool collect(int from, uint64_t until_ms, struct vxc_buffer *got)
 {
     for (;;) {
@@ -110,20 +111,20 @@ enum vxc_subprocess_run vxc_subprocess_run(void (*work)(void *data, FILE *out), 
     }
     pid = fork();
     if (pid == 0) {
-        (void)close(ends[0]); /* carries nothing for us */
+        (void)close(ends[0]); /* unused in the child */
         do_work(work, data, ends[1], parent);
     }
-    (void)close(ends[1]); /* the same */
+    (void)close(ends[1]); /* unused in the parent */
     done = pid > 0 && collect(ends[0], vxc_clock_now_ms() + patience_ms, got);
-    (void)close(ends[0]); /* read from only */
+    (void)close(ends[0]); /* only read */
     if (pid < 0) {
         return VXC_APART_FAILED;
     }
     if (!done) {
-        (void)kill(pid, SIGTERM); /* it is ours, and not waited for yet */
+        (void)kill(pid, SIGTERM); /* our child, not yet reaped */
     }
     if (!ends_within(pid, TIDY_MS, &status)) {
-        return VXC_APART_HANGS; /* it tidies up and ends as soon as what holds it up is over */
+        return VXC_APART_HANGS; /* it cleans up and exits once it is unblocked */
     }
     return !done ? VXC_APART_HANGS : WIFEXITED(status) ? VXC_APART_DONE : VXC_APART_FAILED;
 }

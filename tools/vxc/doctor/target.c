@@ -1,4 +1,4 @@
-/* Where vxc doctor looks: the data directory, and the process of its node. */
+/* Finds what vxc doctor examines: the data directory, and the process of its node. */
 #include "tools/vxc/doctor/doctor.h"
 
 #include "base/error.h"
@@ -11,7 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* Where packages keep the data, after the folder that vxcd takes by itself. */
+/* vxcd's own default, then that of the packages. */
 const char *const vxc_doctor_usual[] = {"vxc-data", "/var/lib/vertx-cluster", NULL};
 
 /* ---- a data directory ---- */
@@ -32,7 +32,7 @@ bool vxc_doctor_read_line(const char *data, const char *name, char *line, size_t
     return line[0] != '\0';
 }
 
-/* The address that its node has written there. */
+/* Reads the address that the node has recorded in its data directory. */
 static bool read_endpoint(const char *data, char address[VXC_MEMBER_ADDRESS_SIZE])
 {
     return vxc_doctor_read_line(data, "endpoint", address, VXC_MEMBER_ADDRESS_SIZE);
@@ -49,7 +49,7 @@ static bool is_data(const char *path)
     return access(lock, F_OK) == 0 || (errno == EACCES && stat(path, &st) == 0 && st.st_nlink != 2);
 }
 
-/* The process that holds the lock of the directory, by its number here: a container has others. */
+/* Returns the pid that holds the directory's lock, as seen in this pid namespace, or 0. */
 static int find_holder(const char *data)
 {
     char path[PATH_MAX + 16], line[256];
@@ -64,7 +64,7 @@ static int find_holder(const char *data)
         int pid;
 
         /* "3: FLOCK  ADVISORY  WRITE 4711 08:02:131 0 EOF" */
-        /* NOLINTNEXTLINE(cert-err34-c): the kernel writes no number that does not fit */
+        /* NOLINTNEXTLINE(cert-err34-c): the kernel's numbers cannot overflow */
         if (sscanf(line, "%*d: FLOCK %*s WRITE %d %*x:%*x:%llu", &pid, &inode) == 2 &&
             inode == st.st_ino && pid > 0) {
             holder = pid;
@@ -76,7 +76,7 @@ static int find_holder(const char *data)
     return holder;
 }
 
-/* The service that a process belongs to, from a line such as "0::/system.slice/x.service". */
+/* Finds a process's systemd service from a cgroup line such as "0::/system.slice/x.service". */
 static void find_unit(int pid, char *unit, size_t size)
 {
     char path[64], line[512];
@@ -97,9 +97,9 @@ static void find_unit(int pid, char *unit, size_t size)
     }
 }
 
-/* ---- the node of this machine ---- */
+/* ---- the local node ---- */
 
-/* Does the node with this address run on that directory? */
+/* Whether directory `data` belongs to the node with this address. */
 static bool is_its_data(const char *data, const char *address)
 {
     char written[VXC_MEMBER_ADDRESS_SIZE];
@@ -123,7 +123,7 @@ static bool each_process(void *data, bool (*on_process)(void *data, int pid))
                 strcmp(name, "vxcd") == 0 && on_process(data, pid);
     }
     if (processes != NULL) {
-        (void)closedir(processes); /* was only read */
+        (void)closedir(processes); /* opened for reading */
     }
     return found;
 }
@@ -150,7 +150,7 @@ static bool runs_there(void *data, int pid)
     return is_its_data(s->d->data, s->address);
 }
 
-/* Its directory, if it runs on this machine and lets us see it. */
+/* Sets d->data_dir from a member's status. Returns true if that member runs on this host. */
 static bool find_data_of(struct vxc_doctor *d, const json_t *status)
 {
     const char *data = json_string_value(json_object_get(status, "data"));
@@ -162,14 +162,14 @@ static bool find_data_of(struct vxc_doctor *d, const json_t *status)
     (void)snprintf(d->data, sizeof d->data, "%s", data);
     if (d->census.count == 1 && data[0] == '/' && access(data, F_OK) == 0 &&
         access(data, X_OK) != 0) {
-        return true; /* its owner's alone; another machine's would hardly be here */
+        return true; /* inaccessible, but it exists here, so assume that it is local */
     }
-    /* a relative path is meant from where the node was started */
+    /* A relative path is resolved against the node's working directory. */
     return is_its_data(data, address) ||
            (data[0] != '/' && each_process(&(struct search){d, data, address}, runs_there));
 }
 
-/* The node that was reached first, else any other member. */
+/* Finds a member on this host, preferring the one that the client is connected to. */
 static bool find_local_member(struct vxc_doctor *d)
 {
     const char *reached = d->cli->client == NULL ? "" : vxc_client_endpoint(d->cli->client);
@@ -217,8 +217,8 @@ static int find_data(struct vxc_doctor *d)
     return 0;
 }
 
-/* Its own word for itself, when it was asked. Where its address cannot be read, a cluster of one is
- * known by the folder that it names. */
+/* Finds the local node's status in the poll, by its address. If that is unreadable, a cluster of
+ * one is matched by its data directory. */
 static void find_status(struct vxc_doctor *d)
 {
     const bool alone = d->census.count == 1;
@@ -245,7 +245,8 @@ static bool is_another(void *data, int pid)
     return another;
 }
 
-/* The node of a directory that we may not look into: the only one there is. */
+/* Returns the pid of the only vxcd on this host, or 0. Used if the data directory is
+ * inaccessible. */
 static int find_only_process(void)
 {
     int only = 0;
@@ -253,7 +254,7 @@ static int find_only_process(void)
     return each_process(&only, is_another) ? 0 : only;
 }
 
-/* For messages and commands that people take elsewhere. */
+/* Makes the path absolute and quotes it, so that suggested commands work from any directory. */
 static int name_data(struct vxc_doctor *d)
 {
     char whole[PATH_MAX];
@@ -275,7 +276,7 @@ int vxc_doctor_find_place(struct vxc_doctor *d)
     int rv = 0;
 
     if (d->cli->value[VXC_OPTION_DATA] != NULL) {
-        rv = find_data(d); /* a wrong folder is told before anybody is asked */
+        rv = find_data(d); /* rejects a bad --data before any request */
     }
     rv = rv != 0 ? rv : vxc_doctor_ask_cluster(d);
     rv = rv != 0 ? rv : find_data(d);

@@ -1,6 +1,9 @@
-/* Most imports fit even if every line adds a new item. Otherwise the writes are simulated in their
- * order, on the sizes of the existing items: what --replace removes is subtracted, and an item that
- * is overwritten or repeated counts once. As in the server, only a write that grows must fit. */
+/* Checks that an import fits the namespace limit, the state quota and the disk.
+ *
+ * Most imports fit even if every line adds an item. Otherwise the writes are simulated in order,
+ * using the sizes of existing items: what --replace removes is subtracted, and an overwritten or
+ * repeated item counts once. As in the server, only a write that grows must fit.
+ */
 #include "base/limits.h"
 #include "base/system/clock.h"
 #include "client/payload/payload.h"
@@ -54,14 +57,14 @@ void vxc_import_size_add(struct vxc_import_size *size, const struct vxc_import_i
 struct simulation {
     struct vxc_import_input *input;
     struct vxc_source source;
-    struct vxc_size_table items;   /* the size of each, plus one */
-    struct vxc_import_size growth; /* since the start; negative after a removal */
-    struct vxc_import_size peak;   /* of growth after a write that grew; or NO_GROWTH */
-    enum vxc_entry_of of;          /* of the current object */
-    uint64_t object;               /* its fingerprint */
+    struct vxc_size_table items;   /* maps each item to its size plus one */
+    struct vxc_import_size growth; /* net change so far; negative after a removal */
+    struct vxc_import_size peak;   /* highest `growth` after a growing write, or NO_GROWTH */
+    enum vxc_entry_of of;          /* kind of the current object */
+    uint64_t object;               /* fingerprint of the current object */
 };
 
-/* *previous is the size that the item had, or -1 if it is new. */
+/* Records an item's size. *previous is its old size, or -1 if it is new. */
 static int store(struct simulation *s, uint64_t item, uint64_t size, int64_t *previous)
 {
     uint64_t stored = 0;
@@ -102,7 +105,7 @@ static int on_removed_object(void *data, enum vxc_entry_of of, struct vxc_slice 
     struct simulation *s = data;
     const int rv = vxc_import_check_signal(s->input);
 
-    if (s->input->of == VXC_ENTRY_OF_NAMESPACE) { /* otherwise it is only cleared */
+    if (s->input->of == VXC_ENTRY_OF_NAMESPACE) { /* a single collection is only cleared */
         add_item(&s->growth, -1, object_size(of, name));
     }
     return rv != 0 || of == VXC_ENTRY_OF_COUNTERS
@@ -110,7 +113,7 @@ static int on_removed_object(void *data, enum vxc_entry_of of, struct vxc_slice 
                : vxc_source_scan(&s->source, of, name, s, on_removed_element);
 }
 
-/* At the first line of an object: loads what will exist of it, or counts its creation. */
+/* At an object's first line: loads the items that will remain, or counts its creation. */
 static int load_object(struct simulation *s, struct vxc_slice name)
 {
     static const int calls[] = {[VXC_ENTRY_OF_MAP] = VXC_CALL_MAP_SIZE,
@@ -208,22 +211,22 @@ static bool on_limit(struct vxc_cli *cli, void *data, struct vxc_bytes name,
     return false;
 }
 
-/* Asks whether the disks of a quorum are full, which the status does not show: the primary admits a
- * transaction as growth even if its only put is never run. */
+/* Probes whether the disks of a quorum are full, which the status does not show. The primary treats
+ * a transaction as growth even if its only put never runs. */
 static bool rejects_growth(const struct vxc_import_input *input)
 {
     struct vxc_cli *cli = input->cli;
     struct vxc_request put = vxc_request(VXC_CALL_MAP_PUT);
     struct vxc_request request = vxc_request(VXC_CALL_TRANSACTION);
 
-    put.name = input->name; /* for the permission */
+    put.name = input->name; /* for the permission check */
     request.else_calls = &put;
     request.else_count = 1;
     vxc_reply_free(&cli->kept);
     return vxc_client_call(cli->client, &request, &cli->kept) == VXC_ENOSPC;
 }
 
-/* The session has connected the client to the primary, whose quota and disk decide. */
+/* Reads the limits from the primary, to which the session has connected the client. */
 static int ask_capacity(const struct vxc_import_input *input, struct capacity *c)
 {
     struct vxc_cli *cli = input->cli;
@@ -245,7 +248,7 @@ static int ask_capacity(const struct vxc_import_input *input, struct capacity *c
     c->disk = (struct bound){json_object_get(status, "disk_headroom_bytes") != NULL,
                              vxc_status_number(status, "disk_headroom_bytes"), 0};
     json_decref(status);
-    /* A full disk accepts writes again only after this much more was removed than is written. */
+    /* A full disk accepts writes again only after net removals of this size. */
     if (vxc_cli_has(cli, VXC_OPTION_REPLACE) &&
         (shortfall > 0 ||
          (!exceeds(c->quota, (int64_t)input->name.size) && rejects_growth(input)))) {

@@ -10,12 +10,12 @@
 
 /* ---- capacity.c ---- */
 
-/* Bytes, as the state quota and as a namespace limit count them. */
+/* A size in bytes, as counted by the state quota and by a namespace limit. */
 struct vxc_import_size {
     int64_t quota, usage;
 };
 
-/* Adds what a line can take at most. */
+/* Adds the maximum size of a line's write. */
 void vxc_import_size_add(struct vxc_import_size *size, const struct vxc_import_input *input,
                          const struct vxc_entry_line *line);
 
@@ -23,8 +23,8 @@ void vxc_import_size_add(struct vxc_import_size *size, const struct vxc_import_i
  * over all validated lines. */
 int vxc_import_check_capacity(struct vxc_import_input *input, struct vxc_import_size at_most);
 
-/* After the removal: waits briefly until the primary has reclaimed its disk space. For a moment
- * after it has rejected a write, the primary does not delay further writes for that itself. */
+/* After --replace has removed data, waits briefly until the primary has reclaimed the disk space. A
+ * primary that has just rejected a write does not itself delay writes for reclamation. */
 int vxc_import_await_space(struct vxc_import_input *input, struct vxc_import_size at_most);
 
 /* ---- permission.c ---- */

@@ -18,13 +18,13 @@
 /* The largest name, key and value fit when each of their bytes is written as \uNNNN. */
 #define LINE_SIZE_MAX                                                                              \
     (6u * (VXC_NAME_SIZE_MAX + VXC_KEY_SIZE_MAX + VXC_VALUE_SIZE_MAX) + 4u * VXC_KIB)
-/* Bytes of an incomplete line that are examined, so that a huge array is refused unread. */
+/* Bytes of an incomplete line to examine, so that a huge array is rejected early. */
 #define PREVIEW_SIZE ((size_t)256 * VXC_KIB)
 
 enum {
     /* Bytes of a pipe that are kept in memory if there is no writable temporary directory. */
     MEMORY_SPOOL_BYTES_MAX = 32 * VXC_MIB,
-    COPY_SIZE = 64 * VXC_KIB, /* at most what one vxc_lines_read() takes */
+    COPY_SIZE = 64 * VXC_KIB, /* at most the size of one vxc_lines_read() */
 };
 
 /* ---- lines ---- */
@@ -85,7 +85,8 @@ static int parse_line(struct vxc_import_input *in, struct vxc_slice text,
         return 0;
     }
     const struct vxc_slice rest =
-        vxc_slice(text.data, (size_t)(b->data + b->size - text.data)); /* from the line on */
+        /* this line and all buffered ones */
+        vxc_slice(text.data, (size_t)(b->data + b->size - text.data));
     const bool pairs = in->of == VXC_ENTRY_OF_MAP || in->of == VXC_ENTRY_OF_MULTIMAP;
 
     in->has_remedy = in->has_begun
@@ -109,7 +110,7 @@ int vxc_import_input_next(struct vxc_import_input *in, struct vxc_entry_line *li
         return parse_line(in, text, line);
     }
     text = vxc_lines_partial(&in->lines);
-    if (text.size < PREVIEW_SIZE || in->typed->encodes || /* a value may then be any JSON */
+    if (text.size < PREVIEW_SIZE || in->typed->encodes || /* with --type, a value may be any JSON */
         !vxc_entry_line_is_too_complex(vxc_slice(text.data, PREVIEW_SIZE))) {
         return 0;
     }
@@ -187,7 +188,7 @@ int vxc_import_input_read(struct vxc_import_input *in)
 
 static void free_lines(struct vxc_import_input *in)
 {
-    in->lines.fd = -1; /* it stays open */
+    in->lines.fd = -1; /* keep the descriptor open */
     vxc_lines_free(&in->lines);
 }
 
@@ -224,7 +225,7 @@ static int fail_spool(const struct vxc_import_input *in, int error)
 
 struct spool {
     uint64_t size_max;
-    int error; /* why it cannot be larger */
+    int error; /* errno to report when size_max is exceeded */
 };
 
 static int open_spool(struct vxc_import_input *in, struct spool *spool)
@@ -238,7 +239,7 @@ static int open_spool(struct vxc_import_input *in, struct spool *spool)
     return in->spool_fd < 0 ? fail_spool(in, spool->error) : vxc_import_input_rewind(in);
 }
 
-/* Appends what the pipe has to the spool, and reads it from there. */
+/* Appends available pipe data to the spool file, and reads it back. */
 static int copy_some(struct vxc_import_input *in)
 {
     uint8_t piece[COPY_SIZE];

@@ -1,8 +1,9 @@
 /* The input of an import. For a restore (--replace, or a namespace) it is validated before the
- * first write and then read again, and a pipe is copied to a temporary file that has no name. Any
- * other input is a stream, which is read once and may be endless.
+ * first write and then read again, and a pipe is copied to an unnamed temporary file. Any other
+ * input is a stream, which is read once and may be endless.
  *
- * The functions return 0, or an exit status after a message. */
+ * The functions return 0, or an exit status after a message.
+ */
 #ifndef VXC_TOOLS_IMPORT_INPUT_H
 #define VXC_TOOLS_IMPORT_INPUT_H
 
@@ -24,14 +25,14 @@ struct vxc_import_input {
 
     /* read-only */
     struct vxc_lines lines;
-    bool is_file;   /* it can be read again by its path */
-    bool is_stream; /* it is not validated in advance */
-    uint64_t size;  /* bytes; 0 = not known */
+    bool is_file;   /* the input can be reopened by its path */
+    bool is_stream; /* not validated in advance */
+    uint64_t size;  /* bytes; 0 if unknown */
 
     /* private */
     int fd;
     int spool_fd; /* -1 for a regular file */
-    off_t start;  /* of the input in a regular file */
+    off_t start;  /* offset of the input in a regular file */
     struct vxc_disk_trickle spool_trickle;
     bool has_begun, has_ended;
     struct vxc_buffer encoded; /* the current line after --type */
@@ -39,22 +40,22 @@ struct vxc_import_input {
     struct vxc_remedy remedy;
 };
 
-/* Gets each line except the end marker. Returns 0 or an exit status. */
+/* Called for each line except the end marker. Returns 0 or an exit status. */
 typedef int (*vxc_import_line_cb)(void *data, const struct vxc_entry_line *line);
 
-/* Close the input also after a failure. */
+/* The caller must close the input even if opening fails. */
 int vxc_import_input_open(struct vxc_import_input *input);
 void vxc_import_input_close(struct vxc_import_input *input);
 
-/* The first pass, which skips a stream. Fails for an invalid line, truncated input or a signal.
- * Needs no connection. */
+/* Runs the first pass, unless the input is a stream. Fails on an invalid line, truncation or a
+ * signal. Needs no connection. */
 int vxc_import_input_validate(struct vxc_import_input *input, void *data,
                               vxc_import_line_cb on_line);
-/* Another pass, unless it is a stream. */
+/* Reads the input again. Not for streams. */
 int vxc_import_input_replay(struct vxc_import_input *input, void *data, vxc_import_line_cb on_line);
 
-/* The last pass: rewind, then take lines, and read whenever
- * none is buffered and lines.fd is readable. */
+/* For the last pass: rewind, then call vxc_import_input_next(), and read whenever no line is
+ * buffered and lines.fd is readable. */
 int vxc_import_input_rewind(struct vxc_import_input *input);
 int vxc_import_input_read(struct vxc_import_input *input);
 /* line->object stays NULL if no complete line is buffered. Free the line in any case. */
@@ -71,7 +72,8 @@ int vxc_import_check_signal(const struct vxc_import_input *input);
 /* The name of the map, set, multimap or counter that a line writes to. */
 struct vxc_bytes vxc_import_name_of(const struct vxc_import_input *input,
                                     const struct vxc_entry_line *line);
-/* The write of a line, which borrows from it. That of a counter expects the value 0. */
+/* Builds a line's write request, which borrows from the line. A counter's request expects the value
+ * 0. */
 struct vxc_request vxc_import_request_of(const struct vxc_import_input *input,
                                          const struct vxc_entry_line *line);
 

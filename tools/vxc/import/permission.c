@@ -1,13 +1,15 @@
-/* A grant may cover only names with a prefix. To have the server check names without writing, they
- * are sent in the else branch of a transaction without conditions: it authorizes both branches,
- * and runs the empty one. */
+/* Checks an import's write permissions in advance, because a grant may cover only a name prefix.
+ *
+ * The names are sent in the else branch of a transaction without conditions. The server authorizes
+ * both branches but runs only the empty one.
+ */
 #include "client/payload/payload.h"
 #include "tools/vxc/import/check.h"
 #include "tools/vxc/text/text.h"
 #include "tools/vxc/transfer/transfer.h"
 
 enum {
-    BATCH_NAMES_MAX = 128, /* that many names of the largest size fit one request */
+    BATCH_NAMES_MAX = 128, /* names of the maximum size that fit in one request */
     SHOWN_SIZE_MAX = 200,  /* bytes of a name in a message */
 };
 
@@ -37,7 +39,7 @@ static int fail_denied(struct vxc_cli *cli, const struct vxc_buffer *name)
     struct vxc_buffer shown = {0};
     int status;
 
-    /* Without memory, less of the name is shown. */
+    /* The name is truncated if out of memory. */
     (void)vxc_text_escape(&shown, vxc_text_fit(vxc_buffer_slice(name), SHOWN_SIZE_MAX));
     status = vxc_cli_fail(cli, vxc_cli_exit_of(cli, VXC_EDENIED), "cannot write \"%.*s\": %s",
                           (int)shown.size, shown.size > 0 ? (const char *)shown.data : "",
@@ -98,7 +100,7 @@ int vxc_import_check_permission(struct vxc_import_input *input)
     int rv;
 
     if (input->of != VXC_ENTRY_OF_NAMESPACE) {
-        return 0; /* with one name, the first request is denied if any is */
+        return 0; /* a single object: its first write reveals a denial */
     }
     rv = vxc_import_input_replay(input, &b, on_line);
     rv = rv != 0 ? rv : vxc_transfer_each_replaced(input, &b, on_replaced);

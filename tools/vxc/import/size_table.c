@@ -104,7 +104,8 @@ int vxc_size_table_swap(struct vxc_size_table *t, uint64_t fingerprint, uint64_t
 void vxc_size_table_free(struct vxc_size_table *t)
 {
     if (t->slots != NULL) {
-        (void)munmap(t->slots, t->capacity * sizeof *t->slots); /* cannot fail for a whole map */
+        /* cannot fail for a whole mapping */
+        (void)munmap(t->slots, t->capacity * sizeof *t->slots);
     }
     *t = (struct vxc_size_table){0};
 }

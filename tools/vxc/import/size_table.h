@@ -7,18 +7,17 @@
 
 #include <stdint.h>
 
-/* Zero is an empty table. */
+/* A zeroed struct is an empty table. */
 struct vxc_size_table {
     struct vxc_size_slot *slots;
     uint64_t capacity; /* a power of two */
     uint64_t count;
 };
 
-/* Extends a fingerprint by one field. Two items that collide are taken for one. */
+/* Extends a fingerprint by one field. Colliding items are treated as one. */
 uint64_t vxc_fingerprint(uint64_t seed, struct vxc_slice field);
 
-/* Stores a size, which is not 0, and returns the previous one in *previous, 0 if there was none.
- * Returns 0 or an errno value. */
+/* Stores a nonzero size and sets *previous to the old one, or 0. Returns 0 or an errno value. */
 int vxc_size_table_swap(struct vxc_size_table *table, uint64_t fingerprint, uint64_t size,
                         uint64_t *previous);
 void vxc_size_table_free(struct vxc_size_table *table);

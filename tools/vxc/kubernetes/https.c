@@ -20,7 +20,7 @@
 
 struct exchange {
     struct event_base *base;
-    struct vxc_http_response *response; /* status 0 = none */
+    struct vxc_http_response *response; /* its status is 0 until a response arrives */
     bool is_invalid;
 };
 
@@ -105,7 +105,7 @@ static bool fill(struct evhttp_request *out, const struct vxc_https_request *r)
     return is_filled;
 }
 
-/* False for lack of memory. */
+/* Sends the request and waits for the response. Returns false only if out of memory. */
 static bool run(struct exchange *x, struct evhttp_connection *connection,
                 const struct vxc_https_request *r)
 {
@@ -160,7 +160,7 @@ int vxc_https_exchange(const struct vxc_https_request *r, struct vxc_http_respon
         return rv;
     }
     x.base = event_base_new();
-    if (x.base != NULL) { /* each takes over the one before */
+    if (x.base != NULL) { /* each object takes ownership of the previous one */
         stream = bufferevent_openssl_socket_new(x.base, -1, vxc_tls_stream_share(tls),
                                                 BUFFEREVENT_SSL_CONNECTING,
                                                 BEV_OPT_CLOSE_ON_FREE | BEV_OPT_DEFER_CALLBACKS);

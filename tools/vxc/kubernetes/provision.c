@@ -24,7 +24,7 @@ struct provision {
     const char *issuer_name; /* the Secret of the first CA */
     struct vxc_tls_pair issuer;
     json_t *fingerprints;      /* of all CAs, in order */
-    struct vxc_buffer trusted; /* their certificates */
+    struct vxc_buffer trusted; /* the certificates of all CAs */
 
     json_t *writes; /* in order; a patch has a resourceVersion, a new Secret has none */
     struct vxc_error err;
@@ -56,7 +56,7 @@ static void to_hex(const unsigned char bytes[RANDOM_SIZE], char text[HEX_SIZE])
     }
 }
 
-/* A base64 string, or NULL without memory. */
+/* Returns a base64 string, or NULL if out of memory. */
 static json_t *encode(struct vxc_slice bytes)
 {
     struct vxc_buffer text = {0};
@@ -91,7 +91,7 @@ static json_t *data_of_pair(const struct vxc_tls_pair *pair)
 
 /* ---- deciding what to write ---- */
 
-/* Would a merge patch leave `object` as it is? */
+/* Whether the merge patch would leave `object` unchanged. */
 static bool has_all(const json_t *object, json_t *patch)
 {
     const char *key;
@@ -108,9 +108,9 @@ static bool has_all(const json_t *object, json_t *patch)
     return true;
 }
 
-/* Queues the write, if one is needed, that gives a Secret these keys and annotations. `old` is the
- * Secret, or NULL. `own` are further annotations, or NULL. `creation` are the fields that only a
- * new Secret gets, and is taken. */
+/* Queues the write, if one is needed, that gives a Secret these keys and annotations. `existing`
+ * and `extra_annotations` may be NULL. Takes ownership of `creation`, the fields that only a new
+ * Secret gets. */
 static int require(struct provision *p, const char *name, const json_t *old, json_t *data,
                    json_t *own, json_t *creation)
 {
@@ -166,7 +166,8 @@ static int plan_cluster_secret(struct provision *p, const char *name)
     return rv;
 }
 
-/* The fingerprint is that of the base64 text, as in the chart. */
+/* Adds a CA to the trusted ones; the first becomes the issuer. As in the chart, the fingerprint is
+ * computed from the base64 text. */
 static int trust(struct provision *p, const char *name, const json_t *data)
 {
     const char *certificate = text_of(data, "tls.crt");

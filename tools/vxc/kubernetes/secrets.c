@@ -37,7 +37,7 @@ struct operation {
     const char *verb; /* for messages */
     enum evhttp_cmd_type method;
     const char *content_type;
-    bool has_name; /* in its path */
+    bool has_name; /* the URL path includes the Secret's name */
 };
 
 static const struct operation get = {"read", EVHTTP_REQ_GET, "application/json", true};
@@ -121,7 +121,7 @@ bool vxc_secrets_back_off(const struct vxc_secrets *s, unsigned attempt, uint64_
     return true;
 }
 
-/* VXC_EBUSY: the failure is temporary. */
+/* Maps an HTTP status to an error code; VXC_EBUSY is a temporary failure. */
 static int code_of(unsigned status)
 {
     switch (status) {

@@ -20,20 +20,20 @@ struct vxc_secrets {
     char token[VXC_SECRETS_TOKEN_SIZE_MAX + 1];
 };
 
-/* Reads the token and ca.crt in `directory`, and the API server's address; --timeout begins.
- * VXC_EINVAL: one is missing or invalid. */
+/* Reads the token and ca.crt in `directory` and the API server's address, and starts the --timeout.
+ * VXC_EINVAL: one of them is missing or invalid. */
 int vxc_secrets_open(struct vxc_secrets *secrets, const struct vxc_cli *cli, const char *directory,
                      const char *namespace, struct vxc_error *err);
 /* Also accepts a zeroed struct, and one that failed to open. */
 void vxc_secrets_close(struct vxc_secrets *secrets);
 
 /* Prints *err and sleeps before another attempt, for at least `minimum_ms`. `attempt` counts from
- * 0. False: the timeout would expire first, which is added to *err. */
+ * 0. Returns false, and notes it in *err, if the timeout would expire first. */
 bool vxc_secrets_back_off(const struct vxc_secrets *secrets, unsigned attempt, uint64_t minimum_ms,
                           struct vxc_error *err);
 
-/* All three retry temporary failures until the timeout. Both writes are conditional, so repeating
- * one that had succeeded gives VXC_ECONFLICT. */
+/* The next three functions retry temporary failures until the timeout. Both writes are conditional,
+ * so repeating one that had succeeded gives VXC_ECONFLICT. */
 
 /* Sets *secret to the owned object, or to NULL if it does not exist. */
 int vxc_secrets_get(const struct vxc_secrets *secrets, const char *name, json_t **secret,

@@ -1,4 +1,6 @@
-/* bench: options, whether the map is to be filled, progress, report. The load itself is load.c. */
+/* vxc bench: parses the options, decides whether to fill the map, and prints progress and results.
+ * load.c generates the load.
+ */
 #include "base/error.h"
 #include "base/limits.h"
 
@@ -16,7 +18,7 @@ static const char *const op_names[] = {
 #undef X
 };
 
-#define SECONDS_MAX 86400u /* a day: nobody waits longer for figures */
+#define SECONDS_MAX 86400u /* one day */
 #define OPS_COUNT   (sizeof op_names / sizeof op_names[0])
 
 static int find_op(struct vxc_cli *cli, struct vxc_load_options *options)
@@ -38,7 +40,7 @@ static int find_op(struct vxc_cli *cli, struct vxc_load_options *options)
                         meant == NULL ? "" : "\"?");
 }
 
-/* A bare number, as the option's name says, or a time with its units. */
+/* Accepts a bare number of seconds, or a duration with units. */
 static int read_seconds(struct vxc_cli *cli, uint64_t *seconds)
 {
     const char *text = cli->value[VXC_OPTION_SECONDS];
@@ -88,7 +90,7 @@ static int read_options(struct vxc_cli *cli, struct vxc_load_options *options)
 
 /* ---- filling ---- */
 
-/* Has this key a value of the size that is asked for? */
+/* Checks whether the key has a value of the requested size. */
 static int look_at_key(struct vxc_cli *cli, const struct vxc_load_options *options, uint64_t key,
                        bool *right)
 {
@@ -111,8 +113,8 @@ static bool uses_map(const struct vxc_load_options *options)
            options->op == VXC_LOAD_MIXED;
 }
 
-/* A map that an earlier run filled for the same keys and values need not be filled again. Its size
- * is asked for any load: only the primary answers, so that the client is connected to it then. */
+/* Skips the fill if an earlier run used the same key count and value size. The map's size is
+ * requested for every workload, because that connects the client to the primary. */
 static int decide_fill(struct vxc_cli *cli, struct vxc_load_options *options)
 {
     const uint64_t keys = options->keys;
@@ -159,7 +161,7 @@ static void put_us(struct vxc_cli *cli, uint64_t ns)
     put_double(cli, (double)ns / 1000, 1);
 }
 
-/* {"busy":3}: by the server's words. */
+/* Prints the error counts by error text: {"busy":3}. */
 static void put_faults(struct vxc_cli *cli, const struct vxc_load_report *r)
 {
     char text[VXC_LOAD_FAULTS_MAX * 128] = "{";
@@ -227,7 +229,7 @@ static void report(struct vxc_cli *cli, const struct vxc_load_options *options,
     vxc_out_end(&cli->out);
 }
 
-/* Only the primary is measured, and it is another one now: the client finds out who. */
+/* Fails the benchmark after a change of primary. A request makes the client find the new one. */
 static int tell_primary(struct vxc_cli *cli, const char *before)
 {
     struct vxc_request request = vxc_request(VXC_CALL_MAP_SIZE);
@@ -246,7 +248,7 @@ static int run_load(struct vxc_cli *cli, struct vxc_load_options *options,
                     struct vxc_load_report *result)
 {
     struct vxc_error err = {0};
-    char endpoint[VXC_ERROR_TEXT_MAX]; /* the client's own changes when it goes elsewhere */
+    char endpoint[VXC_ERROR_TEXT_MAX]; /* a copy, because a reconnect changes the client's */
     int rv;
 
     (void)snprintf(endpoint, sizeof endpoint, "%s", options->endpoint);
@@ -270,10 +272,10 @@ static int run_load(struct vxc_cli *cli, struct vxc_load_options *options,
 static int run_bench(struct vxc_cli *cli)
 {
     struct vxc_load_options options = {0};
-    static struct vxc_load_report result; /* 32 KiB of histogram */
+    static struct vxc_load_report result; /* static because of its 32 KiB histogram */
     int rv = read_options(cli, &options);
 
-    rv = rv != 0 ? rv : vxc_cli_client(cli); /* finds the endpoint, and that somebody is there */
+    rv = rv != 0 ? rv : vxc_cli_client(cli); /* finds a reachable endpoint */
     if (rv != 0) {
         return rv;
     }

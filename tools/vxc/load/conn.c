@@ -1,3 +1,4 @@
+/* One connection of the load generator: sends pipelined requests and checks the responses. */
 #include "tools/vxc/load/internal.h"
 
 #include "base/crc.h"
@@ -24,7 +25,7 @@ int vxc_load_out_of_memory(struct load *l)
     return vxc_error_set(l->err, VXC_ENOMEM, "%s", vxc_strerror(VXC_ENOMEM));
 }
 
-/* Fills the pipeline of a connection, as far as its output stays small. */
+/* Fills a connection's pipeline, while its unsent output is below 1 MiB. */
 static int issue(struct load *l, struct load_conn *c)
 {
     const size_t room = vxc_load_request_size_max(l->options);
@@ -81,7 +82,7 @@ static int flush(struct load *l, struct load_conn *c)
     if (wants_write != c->wants_write) {
         struct epoll_event e = {.events = EPOLLIN | (wants_write ? EPOLLOUT : 0), .data.ptr = c};
         c->wants_write = wants_write;
-        (void)epoll_ctl(l->epoll, EPOLL_CTL_MOD, c->fd, &e); /* a known descriptor */
+        (void)epoll_ctl(l->epoll, EPOLL_CTL_MOD, c->fd, &e); /* the descriptor is registered */
     }
     return VXC_OK;
 }
@@ -142,7 +143,7 @@ static void count_fault(struct vxc_load_report *r, int code)
     r->errors++;
 }
 
-/* Answers to requests of one moment that come at one moment have one latency. */
+/* Records the latency of the `count` oldest requests in flight, one batch at a time. */
 static void take_latency(struct load *l, struct load_conn *c, uint64_t count)
 {
     while (count > 0) {
@@ -188,7 +189,7 @@ static int on_answer(struct load *l, struct load_conn *c, const struct vxc_frame
         }
     } else {
         code = vxc_load_judge(&l->ops, c->index, c->answered, frame);
-        if (code == VXC_ENOTPRIMARY) { /* nothing that follows would measure anything */
+        if (code == VXC_ENOTPRIMARY) { /* only the primary can be measured */
             return vxc_error_set(l->err, code, "connection %u: %s", c->index, vxc_strerror(code));
         }
         if (code != VXC_OK) {
@@ -215,7 +216,7 @@ static int bad_frame(struct load *l, const struct load_conn *c, int code)
     return vxc_error_set(l->err, code, "connection %u: %s", c->index, vxc_strerror(code));
 }
 
-/* The rest of a large frame: sums up what is there. */
+/* Checksums the next bytes of a streamed frame, and handles the frame once it is complete. */
 static int pass(struct load *l, struct load_conn *c, struct vxc_slice *bytes)
 {
     struct passing *p = &c->passing;
@@ -238,7 +239,7 @@ static int pass(struct load *l, struct load_conn *c, struct vxc_slice *bytes)
     return rv == VXC_OK ? on_frame(l, c, &frame) : bad_frame(l, c, rv);
 }
 
-/* `bytes` ends within a frame of `need` bytes, of which it holds at least VXC_LOAD_HEAD_SIZE. */
+/* `bytes` holds the start, at least VXC_LOAD_HEAD_SIZE bytes, of a frame of `need` bytes. */
 static void begin_passing(struct load_conn *c, struct vxc_slice *bytes, uint32_t need)
 {
     struct passing *p = &c->passing;
@@ -250,7 +251,7 @@ static void begin_passing(struct load_conn *c, struct vxc_slice *bytes, uint32_t
     *bytes = vxc_slice(bytes->data + bytes->size, 0);
 }
 
-/* Takes the whole frames off the front of `bytes`. */
+/* Handles the complete frames at the start of `bytes`, and advances past them. */
 static int take_frames(struct load *l, struct load_conn *c, struct vxc_slice *bytes)
 {
     int rv = c->passing.left > 0 ? pass(l, c, bytes) : VXC_OK;
@@ -274,8 +275,8 @@ static int take_frames(struct load *l, struct load_conn *c, struct vxc_slice *by
     return rv;
 }
 
-/* `size` bytes lie in the common buffer, behind the room for the unfinished frame that this
- * connection kept. */
+/* Handles `size` new bytes in the shared buffer, which follow a gap for this connection's partial
+ * frame. */
 static int take_input(struct load *l, struct load_conn *c, size_t size)
 {
     const size_t kept = c->rest.size;
@@ -296,7 +297,7 @@ static int take_input(struct load *l, struct load_conn *c, size_t size)
     return rv;
 }
 
-/* The same for what came within TLS. */
+/* Decrypts `in` and handles the plaintext. */
 static int take_sealed(struct load *l, struct load_conn *c, struct vxc_slice in)
 {
     size_t got;
@@ -346,7 +347,7 @@ static int send_hello(struct load *l, struct load_conn *c)
     return send_message(l, c, &m);
 }
 
-/* ---- a turn ---- */
+/* ---- connecting and serving ---- */
 
 int vxc_load_conn_begin(struct load *l)
 {

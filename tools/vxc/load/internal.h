@@ -1,4 +1,4 @@
-/* What load.c (the run) and conn.c (one connection) share. Not for others. */
+/* Private declarations of the load generator, shared by load.c, conn.c and tls.c. */
 #ifndef VXC_TOOLS_VXC_LOAD_INTERNAL_H
 #define VXC_TOOLS_VXC_LOAD_INTERNAL_H
 
@@ -12,9 +12,9 @@
 #include "tools/vxc/load/load.h"
 #include "tools/vxc/load/ops.h"
 
-#define VXC_LOAD_READ_SIZE (256u * VXC_KIB) /* per read; fits a second-level cache */
-#define VXC_LOAD_REST_MAX  (4u * VXC_KIB)   /* of an unfinished frame; larger ones pass */
-#define VXC_LOAD_HEAD_SIZE 64u              /* of a passing frame: all that is looked at */
+#define VXC_LOAD_READ_SIZE (256u * VXC_KIB) /* bytes per read; fits the L2 cache */
+#define VXC_LOAD_REST_MAX  (4u * VXC_KIB)   /* larger partial frames are streamed */
+#define VXC_LOAD_HEAD_SIZE 64u              /* bytes kept of a streamed frame, for checking */
 
 enum stage {
     STAGE_CONNECTING,
@@ -26,17 +26,17 @@ enum stage {
 };
 enum phase { PHASE_CONNECT, PHASE_FILL, PHASE_MEASURE };
 
-/* Requests that were written at the same moment. */
+/* Requests that were sent together and share a timestamp. */
 struct batch {
     uint64_t ns;
-    uint64_t left; /* of them, not yet answered */
+    uint64_t left; /* requests without a response yet */
 };
 
-/* A large frame on its way through: its bytes are summed up and forgotten. */
+/* A large frame that is checksummed as it arrives, without being buffered. */
 struct passing {
     uint8_t head[VXC_LOAD_HEAD_SIZE];
-    uint32_t left; /* bytes; 0 = there is none */
-    uint32_t crc;  /* of those that came */
+    uint32_t left; /* bytes still to come; 0 = no frame */
+    uint32_t crc;  /* of the bytes so far */
 };
 
 struct load_conn {
@@ -45,14 +45,14 @@ struct load_conn {
     unsigned index;
     uint32_t request_id;     /* of the last request */
     uint64_t sent, answered; /* requests after the handshake */
-    struct batch *batches;   /* ring of `window_max`, of those between */
-    uint64_t first, end;     /* batches in the ring, counted through */
-    struct vxc_buffer rest;  /* the beginning of a frame that is not whole yet */
+    struct batch *batches;   /* requests in flight; a ring of `window_max` batches */
+    uint64_t first, end;     /* ring positions, taken modulo `window_max` */
+    struct vxc_buffer rest;  /* the start of an incomplete frame */
     struct passing passing;
     struct vxc_buffer out;
-    struct vxc_tls_stream *tls; /* NULL = clear text */
-    struct vxc_buffer sealed;   /* with TLS: what leaves */
-    size_t out_sent;            /* of `sealed`, else of `out` */
+    struct vxc_tls_stream *tls; /* NULL = plaintext */
+    struct vxc_buffer sealed;   /* with TLS: the encrypted output */
+    size_t out_sent;            /* bytes sent of `sealed`, or without TLS of `out` */
     bool wants_write;
 };
 
@@ -65,29 +65,29 @@ struct load {
     struct vxc_load_ops ops;
     int epoll;
     struct load_conn *conns;
-    unsigned begun;   /* connections */
-    unsigned running; /* of them ready */
+    unsigned begun;   /* connections started */
+    unsigned running; /* connections past the handshake */
     unsigned done;
     enum phase phase;
-    unsigned window, window_max; /* requests under way per connection: now, in any phase */
-    uint64_t issued, answered;   /* of this phase */
-    uint64_t began_ns, end_ns;   /* of the measured part; end UINT64_MAX = none */
+    unsigned window, window_max; /* requests in flight per connection: in this phase, in any */
+    uint64_t issued, answered;   /* requests in this phase */
+    uint64_t began_ns, end_ns;   /* of the measurement; UINT64_MAX = no time limit */
     uint64_t now_ns;             /* when the connection's turn began */
     uint64_t heard_ns;
-    uint64_t success_ns;  /* of the last turn with one */
-    uint64_t second_ends; /* of the second that is being counted */
+    uint64_t success_ns;  /* time of the last turn with a successful operation */
+    uint64_t second_ends; /* end of the second being counted */
     uint64_t second_successes;
     size_t per_second_room;
-    uint8_t *input;              /* VXC_LOAD_REST_MAX + VXC_LOAD_READ_SIZE */
-    struct vxc_tls_context *tls; /* NULL = clear text */
-    uint8_t *sealed;             /* VXC_LOAD_READ_SIZE bytes as they arrive */
+    uint8_t *input;              /* VXC_LOAD_PARTIAL_MAX + VXC_LOAD_READ_SIZE bytes */
+    struct vxc_tls_context *tls; /* NULL = plaintext */
+    uint8_t *sealed;             /* VXC_LOAD_READ_SIZE bytes of encrypted input */
     struct vxc_error *err;
 };
 
-/* Begins the next connection. VXC_EADDRESS, VXC_ECLOSED. */
+/* Starts the next connection. Errors: VXC_EADDRESS, VXC_ECLOSED. */
 int vxc_load_conn_begin(struct load *l);
-/* A turn of one connection: takes what came (epoll's `events`; 0 = nothing), asks for more, writes.
- * VXC_ECLOSED, VXC_ENOMEM, VXC_EPROTO, VXC_ECRC …, said in l->err. */
+/* Serves one connection: reads responses according to the epoll `events` (may be 0), then sends
+ * more requests. Errors, such as VXC_ECLOSED or VXC_EPROTO, are described in l->err. */
 int vxc_load_conn_serve(struct load *l, struct load_conn *c, uint32_t events);
 int vxc_load_out_of_memory(struct load *l);
 
@@ -96,9 +96,9 @@ int vxc_load_out_of_memory(struct load *l);
 int vxc_load_tls_open(struct load *l); /* VXC_EINVAL, VXC_ENOMEM */
 void vxc_load_tls_close(struct load *l);
 int vxc_load_tls_begin(struct load *l, struct load_conn *c); /* VXC_ENOMEM */
-/* 0: the handshake is done; VXC_EBUSY: more has to come. */
+/* Returns 0 when the handshake is complete, or VXC_EBUSY if it needs more input. */
 int vxc_load_tls_handshake(struct load *l, struct load_conn *c);
-/* Seals what is to leave, unless much that is sealed still waits. Nothing without TLS. */
+/* Encrypts the pending output, unless 1 MiB is still unsent. Does nothing without TLS. */
 int vxc_load_tls_seal(struct load *l, struct load_conn *c);
 
 #endif

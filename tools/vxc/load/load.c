@@ -6,12 +6,12 @@
 #include <unistd.h>
 
 #define EVENTS_MAX      256
-#define CONNECT_AT_ONCE 256u            /* handshakes under way: a listen queue is short */
-#define FILL_BYTES_MAX  (16u * VXC_MIB) /* under way on all connections: below any server's bound */
-#define FILL_WINDOW_MAX 256u            /* requests under way per connection */
+#define CONNECT_AT_ONCE 256u            /* concurrent handshakes; listen queues are short */
+#define FILL_BYTES_MAX  (16u * VXC_MIB) /* in flight on all connections; below any server's limit */
+#define FILL_WINDOW_MAX 256u            /* requests in flight per connection */
 #define SECOND_NS       1000000000ull
 
-/* Requests under way per connection while the map is filled. */
+/* Requests in flight per connection while the map is filled. */
 static unsigned fill_window(const struct vxc_load_options *options)
 {
     const uint64_t one = (uint64_t)options->connections * vxc_load_request_size_max(options);
@@ -20,7 +20,7 @@ static unsigned fill_window(const struct vxc_load_options *options)
     return window < 1 ? 1 : window > FILL_WINDOW_MAX ? FILL_WINDOW_MAX : (unsigned)window;
 }
 
-/* All connections are idle: the next phase sets them to work. */
+/* Starts a phase on all connections, which must be idle. */
 static int begin_phase(struct load *l, enum phase phase)
 {
     int rv = VXC_OK;
@@ -75,7 +75,8 @@ static int close_second(struct load *l)
     return VXC_OK;
 }
 
-/* After a turn that had `successes` before it: stalls and seconds. */
+/* After a turn, updates the longest stall and the per-second counts. `successes_before` is
+ * l->second_successes at the start of the turn. */
 static int look_at_time(struct load *l, uint64_t successes_before)
 {
     int rv = VXC_OK;
@@ -120,14 +121,13 @@ static int turn(struct load *l)
     return rv == VXC_OK ? begin_next_phase(l) : rv;
 }
 
-/* Thousands of connections need as many descriptors. */
 static void raise_descriptors(unsigned connections)
 {
     struct rlimit limit;
 
     if (getrlimit(RLIMIT_NOFILE, &limit) == 0 && limit.rlim_cur < connections + 64) {
         limit.rlim_cur = connections + 64 < limit.rlim_max ? connections + 64 : limit.rlim_max;
-        (void)setrlimit(RLIMIT_NOFILE, &limit); /* else connecting says what is missing */
+        (void)setrlimit(RLIMIT_NOFILE, &limit); /* on failure, connecting reports the error */
     }
 }
 
@@ -155,7 +155,7 @@ static int prepare(struct load *l)
     l->window_max = fill_window(options);
     l->window_max = l->window_max > options->pipeline ? l->window_max : options->pipeline;
     for (unsigned i = 0; l->conns != NULL && i < options->connections; i++) {
-        l->conns[i].fd = -1; /* of all, for clean_up */
+        l->conns[i].fd = -1; /* so that clean_up() skips them */
     }
     if (vxc_load_ops_init(&l->ops, options, seed | 1) != VXC_OK || l->epoll < 0 ||
         l->input == NULL || l->conns == NULL) {
@@ -175,7 +175,7 @@ static void clean_up(struct load *l)
     for (unsigned i = 0; l->conns != NULL && i < l->options->connections; i++) {
         struct load_conn *c = &l->conns[i];
         if (c->fd >= 0) {
-            (void)close(c->fd); /* all answers are here */
+            (void)close(c->fd); /* no more responses are needed */
         }
         free(c->batches);
         vxc_buffer_free(&c->rest);
@@ -189,7 +189,7 @@ static void clean_up(struct load *l)
     free(l->input);
     vxc_load_ops_deinit(&l->ops);
     if (l->epoll >= 0) {
-        (void)close(l->epoll); /* held nothing */
+        (void)close(l->epoll); /* nothing to flush */
     }
 }
 

@@ -5,13 +5,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define POOL_SIZE (256u * VXC_KIB) /* a power of two that fits a second-level cache */
+#define POOL_SIZE (256u * VXC_KIB) /* a power of two that fits the L2 cache */
 #define KEY_SIZE  VXC_LOAD_KEY_SIZE
 #define PUT_TAIL  9u /* ttl u64, want_old u8: both 0 */
 #define NAME_MAP  "bench"
 #define NAME_ADD  "bench/"
 
-/* Offsets of what changes, from the frame's first byte. */
+/* Offsets of the variable fields in a template frame. */
 enum {
     AT_KEY = VXC_FRAME_HEADER_SIZE + 4 + (sizeof NAME_MAP - 1) + 4,
     AT_VALUE = AT_KEY + KEY_SIZE + 4,
@@ -28,7 +28,7 @@ static uint64_t next_random(struct vxc_load_ops *ops)
     return ops->random;
 }
 
-/* Uniform in 0 … limit − 1, for limits far below 2^32. */
+/* Uniform in [0, limit), for limits far below 2^32. */
 static uint64_t random_below(struct vxc_load_ops *ops, uint64_t limit)
 {
     return (next_random(ops) >> 32) * limit >> 32;
@@ -59,7 +59,7 @@ void vxc_load_key(char out[VXC_LOAD_KEY_SIZE], uint64_t number)
     write_digits((uint8_t *)out + 4, KEY_SIZE - 4, number);
 }
 
-/* ---- birth ---- */
+/* ---- template frames ---- */
 
 static int make_get(struct vxc_buffer *out)
 {
@@ -67,12 +67,12 @@ static int make_get(struct vxc_buffer *out)
     const size_t at = vxc_frame_begin(out, VXC_FRAME_REQUEST, VXC_KIND_MAP_GET, 0);
 
     vxc_load_key(key, 0);
-    (void)vxc_buffer_put_bytes(out, vxc_slice_of_string(NAME_MAP)); /* room was reserved */
+    (void)vxc_buffer_put_bytes(out, vxc_slice_of_string(NAME_MAP)); /* space was reserved */
     (void)vxc_buffer_put_bytes(out, vxc_slice(key, KEY_SIZE));
     return vxc_frame_finish(out, at);
 }
 
-/* With a value of the right size, which is then cut off again: the size in the header stays. */
+/* Encodes a full put, so that the header has the final size, then truncates it before the value. */
 static int make_put(struct vxc_buffer *out, struct vxc_slice value)
 {
     char key[KEY_SIZE];
@@ -80,7 +80,7 @@ static int make_put(struct vxc_buffer *out, struct vxc_slice value)
     int rv;
 
     vxc_load_key(key, 0);
-    (void)vxc_buffer_put_bytes(out, vxc_slice_of_string(NAME_MAP)); /* room was reserved */
+    (void)vxc_buffer_put_bytes(out, vxc_slice_of_string(NAME_MAP)); /* space was reserved */
     (void)vxc_buffer_put_bytes(out, vxc_slice(key, KEY_SIZE));
     (void)vxc_buffer_put_bytes(out, value);
     (void)vxc_buffer_put_u64(out, 0); /* no ttl */
@@ -95,7 +95,8 @@ static int make_add(struct vxc_buffer *out, unsigned digits)
     uint8_t name[sizeof NAME_ADD + VXC_LOAD_DIGITS_MAX] = NAME_ADD "000000000";
     const size_t at = vxc_frame_begin(out, VXC_FRAME_REQUEST, VXC_KIND_COUNTER_ADD, 0);
 
-    (void)vxc_buffer_put_bytes(out, vxc_slice(name, sizeof NAME_ADD - 1 + digits)); /* as above */
+    /* space was reserved */
+    (void)vxc_buffer_put_bytes(out, vxc_slice(name, sizeof NAME_ADD - 1 + digits));
     (void)vxc_buffer_put_u64(out, 1);
     (void)vxc_buffer_put_u8(out, 0); /* the old number is not wanted */
     return vxc_frame_finish(out, at);
@@ -157,7 +158,7 @@ size_t vxc_load_request_size_max(const struct vxc_load_options *options)
 
 /* ---- requests ---- */
 
-/* Appends a copy of a frame; it is to be sealed when its bytes are right. */
+/* Appends a copy of a template. The caller fills it in and seals it. */
 static uint8_t *copy_frame(struct vxc_buffer *out, const struct vxc_buffer *frame)
 {
     uint8_t *at = out->data + out->size;
@@ -198,8 +199,8 @@ static void put_add(struct vxc_load_ops *ops, uint32_t request_id, struct vxc_bu
     vxc_frame_seal(frame, request_id);
 }
 
-/* The only one that needs a session. Its sequence is its number from 1; what lies a whole pipeline
- * back has been answered, which the floor acknowledges. */
+/* Only lock requests need a session. Their sequence numbers start at 1, and the floor acknowledges
+ * all requests that are at least a full pipeline old. */
 static void put_lock(const struct vxc_load_ops *ops, unsigned connection, uint64_t nth,
                      uint32_t request_id, struct vxc_buffer *out)
 {
@@ -211,12 +212,12 @@ static void put_lock(const struct vxc_load_ops *ops, unsigned connection, uint64
     const size_t at =
         vxc_frame_begin_sequenced(out, VXC_FRAME_REQUEST, kind, request_id, nth + 1, floor);
 
-    (void)vxc_buffer_put_bytes(out, vxc_slice(name, (size_t)size)); /* room was reserved */
-    (void)vxc_buffer_put_u64(out, 0); /* do not wait; whatever token */
-    (void)vxc_frame_finish(out, at);  /* small, and begun */
+    (void)vxc_buffer_put_bytes(out, vxc_slice(name, (size_t)size)); /* space was reserved */
+    (void)vxc_buffer_put_u64(out, 0); /* acquire: do not wait; release: any token */
+    (void)vxc_frame_finish(out, at);  /* cannot fail for so small a frame */
 }
 
-/* Which operation the n-th request of a connection is. */
+/* Returns the operation of a connection's `nth` request. */
 static enum vxc_load_op op_of(const struct vxc_load_ops *ops, unsigned connection, uint64_t nth)
 {
     uint64_t dice;
@@ -262,7 +263,7 @@ static int judge_error(const struct vxc_frame *reply)
     return code < 0 && code > -10000 ? (int)code : VXC_EPROTO;
 }
 
-/* index u64, present u8, then length u32 and the bytes */
+/* Payload: index u64, present u8, length u32, value. */
 static int judge_value(const struct vxc_load_ops *ops, const struct vxc_frame *reply)
 {
     const uint32_t value_size = ops->options->value_size;
@@ -279,7 +280,7 @@ static int judge_value(const struct vxc_load_ops *ops, const struct vxc_frame *r
                : VXC_EPROTO;
 }
 
-/* index u64, then acquired u8 or truth u8 */
+/* Payload: index u64, then acquired u8 or truth u8. */
 static int judge_lock(const struct vxc_frame *reply)
 {
     return reply->payload.size < 9       ? VXC_EPROTO

@@ -1,4 +1,4 @@
-/* TLS of the connections of a load, when VERTX_CLUSTER_CLIENT_TLS or --tls names a folder. */
+/* TLS for the load generator's connections, enabled by VERTX_CLUSTER_CLIENT_TLS or --tls. */
 #include "tools/vxc/load/internal.h"
 
 #include <errno.h>

@@ -19,7 +19,7 @@ struct processes {
     size_t count, room;
 };
 
-/* "ID (NAME) STATE PARENT …", where the name may have blanks and brackets of its own. */
+/* Parses /proc/PID/stat: "PID (NAME) STATE PARENT …". NAME may contain spaces and parentheses. */
 static bool read_process(const char *directory, struct process *process)
 {
     char path[300], text[512];
@@ -29,16 +29,16 @@ static bool read_process(const char *directory, struct process *process)
     (void)snprintf(path, sizeof path, "/proc/%s/stat", directory);
     file = fopen(path, "re");
     if (file == NULL) {
-        return false; /* it has ended meanwhile */
+        return false; /* the process has exited */
     }
     size = fread(text, 1, sizeof text - 1, file);
-    (void)fclose(file); /* was only read */
+    (void)fclose(file); /* opened for reading */
     text[size] = '\0';
     const char *name = strchr(text, '(');
     char *end = strrchr(text, ')');
     if (name == NULL || end == NULL || end < name || strlen(end) < 5 || end[2] == 'Z' ||
         end[2] == 'X') {
-        return false; /* nothing of one that has ended is left to be told */
+        return false; /* malformed, or the process is already dead */
     }
     *end = '\0';
     *process = (struct process){.id = (pid_t)strtol(text, NULL, 10),
@@ -71,7 +71,7 @@ static bool list_processes(struct processes *all)
         all->count += read_process(entry->d_name, &all->list[all->count]);
     }
     if (proc != NULL) {
-        (void)closedir(proc); /* was only read */
+        (void)closedir(proc); /* opened for reading */
     }
     return done;
 }
@@ -81,7 +81,7 @@ static void tell(const struct process *process, int number, struct vxc_descendan
     if (kill(process->id, number) == 0) {
         result->told++;
         if (number != 0 && process->stopped) {
-            (void)kill(process->id, SIGCONT); /* fails only when it has just gone */
+            (void)kill(process->id, SIGCONT); /* fails only if it has just exited */
         }
     } else if (errno == EPERM) {
         result->refused = process->id;
@@ -99,8 +99,7 @@ static bool is_spared(const struct vxc_descendants_spared *spared, pid_t id)
     return false;
 }
 
-/* Those that were found come to the front of the list, in the order in which their children are
- * looked for. */
+/* Breadth-first traversal, which uses the front of the list as its queue. */
 static void tell_below(struct processes *all, pid_t root, int number,
                        const struct vxc_descendants_spared *spared, struct vxc_descendants *result)
 {

@@ -1,3 +1,4 @@
+/* The vxc lock commands. `lock run` is implemented in run.c. */
 #include "base/error.h"
 #include "base/minmax.h"
 
@@ -15,7 +16,7 @@
 
 /* ---- list, info ---- */
 
-/* Pipes get the released columns, and JSON also the age and the process. */
+/* Piped output has only these stable columns; JSON adds the age and the holder's process. */
 #define LOCK_COLUMNS  "name", "held", "session", "owner", "token", "waiting"
 #define EXTRA_COLUMNS "held_ms", "program", "host", "pid"
 
@@ -24,7 +25,7 @@ static uint64_t age_of(uint64_t since_ms, uint64_t now_ms)
     return now_ms - vxc_min_u64(since_ms, now_ms);
 }
 
-/* The cluster time, if the output needs it. */
+/* Reads the cluster time if the output needs it. */
 static int read_time(struct vxc_cli *cli, uint64_t *now_ms)
 {
     *now_ms = 0;
@@ -126,7 +127,7 @@ static int put_waiter(const struct vxc_msg_lock_waiter *w, bool has_extras, uint
     return rv != 0 ? rv : put_text(out, "}");
 }
 
-/* The queue as a JSON list, first in line first. */
+/* Formats the wait queue as a JSON array, in queue order. */
 static int queue_json(struct vxc_list waiters, bool has_extras, uint64_t now_ms,
                       struct vxc_buffer *out)
 {
@@ -183,9 +184,9 @@ static int run_info(struct vxc_cli *cli)
 
 /* ---- acquire, release: a lock that outlives the command ---- */
 
-#define SECRET_SIZE 16u /* bytes that the server gives */
+#define SECRET_SIZE 16u /* bytes of a session secret */
 
-/* The handle holds what it takes to go on with the session: id, next sequence, token, secret. */
+/* The handle has everything needed to resume the session: id, next sequence, token, secret. */
 static int put_handle(struct vxc_cli *cli, uint64_t token)
 {
     static const char *const columns[] = {"token", "handle", NULL};
@@ -226,7 +227,7 @@ static int run_acquire(struct vxc_cli *cli)
     if (rv == 0) {
         rv = vxc_lock_wait_acquire(cli, &wait, cli->argv[0], signals);
         if (rv != 0 && cli->client != NULL) {
-            (void)vxc_client_session_close(cli->client); /* else its lease ends it */
+            (void)vxc_client_session_close(cli->client); /* on failure, its lease expires */
         }
     }
     if (rv != 0) {
@@ -237,7 +238,7 @@ static int run_acquire(struct vxc_cli *cli)
     return put_handle(cli, wait.token);
 }
 
-/* The three numbers in front of the secret; *handle is left at the secret. */
+/* Parses the three numbers of a handle, and advances *handle to the secret. */
 static bool read_numbers(const char **handle, uint64_t numbers[3])
 {
     for (int i = 0; i < 3; i++) {
@@ -290,7 +291,7 @@ static int run_release(struct vxc_cli *cli)
     request.name = vxc_text(cli->argv[0]);
     request.id = numbers[2];
     rv = vxc_cli_call(cli, &request, &reply);
-    (void)vxc_client_session_close(cli->client); /* it was only for this lock */
+    (void)vxc_client_session_close(cli->client); /* the session existed only for this lock */
     return rv != 0 ? rv : reply.found ? VXC_EXIT_DONE : VXC_EXIT_FALSE;
 }
 

@@ -1,4 +1,6 @@
-/* lock run: the process in front of the keeper (supervisor.h). */
+/* lock run: the front process, which forwards signals to the supervisor and monitors it
+ * (supervisor.h).
+ */
 #define _GNU_SOURCE /* SI_KERNEL */
 #include "base/error.h"
 #include "base/limits.h"
@@ -19,16 +21,15 @@ struct front {
     struct vxc_lock_page *page;
     pid_t keeper;
     int signals;
-    struct vxc_descendants_spared spared; /* our children before the keeper */
-    bool adopts;                          /* what the keeper leaves */
-    bool told;                            /* the command, that the keeper is silent */
+    struct vxc_descendants_spared spared; /* children that predate the supervisor */
+    bool adopts;                          /* adopts the supervisor's orphans */
+    bool told;                            /* because the supervisor is unresponsive */
     bool interrupted;                     /* by Ctrl-C */
-    int quit;                             /* a signal that came before the lock did … */
-    uint64_t quit_ms; /* … and when the keeper has had its time to leave the queue */
+    int quit;         /* a terminating signal received before the lock; 0 = none */
+    uint64_t quit_ms; /* by then the supervisor must have left the lock's queue */
 };
 
-/* Those that end, stop or wake up a process, and those that programs give a meaning of their
- * own. */
+/* Routes termination, job control and user-defined signals to a signalfd. */
 static int take_signals(struct front *f, sigset_t *inherited)
 {
     static const int numbers[] = {SIGHUP,  SIGINT,  SIGQUIT, SIGTERM, SIGUSR1,
@@ -39,7 +40,7 @@ static int take_signals(struct front *f, sigset_t *inherited)
     for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
         (void)sigaddset(&set, numbers[i]);
     }
-    /* Whoever started us may ignore it; then the status of no child would ever be known. */
+    /* An inherited SIG_IGN would discard the exit status of every child. */
     (void)signal(SIGCHLD, SIG_DFL);
     if (sigprocmask(SIG_BLOCK, &set, inherited) == 0) {
         f->signals = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
@@ -49,7 +50,7 @@ static int take_signals(struct front *f, sigset_t *inherited)
                                           "cannot set up signal handling: %s", strerror(errno));
 }
 
-/* As Ctrl-Z does it: not at all where no shell could wake us up again. */
+/* Stops this process like Ctrl-Z. That has no effect if no shell could resume it. */
 static void stop(struct front *f)
 {
     sigset_t set;
@@ -58,7 +59,7 @@ static void stop(struct front *f)
     (void)sigaddset(&set, SIGTSTP);
     atomic_store(&f->page->stopped, true);
     (void)raise(SIGTSTP);
-    (void)sigprocmask(SIG_UNBLOCK, &set, NULL); /* here we stand still */
+    (void)sigprocmask(SIG_UNBLOCK, &set, NULL); /* the process stops here */
     (void)sigprocmask(SIG_BLOCK, &set, NULL);
     atomic_store(&f->page->stopped, false);
 }
@@ -80,10 +81,10 @@ static void pass_signals_on(struct front *f)
                                          by_terminal ? VXC_LOCK_SENT_TO_ALL : VXC_LOCK_SENT_TO_US};
         f->interrupted = f->interrupted || (number == SIGINT && by_terminal);
         if (number == SIGTSTP && !running) {
-            stop(f); /* once the command runs we stop when it does */
+            stop(f); /* once the command runs, the supervisor stops us with it */
         } else if (number != SIGCHLD && (running || number != SIGCONT) &&
-                   !(by_terminal && vxc_cli_ignores(number))) { /* as with nohup */
-            (void)sigqueue(f->keeper, number, sender); /* fails only when it has just gone */
+                   !(by_terminal && vxc_cli_ignores(number))) { /* as under nohup */
+            (void)sigqueue(f->keeper, number, sender); /* fails only if it has just exited */
             if (!running && ends_a_program(number) && f->quit == 0) {
                 f->quit = number;
                 f->quit_ms = vxc_lock_now_ms(f->page) + VXC_LOCK_QUIT_MS;
@@ -92,7 +93,7 @@ static void pass_signals_on(struct front *f)
     }
 }
 
-/* In `x & exec vxc lock run …` x is our child, and none of the keeper's business. */
+/* After `x & exec vxc lock run …`, x is our child but unrelated to the command. */
 static bool has_children(void)
 {
     siginfo_t info;
@@ -100,7 +101,7 @@ static bool has_children(void)
     return waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT) == 0 || errno != ECHILD;
 }
 
-/* Takes note of the command's status. */
+/* Reaps exited children, and stores the command's exit status in *result. */
 static void bury(pid_t command, int *result)
 {
     int status;
@@ -113,8 +114,8 @@ static void bury(pid_t command, int *result)
     }
 }
 
-/* The keeper was killed, and the lock is nobody's care any more: what it ran ends at once. Its
- * processes are our children now. */
+/* The supervisor was killed, so the lock is not being renewed. Kills the command's processes, which
+ * this process has adopted. */
 static int end_orphans(const struct front *f)
 {
     const uint64_t give_up_ms = vxc_lock_now_ms(f->page) + VXC_LOCK_KILL_MS;
@@ -122,10 +123,10 @@ static int end_orphans(const struct front *f)
     int result = VXC_EXIT_SIGNAL + SIGKILL;
     struct vxc_descendants told;
 
-    if (command == 0) { /* it was still waiting for the lock */
+    if (command == 0) { /* the supervisor was still waiting for the lock */
         return f->quit != 0 ? VXC_EXIT_SIGNAL + f->quit : result;
     }
-    while (f->adopts) { /* else the kernel has ended the command itself (PR_SET_PDEATHSIG) */
+    while (f->adopts) { /* otherwise PR_SET_PDEATHSIG has killed the command */
         const bool listed = vxc_descendants_signal(getpid(), SIGKILL, &f->spared, &told);
         bury(command, &result);
         if (!listed || (told.told == 0 && told.refused == 0)) {
@@ -138,7 +139,7 @@ static int end_orphans(const struct front *f)
         }
         (void)poll(NULL, 0, 10);
     }
-    /* Nobody need wait for the end of the lease. If that is over, or cannot be told, so be it. */
+    /* Best effort: close the session, so that waiters need not wait for the lease to expire. */
     if (!f->told && vxc_cli_client(f->cli) == 0 &&
         vxc_client_session_resume(f->cli->client, &f->page->session) == VXC_OK) {
         (void)vxc_client_session_close(f->cli->client);
@@ -146,8 +147,8 @@ static int end_orphans(const struct front *f)
     return result;
 }
 
-/* The keeper says in time whether the lock is still there. When it does not (it was stopped, or is
- * stuck), the lease ends all the same. Returns for how long there is nothing to do, in ms. */
+/* Enforces the lease if the supervisor is stopped or stuck and does not report renewals. Returns
+ * the time until the next check in ms, or -1. */
 static int watch_keeper(struct front *f)
 {
     const uint64_t now_ms = vxc_lock_now_ms(f->page);
@@ -155,22 +156,22 @@ static int watch_keeper(struct front *f)
     const uint64_t tell_ms = (atomic_load(&f->page->doubt_ms) + expiry_ms) / 2;
     struct vxc_descendants told;
 
-    if (expiry_ms == 0 && f->quit != 0) { /* it may be waiting for a server that does not answer */
+    if (expiry_ms == 0 && f->quit != 0) { /* it may be blocked on an unresponsive server */
         if (now_ms >= f->quit_ms) {
-            (void)kill(f->keeper, SIGKILL); /* fails only when it has just gone */
+            (void)kill(f->keeper, SIGKILL); /* fails only if it has just exited */
             return -1;
         }
         return (int)(f->quit_ms - now_ms) + 1;
     }
     if (expiry_ms == 0 || atomic_load(&f->page->ending)) {
-        return -1; /* no lock yet, or the keeper has seen to it */
+        return -1; /* no lock yet, or the supervisor is handling its loss */
     }
     if (now_ms < tell_ms) {
         f->told = false;
         return (int)(tell_ms - now_ms) + 1;
     }
     if (now_ms >= expiry_ms) {
-        (void)kill(f->keeper, SIGKILL); /* fails only when it has just gone; its end wakes us up */
+        (void)kill(f->keeper, SIGKILL); /* its exit wakes us up */
         return -1;
     }
     if (!f->told) {
@@ -193,13 +194,13 @@ static int follow_keeper(struct front *f)
         if (ended == f->keeper) {
             return WIFEXITED(status) ? WEXITSTATUS(status) : end_orphans(f);
         }
-        (void)poll(&poller, 1, watch_keeper(f)); /* whatever it says, we look */
+        (void)poll(&poller, 1, watch_keeper(f)); /* the loop rechecks everything anyway */
         pass_signals_on(f);
     }
 }
 
-/* A shell goes on with its script after a command that Ctrl-C did not end. So we end as ours
- * did. */
+/* If Ctrl-C killed the command, dies from SIGINT too; otherwise a calling shell would continue its
+ * script. */
 static void end_as_interrupted(const struct front *f)
 {
     sigset_t set;
@@ -230,25 +231,25 @@ int vxc_run_lock_run(struct vxc_cli *cli)
     }
     rv = take_signals(&f, &inherited);
     if (rv == 0) {
-        (void)fflush(NULL); /* else the child would write it once more */
-        /* Who would end those that it must not does not adopt any. */
+        (void)fflush(NULL); /* or the child would repeat buffered output */
+        /* Adopt orphans only if they can be distinguished from the children to spare. */
         f.adopts = !has_children() || vxc_descendants_spare(getpid(), &f.spared);
-        (void)prctl(PR_SET_CHILD_SUBREAPER, f.adopts ? 1 : 0); /* known since Linux 3.4 */
+        (void)prctl(PR_SET_CHILD_SUBREAPER, f.adopts ? 1 : 0); /* supported since Linux 3.4 */
         f.keeper = fork();
         if (f.keeper == 0) {
             (void)close(f.signals);
-            if (cli->client != NULL) { /* made before, and the front's */
+            if (cli->client != NULL) { /* the existing client belongs to the front */
                 vxc_client_abandon(cli->client);
                 cli->client = NULL;
             }
             return vxc_lock_keep(cli, &wait, f.page, front, &inherited);
         }
-        (void)signal(SIGPIPE, SIG_IGN); /* nobody reading our messages is no reason to end */
+        (void)signal(SIGPIPE, SIG_IGN); /* a closed stderr must not kill us */
         rv = f.keeper > 0 ? follow_keeper(&f)
                           : vxc_cli_fail(cli, VXC_EXIT_CANNOT_RUN, "fork: %s", strerror(errno));
     }
     if (f.signals >= 0) {
-        (void)close(f.signals); /* nothing more is read from it */
+        (void)close(f.signals); /* only read */
     }
     end_as_interrupted(&f);
     (void)munmap(f.page, sizeof *f.page);

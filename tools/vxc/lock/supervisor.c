@@ -1,4 +1,3 @@
-/* lock run: the process that holds the lock (supervisor.h). */
 #define _GNU_SOURCE /* SI_QUEUE, CLOCK_BOOTTIME */
 #include "tools/vxc/lock/supervisor.h"
 
@@ -26,29 +25,29 @@ struct keeper {
     struct vxc_lock_page *page;
     pid_t front, command;
     uint32_t lease_ms;
-    uint64_t patience_ms; /* from a signal that asks the command to end to SIGKILL */
+    uint64_t patience_ms; /* from a forwarded SIGTERM or SIGINT to SIGKILL */
 
-    uint64_t heard_ms;      /* when the server last said something … */
-    uint64_t heard_mono_ms; /* … by the clock that stands still while the machine sleeps */
+    uint64_t heard_ms;      /* last contact with the server, by vxc_lock_now_ms() */
+    uint64_t heard_mono_ms; /* the same by CLOCK_MONOTONIC, which excludes suspend */
     bool session_lost;
-    char loss_reason[VXC_ERROR_TEXT_MAX]; /* of the session; "" = unknown */
+    char loss_reason[VXC_ERROR_TEXT_MAX]; /* why the session was lost; "" = unknown */
 
-    bool ended; /* the command, with this status */
+    bool ended; /* with `status` */
     int status;
-    bool stopped;   /* by a signal, as Ctrl-Z sends it */
-    bool childless; /* nothing is left of what it started */
+    bool stopped;   /* by a signal, such as Ctrl-Z */
+    bool childless; /* all of the command's processes have exited */
 
-    bool lost, deserted, left_behind; /* each is said once */
+    bool lost, deserted, left_behind; /* each is handled once */
     bool told, unkillable;
-    uint64_t tell_ms; /* when all that is left gets SIGTERM … */
-    uint64_t kill_ms; /* … and SIGKILL */
+    uint64_t tell_ms; /* when the remaining processes get SIGTERM */
+    uint64_t kill_ms; /* when they get SIGKILL */
 };
 
 static uint64_t read_ms(clockid_t clock)
 {
     struct timespec now;
 
-    (void)clock_gettime(clock, &now); /* cannot fail for those that Linux has */
+    (void)clock_gettime(clock, &now); /* cannot fail for these clocks */
     return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
 }
 
@@ -59,9 +58,9 @@ uint64_t vxc_lock_now_ms(const struct vxc_lock_page *page)
 
 /* ---- the command ---- */
 
-/* Its process is there before the lock is, for a child made later would be in the keeper's session
- * and could not have the caller's terminal. Never returns; env(1)'s statuses for what cannot be
- * run. */
+/* Waits for the fencing token, then executes the command; exit statuses are those of env(1). This
+ * process is forked before setsid(), because a later child would be in the supervisor's session,
+ * without the caller's terminal. */
 _Noreturn static void become_command(const struct vxc_cli *cli, int gate, pid_t keeper,
                                      const sigset_t *inherited)
 {
@@ -69,10 +68,10 @@ _Noreturn static void become_command(const struct vxc_cli *cli, int gate, pid_t 
     uint64_t token;
     char text[24];
 
-    /* At once, not when the front finds out: it may have been killed as well. */
+    /* Die with the supervisor, without relying on the front, which may have been killed too. */
     if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != keeper ||
         read(gate, &token, sizeof token) != (ssize_t)sizeof token) {
-        _exit(VXC_EXIT_CANNOT_RUN); /* there is no lock */
+        _exit(VXC_EXIT_CANNOT_RUN); /* the lock was not acquired */
     }
     (void)snprintf(text, sizeof text, "%" PRIu64, token);
     (void)setenv("VERTX_CLUSTER_FENCING_TOKEN", text, 1);
@@ -84,7 +83,8 @@ _Noreturn static void become_command(const struct vxc_cli *cli, int gate, pid_t 
     _exit(failed == ENOENT ? VXC_EXIT_NO_COMMAND : VXC_EXIT_CANNOT_RUN);
 }
 
-/* The command's process waits behind *gate for its token; it ends when the gate is closed. */
+/* Forks the command's process. It waits for the token on the socket *gate, and exits if that
+ * closes. */
 static int make_command(struct keeper *k, const sigset_t *inherited, int *gate)
 {
     const pid_t keeper = getpid();
@@ -93,7 +93,7 @@ static int make_command(struct keeper *k, const sigset_t *inherited, int *gate)
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0) {
         return vxc_cli_fail(k->cli, VXC_EXIT_CANNOT_RUN, "socketpair: %s", strerror(errno));
     }
-    (void)fflush(NULL); /* else the child would write it once more */
+    (void)fflush(NULL); /* or the child would repeat buffered output */
     k->command = fork();
     if (k->command == 0) {
         (void)close(ends[1]);
@@ -106,22 +106,21 @@ static int make_command(struct keeper *k, const sigset_t *inherited, int *gate)
                           : vxc_cli_fail(k->cli, VXC_EXIT_CANNOT_RUN, "fork: %s", strerror(failed));
 }
 
-/* The front stops as the command does, so that the shell that waits for it takes the terminal
- * back. */
+/* Stops the front along with the command, so that the calling shell takes the terminal back. */
 static void mirror_stop(struct keeper *k)
 {
     siginfo_t info = {0};
 
     k->stopped = true;
-    (void)kill(k->front, SIGSTOP); /* fails only when it has just gone */
-    /* The shell may have let both go on in between; that was the front's signal too. */
+    (void)kill(k->front, SIGSTOP); /* fails only if it has just exited */
+    /* If the shell has continued both in the meantime, undo the stop. */
     if (waitid(P_PID, (id_t)k->command, &info, WCONTINUED | WNOHANG | WNOWAIT) == 0 &&
         info.si_pid == k->command) {
-        (void)kill(k->front, SIGCONT); /* fails only when it has just gone */
+        (void)kill(k->front, SIGCONT); /* fails only if it has just exited */
     }
 }
 
-/* Takes note of what became of the command, and of what it left behind. */
+/* Reaps children, and records whether the command has stopped, continued or exited. */
 static void look_at_children(struct keeper *k)
 {
     int status;
@@ -137,7 +136,7 @@ static void look_at_children(struct keeper *k)
         }
         if (k->stopped) {
             k->stopped = false;
-            (void)kill(k->front, SIGCONT); /* fails only when it has just gone */
+            (void)kill(k->front, SIGCONT); /* fails only if it has just exited */
         }
         if (!WIFCONTINUED(status)) {
             k->ended = true;
@@ -188,7 +187,7 @@ static void listen_to_server(struct keeper *k)
     }
 }
 
-/* ---- the end ---- */
+/* ---- termination ---- */
 
 static void end_all(struct keeper *k, uint64_t tell_ms, uint64_t kill_ms)
 {
@@ -196,7 +195,8 @@ static void end_all(struct keeper *k, uint64_t tell_ms, uint64_t kill_ms)
     k->kill_ms = kill_ms < k->kill_ms ? kill_ms : k->kill_ms;
 }
 
-/* What the command shall not outlive, and what shall not outlive the command. */
+/* Schedules termination if the lock is lost, the front was killed, or the command has exited and
+ * left processes behind. */
 static void judge(struct keeper *k, uint64_t now_ms)
 {
     k->session_lost = k->session_lost || vxc_client_session(k->cli->client) == 0;
@@ -236,11 +236,12 @@ static void judge(struct keeper *k, uint64_t now_ms)
 static void tell_all(const struct keeper *k, int number, struct vxc_descendants *told)
 {
     if (!vxc_descendants_signal(getpid(), number, NULL, told) && !k->ended) {
-        (void)kill(k->command, number); /* fails only when it has just gone */
+        (void)kill(k->command, number); /* fails only if it has just exited */
     }
 }
 
-/* False when all was tried on what the command left behind, and it is still there. */
+/* Sends the signals that are due. Returns false if the command has exited and the remaining
+ * processes cannot be killed. */
 static bool carry_out_the_end(struct keeper *k, uint64_t now_ms)
 {
     struct vxc_descendants told;
@@ -253,7 +254,7 @@ static bool carry_out_the_end(struct keeper *k, uint64_t now_ms)
         return true;
     }
     if (now_ms < k->kill_ms + VXC_LOCK_KILL_MS) {
-        tell_all(k, SIGKILL, &told); /* again and again: others may just have been started */
+        tell_all(k, SIGKILL, &told); /* repeatedly, because new processes may appear */
         return true;
     }
     if (!k->unkillable) {
@@ -268,7 +269,8 @@ static bool carry_out_the_end(struct keeper *k, uint64_t now_ms)
 
 /* ---- signals ---- */
 
-/* What the terminal sends, it sends to the command too; what others send to us is meant for it. */
+/* Forwards signals to the command, except those from the terminal, which it has already
+ * received. */
 static void pass_signals_on(struct keeper *k, int signals)
 {
     struct signalfd_siginfo info;
@@ -281,9 +283,9 @@ static void pass_signals_on(struct keeper *k, int signals)
             (number == SIGCONT && !k->stopped) || getppid() != k->front) {
             continue;
         }
-        (void)kill(k->command, number); /* fails only when it has just gone */
+        (void)kill(k->command, number); /* fails only if it has just exited */
         if (number == SIGTERM || number == SIGINT) {
-            /* The command alone is told, for it may need its children until it has cleaned up. */
+            /* Only the command is signaled for now, because its cleanup may need its children. */
             end_all(k, now_ms + k->patience_ms / 2, now_ms + k->patience_ms);
         }
     }
@@ -296,13 +298,13 @@ static int64_t turn_ms(const struct keeper *k, uint64_t now_ms)
     due_ms = !k->told && k->tell_ms < due_ms ? k->tell_ms : due_ms;
     due_ms = k->kill_ms < due_ms ? k->kill_ms : due_ms;
     if (due_ms <= now_ms) {
-        return k->unkillable ? 1000 : 20; /* between two tries of SIGKILL */
+        return k->unkillable ? 1000 : 20; /* interval between SIGKILL attempts */
     }
     due_ms -= now_ms;
     return (int64_t)(due_ms < k->lease_ms / 10 ? due_ms : k->lease_ms / 10);
 }
 
-/* Keeps the session alive until all has ended; returns the command's status. */
+/* Keeps the session alive until all processes have exited. Returns the command's status. */
 static int guard(struct keeper *k, int signals)
 {
     k->cli->data = k;
@@ -326,7 +328,8 @@ static int guard(struct keeper *k, int signals)
     return k->status;
 }
 
-/* The signals that the front passes on; SIGCHLD once there is a command to look after. */
+/* Routes the forwarded signals to a signalfd; SIGCHLD and job control only once the command
+ * runs. */
 static int take_signals(const struct keeper *k, bool children, int *signals)
 {
     static const int numbers[] = {SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2};
@@ -389,12 +392,12 @@ static int run_guarded(struct keeper *k, const struct vxc_lock_wait *wait, int g
     k->heard_ms = vxc_lock_now_ms(k->page);
     listen_to_server(k);
     atomic_store(&k->page->command, k->command);
-    (void)kill(k->front, SIGCHLD); /* it looks at the page; fails only when it has just gone */
+    (void)kill(k->front, SIGCHLD); /* wakes the front to reread the shared memory */
     vxc_cli_detail(k->cli, "fencing token %" PRIu64, wait->token);
     if (atomic_load(&k->page->stopped)) {
-        (void)kill(k->command, SIGSTOP); /* goes on together with the front */
+        (void)kill(k->command, SIGSTOP); /* it is continued together with the front */
     }
-    /* Fails only when that process was killed: then we learn of its end. */
+    /* Fails only if that process was killed, which waitpid() reports. */
     (void)send(gate, &wait->token, sizeof wait->token, MSG_NOSIGNAL);
     return guard(k, *signals);
 }
@@ -434,21 +437,22 @@ int vxc_lock_keep(struct vxc_cli *cli, struct vxc_lock_wait *wait, struct vxc_lo
         rv = make_command(&k, inherited, &gate);
     }
     if (rv == 0) {
-        (void)signal(SIGPIPE, SIG_IGN); /* nobody reading our messages is no reason to end */
-        (void)setsid(); /* fails only for the leader of a group, and we are in the front's */
-        (void)prctl(PR_SET_NAME, "lock keeper"); /* `killall -9 vxc` shall not find it */
-        (void)prctl(PR_SET_CHILD_SUBREAPER, 1);  /* known since Linux 3.4 */
-        (void)prctl(PR_SET_PDEATHSIG, SIGTERM);  /* wakes us up, or ends the wait for the lock */
+        (void)signal(SIGPIPE, SIG_IGN);          /* a closed stderr must not kill us */
+        (void)setsid();                          /* fails only for a process group leader */
+        (void)prctl(PR_SET_NAME, "lock keeper"); /* so that `killall -9 vxc` misses it */
+        (void)prctl(PR_SET_CHILD_SUBREAPER, 1);  /* supported since Linux 3.4 */
+        /* wakes us up, or interrupts the wait for the lock */
+        (void)prctl(PR_SET_PDEATHSIG, SIGTERM);
         rv = getppid() != front ? VXC_EXIT_SIGNAL + SIGKILL : take_signals(&k, false, &signals);
     }
     if (rv == 0) {
         rv = hold(&k, wait, gate, &signals);
     }
     if (gate >= 0) {
-        (void)close(gate); /* the command's process ends if it never got its token */
+        (void)close(gate); /* the command's process exits if it has no token yet */
     }
     if (signals >= 0) {
-        (void)close(signals); /* nothing more is read from it */
+        (void)close(signals); /* only read */
     }
     return rv;
 }

@@ -1,14 +1,14 @@
-/* lock run is three processes, so that each of them may be killed, stopped or stuck:
+/* lock run uses three processes, so that any one of them may be killed, stopped or stuck:
  *
- *   front    the vxc that was started, in the caller's process group: signals go through it, and it
- *            stops, goes on and ends as the command does
- *   keeper   its child, in a session of its own, where no Ctrl-Z reaches it: holds the lock, and
- *            ends all that the command started when the lock, the command or the front is gone
- *   command  the keeper's child, in the front's process group, as if the front had become it
+ *   front       the original vxc, in the caller's process group. It forwards signals, and stops,
+ *               continues and exits with the command.
+ *   supervisor  its child, in a new session, out of reach of Ctrl-Z. It holds the lock, and kills
+ *               the command's processes when the lock, the command or the front is gone.
+ *   command     the supervisor's child, in the front's process group, as if exec'd by the front.
  *
- * The front in its turn ends everything when the keeper is killed or does not say in time that the
- * lock is still there. Both adopt what the command's processes leave behind
- * (PR_SET_CHILD_SUBREAPER). */
+ * The front kills everything if the supervisor is killed or does not report a renewal in time. Both
+ * adopt the command's orphans (PR_SET_CHILD_SUBREAPER).
+ */
 #ifndef VXC_TOOLS_VXC_LOCK_SUPERVISOR_H
 #define VXC_TOOLS_VXC_LOCK_SUPERVISOR_H
 
@@ -17,27 +17,27 @@
 #include <signal.h>
 #include <stdatomic.h>
 
-/* Memory that front and keeper share. Times are those of vxc_lock_now_ms(). */
+/* Memory shared by the front and the supervisor. Times are from vxc_lock_now_ms(). */
 struct vxc_lock_page {
-    _Atomic bool server_is_here;       /* on this machine, and sleeps when we do */
-    struct vxc_session_handle session; /* that holds the lock; complete once `command` is set */
-    _Atomic int64_t command;           /* its process id once it runs, else 0 */
-    _Atomic int killed_by;             /* the signal that ended the command, else 0 */
-    _Atomic uint64_t doubt_ms;  /* when the lock may be lost unless the server is heard before */
-    _Atomic uint64_t expiry_ms; /* when the lease is over unless … */
-    _Atomic bool stopped;       /* the front, by Ctrl-Z, while it waits for the lock */
-    _Atomic bool ending;        /* the keeper has seen that the lock is lost, and acts */
+    _Atomic bool server_is_here;       /* so it is suspended together with this host */
+    struct vxc_session_handle session; /* the lock's session; valid once `command_pid` is set */
+    _Atomic int64_t command;           /* 0 until the command runs */
+    _Atomic int killed_by;             /* the signal that killed the command, or 0 */
+    _Atomic uint64_t doubt_ms;         /* without a renewal by then, the lock is treated as lost */
+    _Atomic uint64_t expiry_ms;        /* without a renewal by then, the command is killed */
+    _Atomic bool stopped;              /* by Ctrl-Z, while waiting for the lock */
+    _Atomic bool ending;               /* the supervisor is terminating the command */
 };
 
-/* What the front sends with each signal that it passes on. */
+/* Accompanies each signal that the front forwards: whether the command has received it too. */
 enum vxc_lock_sender { VXC_LOCK_SENT_TO_US = 1, VXC_LOCK_SENT_TO_ALL = 2 /* by the terminal */ };
 
-/* Time as the server counts it: it goes on while this machine sleeps, unless the server is on this
- * machine. */
+/* Returns a time that advances like the server's: it includes system suspend, unless the server is
+ * on this host. */
 uint64_t vxc_lock_now_ms(const struct vxc_lock_page *page);
 
-/* Runs the keeper: gets the lock, runs the command, returns its status. `front` is the parent
- * process; `inherited` are the signals that were blocked when the front was started. */
+/* Runs the supervisor: acquires the lock, runs the command and returns its exit status. `front` is
+ * the parent process; `inherited` is the signal mask that the front started with. */
 int vxc_lock_keep(struct vxc_cli *cli, struct vxc_lock_wait *wait, struct vxc_lock_page *page,
                   pid_t front, const sigset_t *inherited);
 

@@ -52,14 +52,14 @@ static void on_queued(void *data, const struct vxc_notice *notice)
     }
 }
 
-/* How long may the server be silent before waiting makes no sense? */
+/* Whether the server has been silent for longer than both the timeout and the lease. */
 static bool is_lost(const struct vxc_cli *cli, const struct vxc_lock_wait *wait)
 {
     const int64_t silence_ms = vxc_client_silence_ms(cli->client);
     return silence_ms > (int64_t)cli->timeout_ms && silence_ms > (int64_t)wait->lease_ms;
 }
 
-/* Ends the request now, while what it points to lives. */
+/* Frees the client, which cancels the request while its callback data is still valid. */
 static int give_up(struct vxc_cli *cli, int status)
 {
     vxc_client_free(cli->client);
@@ -85,7 +85,7 @@ int vxc_lock_wait_acquire(struct vxc_cli *cli, struct vxc_lock_wait *wait, const
     }
     while (!a.done) {
         if (vxc_cli_poll(cli, signals, 1000) && read(signals, &info, sizeof info) > 0) {
-            (void)vxc_client_session_close(cli->client); /* gives the place in the queue back */
+            (void)vxc_client_session_close(cli->client); /* leaves the lock's queue */
             return give_up(cli, VXC_EXIT_SIGNAL + (int)info.ssi_signo);
         }
         if (!a.done && is_lost(cli, wait)) {

@@ -5,17 +5,17 @@
 #include "tools/vxc/cli.h"
 
 struct vxc_lock_wait {
-    int64_t wait_ms;   /* -1 = for ever, 0 = not at all */
+    int64_t wait_ms;   /* -1 = indefinitely, 0 = do not wait */
     uint32_t lease_ms; /* of the session */
     uint64_t token;    /* once acquired */
 };
 
-/* --wait, --no-wait, --lease. */
+/* Reads --wait, --no-wait and --lease. */
 int vxc_lock_wait_options(struct vxc_cli *cli, struct vxc_lock_wait *wait);
 
-/* Waits for the lock within the open session. 0: it is held, and wait->token is set.
- * VXC_EXIT_CONFLICT: somebody else has it. VXC_EXIT_SIGNAL + n: a signal came. Any other status
- * comes after a message. */
+/* Waits for the lock in the open session. Returns 0 and sets wait->token once it is held,
+ * VXC_EXIT_CONFLICT if another session has it, or VXC_EXIT_SIGNAL + n on signal n. Other failures
+ * are printed. */
 int vxc_lock_wait_acquire(struct vxc_cli *cli, struct vxc_lock_wait *wait, const char *name,
                           int signals);
 

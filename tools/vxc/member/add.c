@@ -1,4 +1,5 @@
-/* member add: a new node, from the command that starts it to the voter that it becomes. */
+/* vxc member add: adds a standby, prints its start command, and promotes it once it has caught up.
+ */
 #include "base/error.h"
 #include "base/limits.h"
 #include "base/system/clock.h"
@@ -23,9 +24,9 @@ enum {
     CAUGHT_UP_LAG_MS = 1000, /* a distant standby under load never reaches the primary's index */
 };
 
-/* ---- the command that starts it ---- */
+/* ---- the start command ---- */
 
-/* An address that leads to one machine, and to none that we know of when it is empty or 0.0.0.0. */
+/* Parses an address. Returns false if it is invalid, empty or a wildcard such as 0.0.0.0. */
 static bool read_place(const char *address, struct vxc_endpoint *endpoint)
 {
     return vxc_endpoint_parse(address, strlen(address), endpoint) == VXC_OK &&
@@ -45,8 +46,8 @@ static int put_place(struct vxc_buffer *out, const char *address, bool *exposed)
     return rv;
 }
 
-/* Where the new node finds the others, with a NUL behind: the primary first. One that does not know
- * its own address is where we found it. */
+/* Appends the NUL-terminated --join list, primary first. If no member knows its own address, uses
+ * the connected endpoint. */
 static int put_places(struct vxc_cli *cli, const struct vxc_members *members, uint64_t new_id,
                       struct vxc_buffer *out, bool *exposed)
 {
@@ -56,7 +57,8 @@ static int put_places(struct vxc_cli *cli, const struct vxc_members *members, ui
         for (size_t i = 0; rv == 0 && i < members->count; i++) {
             const struct vxc_member *m = &members->list[i];
             const bool seen =
-                m->rank != VXC_RANK_STANDBY || m->match_index > 0; /* else not begun */
+                /* skip standbys that never connected */
+                m->rank != VXC_RANK_STANDBY || m->match_index > 0;
             if (m->id != new_id && seen && (m->rank == VXC_RANK_PRIMARY) == (round == 0)) {
                 rv = put_place(out, m->address, exposed);
             }
@@ -68,8 +70,8 @@ static int put_places(struct vxc_cli *cli, const struct vxc_members *members, ui
     return rv != 0 ? rv : vxc_buffer_put_u8(out, 0);
 }
 
-/* A node listens on addresses. What a name stands for may change, so that is all of them, and the
- * name is what others are told. */
+/* Appends --host. A host name may change its address, so the node then listens on all interfaces
+ * and advertises the name. */
 static int put_host(struct vxc_buffer *out, const struct vxc_endpoint *endpoint,
                     const char *address, bool tls)
 {
@@ -86,9 +88,9 @@ static int put_host(struct vxc_buffer *out, const struct vxc_endpoint *endpoint,
     return rv != 0 || numeric ? rv : vxc_start_put_option(out, "advertise", address);
 }
 
-/* What the others have, and the new one needs too. */
+/* Settings of the existing members that the new node must share. */
 struct habits {
-    bool secret; /* off loopback they must */
+    bool secret; /* required off loopback */
     bool tls;
     bool require_auth;
     char admin_name[VXC_USER_NAME_SIZE_MAX + 1]; /* "" = the default */
@@ -98,7 +100,8 @@ struct habits {
 
 static struct habits habits_of(struct vxc_cli *cli)
 {
-    /* Not the primary's advertised address, which may lead elsewhere from here. */
+    /* The primary's advertised address may not be valid from this machine, so use the connected
+     * endpoint. */
     json_t *status = vxc_poll_once_request(cli, vxc_client_endpoint(cli->client), ANSWER_MS, NULL);
     const char *cluster_id = json_string_value(json_object_get(status, "cluster_id"));
     const char *admin_name = json_string_value(json_object_get(status, "admin_name"));
@@ -157,7 +160,7 @@ struct new_node {
     struct vxc_endpoint endpoint;
 };
 
-/* Appends the command, with a NUL behind; says what it takes for granted. */
+/* Appends the NUL-terminated start command, and prints its assumptions. */
 static int put_command(struct vxc_cli *cli, const struct new_node *node,
                        const struct vxc_members *members, struct vxc_buffer *out)
 {
@@ -165,7 +168,7 @@ static int put_command(struct vxc_cli *cli, const struct new_node *node,
     const bool off_loopback = !vxc_host_is_loopback(node->endpoint.host);
     const struct habits habits = habits_of(cli);
     struct vxc_buffer places = {0};
-    bool exposed = false; /* the others are reached from other machines */
+    bool exposed = false; /* some member has a non-loopback address */
     char text[96];
     int rv = put_places(cli, members, node->id, &places, &exposed);
 
@@ -209,7 +212,7 @@ static int put_command(struct vxc_cli *cli, const struct new_node *node,
     return rv != 0 ? rv : vxc_buffer_put_u8(out, 0);
 }
 
-/* The command that starts the new node, to be copied as it stands. */
+/* Prints the new node's start command, ready to paste. */
 static int show_command(struct vxc_cli *cli, const struct new_node *node,
                         const struct vxc_members *members)
 {
@@ -233,24 +236,23 @@ static int show_command(struct vxc_cli *cli, const struct new_node *node,
         vxc_out_end(&cli->out);
     }
     vxc_buffer_free(&command);
-    (void)fflush(cli->out.file); /* whoever reads it has to start the node before we go on */
+    (void)fflush(cli->out.file); /* the user must start the node while vxc waits */
     return 0;
 }
 
-/* ---- waiting until it has caught up ---- */
+/* ---- waiting for the node to catch up ---- */
 
-/* Waiting for a new member. */
 struct joining {
     uint64_t id;
     int signals;
     uint64_t give_up_ms;           /* UINT64_MAX = never */
-    uint64_t goal;                 /* the primary's index at the look before this one */
-    char site[VXC_SITE_TEXT_SIZE]; /* as of the last look; "" = unknown */
+    uint64_t goal;                 /* the primary's index at the previous poll */
+    char site[VXC_SITE_TEXT_SIZE]; /* from the last poll; "" = unknown */
     struct vxc_bar bar;
 };
 
-/* Nothing of the log is there yet: the node has not been started, or it gets an image of the
- * state. */
+/* Draws the progress of a node without log entries: it has not started, or is fetching a
+ * snapshot. */
 static void draw_beginning(struct vxc_cli *cli, struct joining *j, const char *address)
 {
     json_t *status = j->bar.shown ? vxc_poll_once_request(cli, address, ANSWER_MS, NULL) : NULL;
@@ -271,8 +273,8 @@ static void draw_beginning(struct vxc_cli *cli, struct joining *j, const char *a
     json_decref(status);
 }
 
-/* True once it has what the primary had a moment ago. Failures pass: the next look may do
- * better. */
+/* Whether the node has reached the primary's index of the previous poll, or lags only slightly.
+ * Errors return false, so the caller retries. */
 static bool has_caught_up(struct vxc_cli *cli, struct joining *j)
 {
     const struct vxc_member *member, *primary;
@@ -303,7 +305,7 @@ static bool has_caught_up(struct vxc_cli *cli, struct joining *j)
            (member->lag_ms >= 0 && member->lag_ms <= CAUGHT_UP_LAG_MS);
 }
 
-/* 0: it is done. VXC_EBUSY: not yet. */
+/* Returns 0, or an error such as VXC_EBUSY if the node is not ready. */
 static int promote(struct vxc_cli *cli, uint64_t id)
 {
     struct vxc_request request = vxc_request(VXC_CALL_MEMBER_PROMOTE);
@@ -313,7 +315,7 @@ static int promote(struct vxc_cli *cli, uint64_t id)
     return vxc_client_call(cli->client, &request, NULL);
 }
 
-/* Sleeps; the number of the signal that came, else 0. */
+/* Sleeps for one poll interval. Returns the number of an interrupting signal, or 0. */
 static int nap(struct vxc_cli *cli, const struct joining *j)
 {
     const uint64_t until_ms = vxc_clock_now_ms() + POLL_MS;
@@ -328,7 +330,8 @@ static int nap(struct vxc_cli *cli, const struct joining *j)
     return 0;
 }
 
-/* A node's site comes from its own options. 0, or an exit status, said. */
+/* Compares --site with the site that the node reports. Returns 0, or an exit status after a
+ * message. */
 static int check_site(struct vxc_cli *cli, struct joining *j)
 {
     const char *wanted = cli->value[VXC_OPTION_SITE];
@@ -410,11 +413,12 @@ static int await_member(struct vxc_cli *cli, uint64_t id)
             ? ""
             : "; it becomes a voter when it has caught up (Ctrl-C leaves it a standby)");
     rv = see_through(cli, &j);
-    (void)close(j.signals); /* the signals stay blocked: the run ends here */
+    (void)close(j.signals); /* the signals stay blocked until exit */
     return rv;
 }
 
-/* A primary before 0.3.0 does not check this itself. 0, or an exit status, said. */
+/* Checks that the voters can reach `address`, which a primary before 0.3.0 omits. Returns 0, or an
+ * exit status after a message. */
 static int check_is_reached(struct vxc_cli *cli, const char *address,
                             const struct vxc_members *members)
 {
@@ -429,8 +433,8 @@ static int check_is_reached(struct vxc_cli *cli, const char *address,
     return 0;
 }
 
-/* The cluster compares addresses as they are written. The same place under another name is found by
- * asking there. 0, or an exit status, said. */
+/* The cluster compares addresses as text, so this queries `address` to detect a member under
+ * another name. Returns 0, or an exit status after a message. */
 static int check_place(struct vxc_cli *cli, const char *address)
 {
     struct vxc_members members;
@@ -439,7 +443,7 @@ static int check_place(struct vxc_cli *cli, const char *address)
     int rv = vxc_cli_client(cli);
 
     if (rv != 0 || vxc_members_ask(cli, false, 0, &members) != VXC_OK) {
-        return rv; /* if nobody answers, the change says why */
+        return rv; /* the membership request will report the error */
     }
     rv = check_is_reached(cli, address, &members);
     there = rv == 0 ? vxc_poll_once_request(cli, address, ANSWER_MS, NULL) : NULL;
@@ -472,7 +476,7 @@ int vxc_run_member_add(struct vxc_cli *cli)
     int rv = vxc_cli_count(cli, VXC_OPTION_ID, 1, INT64_MAX, 0, &request.id);
 
     if (rv == 0) {
-        rv = vxc_cli_time(cli, VXC_OPTION_WAIT, 0, &wait_ms); /* wrong? then before it is added */
+        rv = vxc_cli_time(cli, VXC_OPTION_WAIT, 0, &wait_ms); /* validate before adding the node */
     }
     if (rv == 0 && vxc_cli_has(cli, VXC_OPTION_SITE)) {
         rv = vxc_site_check_name(cli, cli->value[VXC_OPTION_SITE]);

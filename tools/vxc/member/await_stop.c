@@ -1,12 +1,12 @@
-/* member await-stop: waits until a member can be stopped without reducing the failure tolerance
+/* vxc member await-stop: waits until a member can be stopped without reducing the failure tolerance
  * any further. It is the preStop hook on Kubernetes, whose controller stops a pod without checking
  * the others.
  *
  * The command announces the stop by opening a session that is named after the node's start id. The
  * other members' commands read these announcements to take turns, and to recognize that the whole
- * cluster is shutting down. A command that gives up closes its session. One that succeeds leaves it
- * to expire, so that it covers the time until the node has exited; the next process has another
- * start id. */
+ * cluster is shutting down. On failure the command closes its session. On success it lets the
+ * session expire, to cover the time until the node exits; the next process has another start id.
+ */
 #include "tools/vxc/member/member.h"
 
 #include "base/error.h"
@@ -22,7 +22,7 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 
-#define ANNOUNCEMENT "vxc member await-stop " /* and the start id */
+#define ANNOUNCEMENT "vxc member await-stop " /* followed by the start id */
 
 enum {
     POLL_MS = 500,
@@ -157,7 +157,7 @@ static const char *obstacle(const struct survey *s, const struct vxc_status_poll
     const uint64_t its_turn = s->announced[row - s->census.rows];
     const uint64_t own_turn = s->announced[s->own - s->census.rows];
 
-    /* A node that is behind does not queue, because the earlier one is waiting for it. One whose
+    /* A lagging node skips the queue, because the earlier node is waiting for it. A node whose
      * announcement has expired comes last. */
     return its_turn != 0 && (own_turn == 0 || its_turn < own_turn) &&
                    vxc_checks_in_sync(s->own->parsed, why)
@@ -190,10 +190,10 @@ struct waiter {
     uint64_t served_ms; /* when the node last had a primary, or the command started */
     uint64_t election_ms;
     bool has_warned;
-    char reason[REASON_SIZE]; /* why it waits */
+    char reason[REASON_SIZE]; /* why the node must wait */
 };
 
-enum { WAIT = -1 }; /* instead of an exit status */
+enum { WAIT = -1 }; /* not an exit status: poll again */
 
 /* Returns an exit status, after a message if it is a failure, or WAIT. */
 static int decide(struct vxc_cli *cli, struct survey *s, struct waiter *w)
@@ -244,7 +244,7 @@ static int poll_cluster(struct vxc_cli *cli, struct waiter *w)
     return rv;
 }
 
-/* Returns the number of a signal that ends the pause, or 0. */
+/* Sleeps for one poll interval. Returns the number of an interrupting signal, or 0. */
 static int pause_for_poll(struct vxc_cli *cli, int signals)
 {
     struct signalfd_siginfo info;
@@ -297,7 +297,7 @@ int vxc_run_member_await_stop(struct vxc_cli *cli)
     vxc_client_close_grace(cli->client, 0);
     rv = await_turn(cli, wait_ms, signals);
     if (rv != VXC_EXIT_DONE && vxc_client_session(cli->client) != 0) {
-        (void)vxc_client_session_close(cli->client); /* otherwise it expires */
+        (void)vxc_client_session_close(cli->client); /* on failure, the lease expires */
     }
     return rv;
 }

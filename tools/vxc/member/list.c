@@ -44,7 +44,8 @@ static int ask(struct vxc_cli *cli, bool any_node, uint64_t timeout_ms, struct v
     return rv;
 }
 
-/* A node that was the primary when we came answers the list all the same; this it does not. */
+/* A former primary still serves the member list, so this sends a read that only the current primary
+ * serves. */
 static int find_primary(struct vxc_cli *cli, uint64_t timeout_ms)
 {
     struct vxc_request request = vxc_request(VXC_CALL_NAMESPACE_LIST);

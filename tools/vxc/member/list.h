@@ -1,4 +1,4 @@
-/* The members of the cluster, as the node that was asked knows them. */
+/* Fetches the cluster's member list from a node. */
 #ifndef VXC_TOOLS_VXC_MEMBER_LIST_H
 #define VXC_TOOLS_VXC_MEMBER_LIST_H
 
@@ -11,25 +11,25 @@ struct vxc_member {
     int rank; /* enum vxc_member_rank */
     char address[VXC_MEMBER_ADDRESS_SIZE];
     uint64_t match_index;
-    int64_t silent_ms;             /* -1 = not known */
+    int64_t silent_ms;             /* -1 = unknown */
     char site[VXC_SITE_TEXT_SIZE]; /* "" = the responding node runs a release without sites */
-    int64_t lag_ms;                /* -1 = not known */
+    int64_t lag_ms;                /* -1 = unknown */
 };
 
 struct vxc_members {
-    struct vxc_member list[VXC_SHOWN_MEMBERS_MAX]; /* by id */
+    struct vxc_member list[VXC_SHOWN_MEMBERS_MAX]; /* sorted by id */
     size_t count;
 };
 
-/* Asks for the members and prints no message about failures. Returns 0 or a VXC_E… code. any_node:
- * a backup may answer. Else the primary is looked for, which alone knows match_index. timeout_ms 0
- * = that of the client. */
+/* Requests the member list. Returns 0 or a VXC_E* code, and prints nothing. Unless `any_node` is
+ * set, the primary responds, which alone knows match_index. A timeout_ms of 0 uses the client's
+ * timeout. */
 int vxc_members_ask(struct vxc_cli *cli, bool any_node, uint64_t timeout_ms,
                     struct vxc_members *members);
-/* NULL = not there. */
+/* Both return NULL if there is no such member. */
 const struct vxc_member *vxc_members_find(const struct vxc_members *members, uint64_t id);
 const struct vxc_member *vxc_members_primary(const struct vxc_members *members);
-/* "primary", "backup" (a voter) or "standby". */
+/* "primary", "backup" (a follower) or "standby". */
 const char *vxc_member_role(const struct vxc_member *member);
 
 /* Prints a role as the next field of a row; see vxc_role_for_display(). */

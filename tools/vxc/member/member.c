@@ -1,4 +1,4 @@
-/* member: who belongs to the cluster, and changes of that. */
+/* vxc member: lists and changes the cluster's membership. */
 #include "tools/vxc/member/member.h"
 
 #include "base/error.h"
@@ -11,8 +11,8 @@
 #include <inttypes.h>
 
 enum {
-    SILENT_MS = 3000, /* a voter that was not heard for so long counts as failed */
-    AGAIN_MS = 100,   /* between two attempts while the cluster is busy */
+    SILENT_MS = 3000, /* a voter that is silent this long counts as failed */
+    AGAIN_MS = 100,   /* between attempts while the cluster is busy */
     CONTACT_POLL_MS = 20,
 };
 
@@ -36,8 +36,7 @@ bool vxc_member_pause(struct vxc_cli *cli, int fd, uint64_t ms)
     return false;
 }
 
-/* A new primary is not ready for a change at once, and there is one change at a time. Both pass, so
- * it is asked again until --timeout. */
+/* VXC_EBUSY is transient: the primary is new, or another change is in progress. */
 int vxc_member_change(struct vxc_cli *cli, const struct vxc_request *request,
                       struct vxc_reply *reply)
 {
@@ -60,8 +59,8 @@ int vxc_member_change(struct vxc_cli *cli, const struct vxc_request *request,
     return rv == VXC_OK ? 0 : vxc_member_refused(cli, rv, reply->message);
 }
 
-/* The primary still counts it as reachable, but it may have failed more than `within_ms` ago. The
- * lag is preferred, because a message that was already in flight does not reduce it. */
+/* Whether the primary still counts the member as reachable although it may have failed more than
+ * `within_ms` ago. The lag is preferred, because a message already in flight does not reduce it. */
 static bool is_in_doubt(const struct vxc_member *member, uint64_t within_ms, uint64_t election_ms)
 {
     return member->silent_ms >= 0 && (uint64_t)member->silent_ms <= election_ms &&
@@ -74,7 +73,7 @@ void vxc_member_await_contact(struct vxc_cli *cli, uint64_t ignored_id)
     json_t *status =
         vxc_poll_once_request(cli, vxc_client_endpoint(cli->client), VXC_STATUS_POLL_MS, NULL);
     const uint64_t election_ms = vxc_status_election_ms(status);
-    /* Beyond this, a member that is still in doubt is running but lags. */
+    /* After this time, a member that is still in doubt is running but lagging. */
     const uint64_t limit_ms = vxc_min_u64(2 * election_ms, cli->timeout_ms);
     const bool primary_checks = json_object_get(status, "topology") != NULL;
     struct vxc_members members;
@@ -106,7 +105,7 @@ static int read_id(const struct vxc_cli *cli, const char *text, uint64_t *id)
     return 0;
 }
 
-/* promote, transfer: an id, and nothing to show but where it took effect. */
+/* Runs `promote` or `transfer`, which take a member id and print only the log index. */
 static int run_change(struct vxc_cli *cli)
 {
     struct vxc_request request = vxc_request(cli->command->operation);
@@ -164,7 +163,7 @@ static int run_promote(struct vxc_cli *cli)
 
 /* ---- remove and demote ---- */
 
-/* The voters, and how many of them may fail before nothing can be written any more. */
+/* The number of voters, and how many of them are up. */
 struct strength {
     int voters, up;
 };
@@ -207,7 +206,8 @@ static const char *say_strength(const struct strength *s, char text[96])
     return text;
 }
 
-/* Where somebody can be asked: 0 or VXC_EXIT_UNSAFE. Scripts go on. */
+/* Prompts before removing a voter; scripts continue without a prompt. Returns 0 or
+ * VXC_EXIT_UNSAFE. */
 static int ask_about_voter(struct vxc_cli *cli, const struct vxc_member *member,
                            const struct strength *now, const struct strength *then)
 {
@@ -243,14 +243,15 @@ static int run_remove_or_demote(struct vxc_cli *cli)
     if (rv != 0) {
         return rv;
     }
-    if (vxc_members_ask(cli, false, 0, &members) == VXC_OK) { /* if not, the change says why */
+    if (vxc_members_ask(cli, false, 0, &members) == VXC_OK) {
+        /* on failure, the change reports the error */
         member = vxc_members_find(&members, request.id);
     }
     const bool voter = member != NULL && member->rank != VXC_RANK_STANDBY;
     if (voter) {
         now = strength_of(&members, 0);
         then = strength_of(&members, request.id);
-        /* The primary, and the second to last voter, cannot be removed at all. */
+        /* The server refuses to remove the primary or the second-to-last voter. */
         if (removes && member->rank != VXC_RANK_PRIMARY && then.voters > 1) {
             rv = ask_about_voter(cli, member, &now, &then);
         }
@@ -301,8 +302,8 @@ static const char *trouble_of(const struct vxc_diagnosis *diagnosis, uint64_t id
     return "";
 }
 
-/* JSON always has the site and the lag; the other formats only when sites are in use. A table also
- * has the problems that the members report. */
+/* JSON always includes the site and the lag; other formats only when sites are in use. A table also
+ * shows the members' problems. */
 static int show_list(struct vxc_cli *cli, const struct vxc_members *members)
 {
     const char *columns[VXC_OUT_COLUMNS_MAX] = {"id", "address", "role", "match_index",
@@ -343,7 +344,7 @@ static int show_list(struct vxc_cli *cli, const struct vxc_members *members)
         vxc_out_end_row(&cli->out);
     }
     vxc_out_end(&cli->out);
-    (void)vxc_findings_warn(&diagnosis, "one_cluster"); /* the list is valid all the same */
+    (void)vxc_findings_warn(&diagnosis, "one_cluster"); /* the list is still valid */
     vxc_status_poll_free(&census);
     return 0;
 }
@@ -359,7 +360,7 @@ static int run_list(struct vxc_cli *cli)
     }
     rv = vxc_members_ask(cli, false, 0, &members);
     const bool primary = rv == VXC_OK;
-    if (!primary) { /* better an old list than none */
+    if (!primary) { /* fall back to a possibly stale list */
         (void)snprintf(why, sizeof why, "%s", vxc_client_message(cli->client));
         if (!vxc_client_reached(cli->client) || vxc_members_ask(cli, true, 0, &members) != VXC_OK) {
             return vxc_cli_fail_code(cli, rv, why);

@@ -1,24 +1,25 @@
-/* What the commands of the family `member` share. */
+/* Helpers shared by the `vxc member` commands. */
 #ifndef VXC_TOOLS_VXC_MEMBER_MEMBER_H
 #define VXC_TOOLS_VXC_MEMBER_MEMBER_H
 
 #include "tools/vxc/member/list.h"
 
-/* Serves the connection for `ms`. True as soon as the descriptor (-1 = none) is readable. */
+/* Services the connection for `ms`. Returns true as soon as `fd` (-1 = none) is readable. */
 bool vxc_member_pause(struct vxc_cli *cli, int fd, uint64_t ms);
 
-/* Asks for a change, again while the cluster is busy, until --timeout; 0 or an exit status, said.
- * What the reply points to lives until the next call. */
+/* Requests a membership change, retrying until --timeout while the cluster is busy. The reply stays
+ * valid until the next call. Returns 0, or an exit status after a message. */
 int vxc_member_change(struct vxc_cli *cli, const struct vxc_request *request,
                       struct vxc_reply *reply);
 
 /* A primary before 0.3.0 counts a failed member as reachable for one election timeout, and would
- * accept a change that loses the quorum. Waits until every member but `ignored_id` (0 = none) has
- * responded to such a primary, or no longer counts. Errors are left for the change to report. */
+ * accept a change that loses the quorum. Waits until every member except `ignored_id` (0 = none)
+ * has responded to such a primary, or no longer counts. Errors are left for the change to
+ * report. */
 void vxc_member_await_contact(struct vxc_cli *cli, uint64_t ignored_id);
 
-/* Says why a change was refused; returns the exit status. A refusal is none of the command line's
- * mistakes, whatever its code. */
+/* Reports a rejected change and returns the exit status. VXC_EINVAL does not count as a usage error
+ * here. */
 int vxc_member_refused(const struct vxc_cli *cli, int code, const char *text);
 
 /* Warns if a voter in this site is the first one outside the active site. */

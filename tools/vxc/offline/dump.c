@@ -1,4 +1,4 @@
-/* dump: the whole state, one row per line, from the server or from the files. */
+/* vxc dump: prints the whole state, one row per line, from a server or a data directory. */
 #include "base/error.h"
 #include "base/memory.h"
 #include "base/text/json_view.h"
@@ -10,10 +10,10 @@
 #include <string.h>
 
 struct vxc_dump_filter {
-    const char *name; /* of the namespace; NULL = all rows */
+    const char *name; /* namespace name; NULL = all rows */
     bool is_found;
     int64_t id;
-    char *text; /* one byte longer than the name needs, so that a longer one differs */
+    char *text; /* one byte larger than `name` needs, so that a longer name cannot match */
 };
 
 void vxc_cli_dump_row(struct vxc_cli *cli, struct vxc_bytes first, struct vxc_bytes second)
@@ -42,7 +42,7 @@ void vxc_cli_dump_row(struct vxc_cli *cli, struct vxc_bytes first, struct vxc_by
     }
 }
 
-/* The rows of namespaces precede those that refer to them. */
+/* A namespace's own row precedes the rows that refer to it. */
 static bool is_selected(struct vxc_dump_filter *f, struct vxc_slice row)
 {
     struct vxc_slice id = vxc_json_member(row, "namespace_id");
@@ -80,7 +80,7 @@ static int dump(struct vxc_cli *cli, struct vxc_dump_filter *filter)
     int rv;
 
     if (cli->out.mode != VXC_OUT_TABLE) {
-        vxc_terminal_expect_json(); /* whatever the mode, the rows are JSON */
+        vxc_terminal_expect_json(); /* the rows are JSON in every mode */
     }
     if (vxc_cli_has(cli, VXC_OPTION_DATA)) {
         return vxc_run_dump_offline(cli, filter);
@@ -105,7 +105,7 @@ static int run_dump(struct vxc_cli *cli)
     struct vxc_dump_filter filter = {.name = vxc_cli_explicit(cli, VXC_OPTION_NAMESPACE)};
     int rv;
 
-    cli->value[VXC_OPTION_NAMESPACE] = NULL; /* entering it would create it */
+    cli->value[VXC_OPTION_NAMESPACE] = NULL; /* connecting to the namespace would create it */
     if (filter.name != NULL && vxc_cli_has(cli, VXC_OPTION_LOG)) {
         vxc_cli_print_message(cli,
                               "--namespace is ignored: dump --log is not limited to a namespace");

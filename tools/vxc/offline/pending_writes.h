@@ -12,10 +12,11 @@ struct vxc_progress_bar;
  * is closed. False if a node holds it. */
 bool vxc_share_directory_lock(int fd);
 
-/* Whether a node is running in the directory `data`; true if this user may not test that. */
+/* Whether a node is running in the directory `data`; also true if this user cannot open the lock
+ * file. */
 bool vxc_has_running_node(const char *data);
 
-/* Does not wait while a node is running in the directory `data`. `bar` receives the signals that
+/* Waits for the pending writes, unless a node is running in `data`. `bar` receives the signals that
  * cancel the wait (VXC_ECANCELED); NULL if the command does not block them. */
 int vxc_await_pending_writes(const char *data, struct vxc_progress_bar *bar, struct vxc_error *err);
 

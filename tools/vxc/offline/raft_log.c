@@ -1,4 +1,4 @@
-/* dump --data and site lost-writes: the state and the log of a stopped or a running node.
+/* Reads a stopped or running node's state and log, for `dump --data` and `site lost-writes`.
  *
  * The state is verified and opened read-only, then the log; the log's durable tail is replayed in
  * memory, so that the rows are those that a restart would show. All rows come from one LMDB
@@ -29,16 +29,16 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define TRIES 3 /* openings, when the running node drops what was about to be read */
+#define TRIES 3 /* a running node may compact the entries about to be read */
 
 struct offline {
     struct vxc_cli *cli;
     struct vxc_dump_filter *filter;
     const char *data;
     char log_path[1024];
-    /* a restored directory that no node has begun with: the last entry is no one's yet */
+    /* restored but never started: skip the last entry, the restore entry */
     bool waits;
-    bool only_writes; /* omit the entries and commands that the cluster writes by itself */
+    bool only_writes; /* omit internal entries and commands */
     bool verified;
     uint64_t missing_index; /* the entry that the previous attempt found in neither state nor log */
     struct vxc_inspection *view; /* NULL if there is no state */
@@ -84,7 +84,7 @@ static int open_log(struct offline *o)
     return rv != 0 ? rv : vxc_log_open(o->log_path, &options, &o->log, &o->err);
 }
 
-/* A node that was killed before its first commit has all in its log: replayed over nothing. */
+/* Opens an empty store: a node killed before its first commit has everything in its log. */
 static int open_nothing(struct offline *o)
 {
     const struct vxc_store_options options = {.synchronous = true};
@@ -93,8 +93,8 @@ static int open_nothing(struct offline *o)
     return vxc_scratch_open_store(&scratch, &options, &o->store, &o->err);
 }
 
-/* This has its own view. It can take minutes, after which a running node may no longer have the log
- * entries that follow that view. */
+/* Verification uses a separate view, because it can take minutes, after which a running node may
+ * have compacted the entries that follow that view. */
 static int verify_state(struct offline *o)
 {
     struct vxc_inspection *view = NULL;
@@ -229,8 +229,8 @@ static int check_reads(struct offline *o)
     return rv != VXC_OK ? vxc_cli_fail_code(o->cli, rv, o->err.text) : 0;
 }
 
-/* One page of rows: the state machine counts the items of its pairs. *left counts what may be
- * shown. */
+/* Prints one page of (database, row) pairs, encoded as a flat list. *left is the remaining
+ * --limit. */
 static int show_page(struct offline *o, struct vxc_slice rows, uint64_t *left)
 {
     struct vxc_slice database, line;
@@ -287,7 +287,7 @@ static int dump_state(struct offline *o, uint64_t left)
 
 /* ---- the log ---- */
 
-/* {"index":…,"term":…,"type":"…"} in front of what the command says of itself. */
+/* Prints one JSON line: the entry's index, term and type, then the fields of `described`. */
 static void show_line(struct offline *o, const struct vxc_log_entry *entry, const char *type,
                       const struct vxc_entry_head *head, uint32_t position,
                       struct vxc_slice described)
@@ -308,7 +308,7 @@ static void show_line(struct offline *o, const struct vxc_log_entry *entry, cons
                      ",\"stamp_ms\":%" PRIu64 ",\"position\":%" PRIu32, head->stamp_ms, position);
     }
     vxc_out_plain(&cli->out, vxc_slice(text, (size_t)size));
-    if (described.size > 2) { /* its members, without the opening brace */
+    if (described.size > 2) { /* append without the opening brace */
         vxc_out_plain(&cli->out, vxc_slice_of_string(","));
         vxc_out_plain(&cli->out, vxc_slice(described.data + 1, described.size - 1));
     } else {
@@ -332,7 +332,7 @@ static int describe(struct offline *o, const struct vxc_command *command, struct
 
     if (rv == VXC_OK && o->fsm != NULL &&
         vxc_fsm_namespace_name(o->fsm, command->namespace_id, &name)) {
-        out->data[out->size - 1] = ','; /* was the closing brace */
+        out->data[out->size - 1] = ','; /* overwrite the closing brace */
         rv = vxc_text_json_member(out, "namespace_name", name);
         rv = rv != VXC_OK ? rv : vxc_buffer_put_u8(out, '}');
     }

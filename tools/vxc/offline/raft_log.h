@@ -5,15 +5,15 @@
 #include "tools/vxc/cli.h"
 
 struct vxc_log_listing {
-    uint64_t first_index, last_index, last_term; /* of the log */
-    uint64_t term_at_start; /* of the entry `after`; 0 = the log does not have it */
+    uint64_t first_index, last_index, last_term; /* extent of the log */
+    uint64_t term_at_start; /* term of the entry `after`; 0 if not in the log */
     uint64_t count;         /* commands that were printed */
 };
 
 /* Fails unless `data` is a data directory. Returns 0, or an exit status after a message. */
 int vxc_offline_check(struct vxc_cli *cli, const char *data);
 
-/* Around the entries of one or more logs. */
+/* Begin and end the output for the entries of one or more logs. */
 void vxc_offline_begin_entries(struct vxc_cli *cli);
 void vxc_offline_end_entries(struct vxc_cli *cli, int status);
 

@@ -34,7 +34,7 @@ static struct sigaction previous[CRASH_SIGNAL_COUNT];
 static void restore_handlers(void)
 {
     for (size_t i = 0; i < CRASH_SIGNAL_COUNT; i++) {
-        (void)sigaction(crash_signals[i], &previous[i], NULL); /* the arguments are valid */
+        (void)sigaction(crash_signals[i], &previous[i], NULL); /* cannot fail */
     }
 }
 
@@ -43,7 +43,8 @@ static void on_crash(int number)
     static const char message[] = "vxc: " INVALIDATED "\n";
 
     if (!vxc_inspection_is_valid(guarded)) {
-        (void)!write(STDERR_FILENO, message, sizeof message - 1); /* the status also reports it */
+        /* the exit status also reports it */
+        (void)!write(STDERR_FILENO, message, sizeof message - 1);
         _exit(VXC_EXIT_REFUSED);
     }
     restore_handlers();
@@ -57,7 +58,7 @@ static void guard(struct vxc_inspection *view)
     vxc_check(guarded == NULL);
     guarded = view;
     for (size_t i = 0; i < CRASH_SIGNAL_COUNT; i++) {
-        (void)sigaction(crash_signals[i], &action, &previous[i]); /* the arguments are valid */
+        (void)sigaction(crash_signals[i], &action, &previous[i]); /* cannot fail */
     }
 }
 

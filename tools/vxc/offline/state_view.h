@@ -1,5 +1,6 @@
-/* The state of a data directory, for commands that may run beside its node
- * (storage/state/inspection.h). A process can have one view open at a time. */
+/* A read-only view of a data directory's state, for commands that may run while its node does
+ * (storage/state/inspection.h). A process can open one view at a time.
+ */
 #ifndef VXC_TOOLS_VXC_OFFLINE_STATE_VIEW_H
 #define VXC_TOOLS_VXC_OFFLINE_STATE_VIEW_H
 
@@ -14,7 +15,7 @@ int vxc_state_view_open(const char *data, struct vxc_inspection **view, struct v
 int vxc_state_view_open_store(const char *data, struct vxc_inspection *view,
                               struct vxc_store **store, struct vxc_error *err);
 
-/* Returns `rv`, the result of a read, or VXC_ELOCKED if the view is no longer valid. Call it before
+/* Returns the read result `rv`, or VXC_ELOCKED if the view is no longer valid. Call it before
  * printing what was read. Accepts NULL. */
 int vxc_state_view_check(struct vxc_inspection *view, int rv, struct vxc_error *err);
 

@@ -11,7 +11,7 @@ enum { CHOICES_MAX = 1000 };
 
 /* ---- choices ---- */
 
-/* Takes the text if it begins as the word does. */
+/* Adds the text if it starts with `word`. */
 static void add(struct vxc_choices *choices, const char *text, size_t size, const char *word)
 {
     char **list;
@@ -22,7 +22,7 @@ static void add(struct vxc_choices *choices, const char *text, size_t size, cons
     }
     list = realloc(choices->list, (choices->count + 2) * sizeof *list);
     if (list == NULL) {
-        return; /* there are fewer to choose from */
+        return; /* the choice is dropped */
     }
     choices->list = list;
     list[choices->count] = strndup(text, size);
@@ -57,11 +57,11 @@ static void add_files(struct vxc_choices *choices, const char *word, bool folder
         add(choices, path, strlen(path), word);
         free(path);
     }
-    (void)(stream != NULL ? closedir(stream) : 0); /* was only read */
+    (void)(stream != NULL ? closedir(stream) : 0); /* opened for reading */
     free(folder);
 }
 
-/* Lines as `vxc completion words` prints them: "WORD<TAB>HELP", "<TAB>files". */
+/* Parses the output of `vxc completion words`: "WORD<TAB>HELP" or "<TAB>files". */
 static void add_lines(struct vxc_choices *choices, struct vxc_slice lines, const char *word)
 {
     const char *at = (const char *)lines.data, *end = at + lines.size;
@@ -133,7 +133,7 @@ static bool is_option(const char *word)
     return word[0] == '-' && word[1] != '\0' && !isdigit((unsigned char)word[1]);
 }
 
-/* The rest of "MAP KEY VALUE" behind so many arguments. */
+/* Skips the first `count` words of a synopsis such as "MAP KEY VALUE". */
 static const char *behind(const char *arguments, size_t count)
 {
     for (; count > 0; count--) {
@@ -167,7 +167,8 @@ const char *vxc_hint_find(const struct vxc_words *words)
             command = vxc_command_find(family, word);
         } else {
             family = vxc_family_find(word);
-            command = family == NULL ? NULL : vxc_command_find(family, ""); /* one by itself */
+            /* a family without subcommands */
+            command = family == NULL ? NULL : vxc_command_find(family, "");
         }
         if (family == NULL) {
             return "";

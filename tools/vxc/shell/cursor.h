@@ -1,4 +1,4 @@
-/* Where in a command the cursor stands, and what may follow there. */
+/* Completions and argument hints for the cursor position in vxc shell. */
 #ifndef VXC_TOOLS_VXC_SHELL_CURSOR_H
 #define VXC_TOOLS_VXC_SHELL_CURSOR_H
 
@@ -10,14 +10,14 @@ struct vxc_choices {
     size_t count;
 };
 
-/* All that may stand in place of the last word (behind them, when `words` say that it ends), and
- * begins as that does: what `vxc completion` says, of which the worker is asked, and files.
- * `before` are words that each command gets. */
+/* Finds the completions of the last word, or of a new word if the last is finished. The worker runs
+ * `vxc completion`; file names are added here. `base_args` are the words that precede every
+ * command. */
 void vxc_choices_find(const struct vxc_words *words, struct vxc_worker *worker,
                       const struct vxc_words *before, struct vxc_choices *choices);
 void vxc_choices_free(struct vxc_choices *choices);
 
-/* What is still to be typed behind these words: "KEY VALUE"; "" = nothing that is known. */
+/* Returns the arguments that remain to be typed, such as "KEY VALUE"; "" if unknown. */
 const char *vxc_hint_find(const struct vxc_words *words);
 
 #endif

@@ -14,11 +14,11 @@
 
 enum { PATH_SIZE = 4096, FILE_SIZE_MAX = 8 * 1024 * 1024 };
 
-/* ---- what is kept off the disk ---- */
+/* ---- secrets ---- */
 
 bool vxc_history_is_secret(const char *line)
 {
-    /* "lock release" is followed by a handle, which is as good as the session. */
+    /* "lock release" is followed by a handle, which contains the session's secret. */
     static const char *const words[] = {"passw",   "secret", "credential", "token",       "api-key",
                                         "api_key", "apikey", "private",    "lock release"};
 
@@ -35,7 +35,7 @@ bool vxc_history_is_secret(const char *line)
 
 /* ---- the file ---- */
 
-/* Makes the folders on the way, as the XDG base directory specification wants them. */
+/* Creates the parent directories with mode 0700, as the XDG specification requires. */
 static int make_folders(char *path)
 {
     for (char *slash = strchr(path + 1, '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
@@ -50,7 +50,7 @@ static int make_folders(char *path)
     return 0;
 }
 
-/* False: there is no home. */
+/* Returns false if there is no home directory or the path is too long. */
 static bool find_path(char path[PATH_SIZE])
 {
     const char *state = getenv("XDG_STATE_HOME"), *home = getenv("HOME");
@@ -80,7 +80,7 @@ static int read_all(int fd, struct vxc_buffer *text)
     return vxc_buffer_put_u8(text, 0);
 }
 
-/* The last VXC_HISTORY_LINES of the text. */
+/* Returns the start of the last VXC_HISTORY_LINES_MAX lines. */
 static char *last_lines(char *text)
 {
     char *at = text + strlen(text);
@@ -93,13 +93,13 @@ static char *last_lines(char *text)
     return at > text ? at + 1 : text;
 }
 
-/* Under the file's lock: another shell may append meanwhile. */
+/* Rewrites the file once most of it is old lines. The caller holds the file lock. */
 static void forget_old(int fd, const char *all, const char *kept)
 {
     const size_t size = strlen(kept);
 
     if ((size_t)(kept - all) > size && ftruncate(fd, 0) == 0) {
-        (void)!write(fd, kept, size); /* at worst, what was typed long ago is lost */
+        (void)!write(fd, kept, size); /* a failure loses only history */
     }
 }
 
@@ -119,7 +119,7 @@ int vxc_history_open(void (*each)(void *data, const char *line), void *data, int
         *failed = *failed != 0 ? *failed : errno;
         return -1;
     }
-    (void)fchmod(fd, 0600); /* it may have been made by hand */
+    (void)fchmod(fd, 0600); /* the user may have created it */
     (void)flock(fd, LOCK_EX);
     if (read_all(fd, &text) == VXC_OK) {
         char *kept = last_lines((char *)text.data);
@@ -140,10 +140,10 @@ void vxc_history_add(int fd, const char *line)
     if (fd < 0 || vxc_history_is_secret(line)) {
         return;
     }
-    /* One write: lines of several shells do not mix. */
+    /* A single write, so that lines of concurrent shells do not interleave. */
     if (vxc_buffer_append(&text, line, strlen(line)) == VXC_OK &&
         vxc_buffer_put_u8(&text, '\n') == VXC_OK) {
-        (void)!write(fd, text.data, text.size); /* a full disk costs a line of history */
+        (void)!write(fd, text.data, text.size); /* a failure loses only this line */
     }
     vxc_buffer_free(&text);
 }

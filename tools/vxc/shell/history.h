@@ -1,19 +1,20 @@
-/* The lines of `vxc shell` from one time to the next: $XDG_STATE_HOME/vxc/history, which only its
- * owner can read. Each line is appended when it was entered, so that several shells share the file
- * and a crash loses nothing. */
+/* The persistent history of `vxc shell`: $XDG_STATE_HOME/vxc/history, readable only by its owner.
+ * Each line is appended as it is entered, so that several shells can share the file and a crash
+ * loses nothing.
+ */
 #ifndef VXC_TOOLS_VXC_SHELL_HISTORY_H
 #define VXC_TOOLS_VXC_SHELL_HISTORY_H
 
 #include <stdbool.h>
 
-#define VXC_HISTORY_LINES 2000u /* older ones are forgotten */
+#define VXC_HISTORY_LINES 2000u /* older lines are dropped */
 
-/* Opens the file and passes on its lines, the oldest first. Returns its descriptor, -1 = there is
- * no such file and none can be made: an errno is in *failed (0 = there is no home). */
+/* Opens or creates the file, and calls `each` for its lines, oldest first. Returns its descriptor,
+ * or -1 with an errno in *error (0 = no home directory). */
 int vxc_history_open(void (*each)(void *data, const char *line), void *data, int *failed);
 /* Adds a line unless it may hold a secret. */
 void vxc_history_add(int fd, const char *line);
-/* Is this line kept off the disk? It begins with a space, or names something secret. */
+/* Whether the line must not be saved, because it begins with a space or mentions a secret. */
 bool vxc_history_is_secret(const char *line);
 
 #endif

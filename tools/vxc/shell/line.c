@@ -24,11 +24,11 @@ struct vxc_line {
     struct vxc_worker *worker;
     const struct vxc_words *before;
     const char *prompt;
-    struct termios terminal; /* as it is for commands */
+    struct termios terminal; /* the original settings, restored before each prompt */
     int file;
     bool hints;
-    bool hinted;  /* one stands behind the cursor */
-    bool dropped; /* a signal came */
+    bool hinted;  /* a hint is displayed after the cursor */
+    bool dropped; /* by a signal */
     struct vxc_buffer text;
 };
 
@@ -41,7 +41,7 @@ static struct vxc_line *line_of(EditLine *edit)
 
 static void show(const char *text, size_t size)
 {
-    (void)!write(STDOUT_FILENO, text, size); /* the next read sees that the terminal is gone */
+    (void)!write(STDOUT_FILENO, text, size); /* the next read detects a closed terminal */
 }
 
 static void show_text(const char *text)
@@ -49,9 +49,9 @@ static void show_text(const char *text)
     show(text, strlen(text));
 }
 
-/* ---- where the cursor is ---- */
+/* ---- parsing ---- */
 
-/* The words up to the cursor; false = there is something that sh would do and we do not. */
+/* Splits the line up to the cursor. Returns false for unsupported syntax or if out of memory. */
 static bool look(EditLine *edit, struct vxc_words *words)
 {
     const LineInfo *info = el_line(edit);
@@ -78,8 +78,8 @@ static size_t columns_used(const struct vxc_line *line, const LineInfo *info)
     return vxc_text_width(vxc_slice_of_string(line->prompt)) + vxc_text_width(typed);
 }
 
-/* Behind the cursor, in grey, stands what is still to be typed. The editor does not know of it: it
- * is gone before the next key is dealt with. */
+/* Shows the remaining arguments in gray after the cursor. libedit is unaware of the hint, so it is
+ * erased before the next key is handled. */
 static void draw_hint(struct vxc_line *line)
 {
     const LineInfo *info = el_line(line->edit);
@@ -112,8 +112,8 @@ static void wipe_hint(struct vxc_line *line)
 
 /* ---- keys ---- */
 
-/* Waits for a key or a signal: false = a signal. One that comes between two keys is not missed, for
- * they are let in only here. */
+/* Waits for a key (true) or a signal (false). Signals are blocked between the check and ppoll(), so
+ * none is missed. */
 static bool await_key(void)
 {
     static const int heard[] = {SIGINT, SIGTERM, SIGHUP, SIGWINCH};
@@ -130,7 +130,7 @@ static bool await_key(void)
     return ready > 0;
 }
 
-/* A byte: 1, 0 = the end, -1 = a signal, or the terminal is gone. */
+/* Returns 1 for a byte, 0 at end of input, or -1 on a signal or an error. */
 static int read_byte(struct vxc_line *line, char *byte)
 {
     while (!await_key()) {
@@ -138,7 +138,7 @@ static int read_byte(struct vxc_line *line, char *byte)
         if (number != 0) {
             line->dropped = true;
             show_text(number == SIGINT ? "^C" : "");
-            (void)(number != SIGINT ? raise(number) : 0); /* for who asks next */
+            (void)(number != SIGINT ? raise(number) : 0); /* re-raised for the shell's main loop */
             return -1;
         }
         el_resize(line->edit); /* SIGWINCH */
@@ -161,7 +161,7 @@ static int on_key(EditLine *edit, wchar_t *key)
         }
         const size_t size = mbrtowc(key, &byte, 1, &state);
         if (size == (size_t)-1) {
-            state = (mbstate_t){0}; /* no UTF-8: it is not typed */
+            state = (mbstate_t){0}; /* ignore invalid UTF-8 */
         } else if (size != (size_t)-2) {
             break;
         }
@@ -184,12 +184,12 @@ static size_t common_size(const struct vxc_choices *choices)
         size = same;
     }
     while (size > 0 && ((uint8_t)choices->list[0][size] & 0xc0) == 0x80) {
-        size--; /* not within a character */
+        size--; /* do not split a UTF-8 character */
     }
     return size;
 }
 
-/* In columns, below the line. */
+/* Prints the choices in columns below the line. */
 static void list_choices(const struct vxc_choices *choices)
 {
     enum { LINES_MAX = 20 };
@@ -219,7 +219,7 @@ static void list_choices(const struct vxc_choices *choices)
     }
 }
 
-/* Puts the text in place of the word that has been begun. */
+/* Replaces the word that starts at `word_at`. If `is_complete`, a space follows. */
 static bool replace_word(EditLine *edit, size_t word_at, const char *text, size_t size, bool whole)
 {
     const LineInfo *info = el_line(edit);
@@ -259,7 +259,7 @@ static unsigned char on_tab(EditLine *edit, int key)
     vxc_choices_find(&words, line->worker, line->before, &choices);
     if (choices.count > 0) {
         const size_t size = common_size(&choices);
-        /* A folder goes on with what is in it. */
+        /* No space after a directory, so that the path can continue. */
         const bool ends = choices.count == 1 && choices.list[0][size - (size > 0)] != '/';
         if (choices.count > 1 &&
             size == (words.last_ends ? 0 : strlen(words.list[words.count - 1]))) {
@@ -290,7 +290,7 @@ void vxc_line_remember(struct vxc_line *line, const char *text)
     vxc_history_add(line->file, text);
 }
 
-/* ---- the interface ---- */
+/* ---- public interface ---- */
 
 static char *on_prompt(EditLine *edit)
 {
@@ -302,7 +302,7 @@ static char *on_prompt(EditLine *edit)
 
 static void on_resize(int number)
 {
-    (void)number; /* it interrupts await_key() */
+    (void)number; /* only interrupts await_key() */
 }
 
 static void open_history(struct vxc_line *line)
@@ -331,7 +331,8 @@ struct vxc_line *vxc_line_new(const struct vxc_cli *cli, struct vxc_worker *work
     *line =
         (struct vxc_line){.cli = cli, .worker = worker, .before = before, .prompt = "", .file = -1};
     line->hints = cli->out.color && term != NULL && strcmp(term, "dumb") != 0;
-    /* Not stdout, which shows what others wrote: the editor moves the cursor. */
+    /* Separate streams for the editor, which moves the cursor; stdout is for the output of
+     * commands. */
     line->in = fdopen(fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 3), "r");
     line->out = fdopen(fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 3), "w");
     line->history = history_init();
@@ -349,11 +350,11 @@ struct vxc_line *vxc_line_new(const struct vxc_cli *cli, struct vxc_worker *work
     (void)el_set(line->edit, EL_PROMPT, on_prompt);
     (void)el_set(line->edit, EL_EDITOR, "emacs");
     (void)el_set(line->edit, EL_HIST, history, line->history);
-    /* el_set() would copy both texts and lose them. */
+    /* el_set() would leak its copies of both strings. */
     (void)el_wset(line->edit, EL_ADDFN, L"vxc-complete", L"complete the current word", on_tab);
     (void)el_set(line->edit, EL_BIND, "^I", "vxc-complete", NULL);
     (void)el_set(line->edit, EL_BIND, "^R", "em-inc-search-prev", NULL);
-    (void)el_source(line->edit, NULL); /* ~/.editrc has the last word */
+    (void)el_source(line->edit, NULL); /* ~/.editrc overrides the bindings above */
     (void)el_set(line->edit, EL_GETCFN, on_key);
     return line;
 }
@@ -363,12 +364,12 @@ enum vxc_line_end vxc_line_read(struct vxc_line *line, const char *prompt, const
     const char *typed;
     int count = 0;
 
-    /* What a command has done to the terminal, or the one that was killed, ends here. */
+    /* Undo any terminal changes of the last command, which may have been killed. */
     (void)tcsetattr(STDIN_FILENO, TCSADRAIN, &line->terminal);
     line->prompt = prompt;
     line->dropped = false;
-    (void)signal(SIGTSTP, SIG_IGN); /* nothing runs that Ctrl-Z could stop */
-    /* Before the prompt is seen: a key that comes at once is for the editor too. */
+    (void)signal(SIGTSTP, SIG_IGN); /* no command is running for Ctrl-Z to stop */
+    /* Enter raw mode before showing the prompt, so that the editor also gets an immediate key. */
     (void)el_set(line->edit, EL_PREP_TERM, 1);
     typed = el_gets(line->edit, &count);
     (void)signal(SIGTSTP, SIG_DFL);
@@ -392,12 +393,12 @@ enum vxc_line_end vxc_line_read(struct vxc_line *line, const char *prompt, const
 void vxc_line_free(struct vxc_line *line)
 {
     if (line->edit != NULL) {
-        el_end(line->edit); /* gives the terminal back */
+        el_end(line->edit); /* restores the terminal */
     }
     if (line->history != NULL) {
         history_end(line->history);
     }
-    (void)(line->in != NULL ? fclose(line->in) : 0); /* was only read */
+    (void)(line->in != NULL ? fclose(line->in) : 0); /* only read */
     (void)(line->out != NULL ? fclose(line->out) : 0);
     (void)(line->file >= 0 ? close(line->file) : 0);
     vxc_buffer_free(&line->text);

@@ -1,4 +1,6 @@
-/* The line that is typed at the prompt of `vxc shell`: editing by libedit, Tab, hints, history. */
+/* The interactive prompt of `vxc shell`: line editing with libedit, tab completion, hints and
+ * history.
+ */
 #ifndef VXC_TOOLS_VXC_SHELL_LINE_H
 #define VXC_TOOLS_VXC_SHELL_LINE_H
 
@@ -10,16 +12,16 @@ struct vxc_line;
 
 enum vxc_line_end {
     VXC_LINE_TYPED,
-    VXC_LINE_DROPPED, /* Ctrl-C, or a signal that vxc_worker_signal() tells */
+    VXC_LINE_DROPPED, /* Ctrl-C, or a signal that vxc_worker_take_signal() returns */
     VXC_LINE_OVER,    /* Ctrl-D, or the terminal is gone */
 };
 
-/* NULL = this terminal cannot be used for it. Both are borrowed. */
+/* Returns NULL if the terminal does not support editing. The arguments are borrowed. */
 struct vxc_line *vxc_line_new(const struct vxc_cli *cli, struct vxc_worker *worker,
                               const struct vxc_words *before);
-/* *text is without its newline, and lives until the next call. */
+/* *text has no newline, and is valid until the next call. */
 enum vxc_line_end vxc_line_read(struct vxc_line *line, const char *prompt, const char **text);
-/* What was entered is offered again, now and another time. */
+/* Adds a command to the history, in memory and in the file. */
 void vxc_line_remember(struct vxc_line *line, const char *text);
 void vxc_line_free(struct vxc_line *line);
 

@@ -1,4 +1,4 @@
-/* shell: the commands of vxc one after the other, typed or from a script. */
+/* vxc shell: runs vxc commands in sequence, interactively or from a script. */
 #include "base/error.h"
 
 #include "tools/vxc/shell/line.h"
@@ -12,15 +12,15 @@
 struct shell {
     struct vxc_cli *cli;
     struct vxc_worker worker;
-    struct vxc_words before; /* "vxc" and the options that each command gets */
-    struct vxc_line *line;   /* NULL = a script */
+    struct vxc_words before; /* "vxc" and the options that precede every command */
+    struct vxc_line *line;   /* NULL when running a script */
     FILE *script;
     const char *script_name;
     unsigned long line_number;
     struct vxc_buffer read; /* the current line of the script */
     int status;             /* of the last command */
-    bool ends;              /* exit was typed, or the script cannot be read any further */
-    bool goes_on;           /* behind a command of the script that fails */
+    bool ends;              /* after exit, or if the script is unreadable */
+    bool goes_on;           /* --keep-going */
 };
 
 /* ---- commands ---- */
@@ -56,7 +56,7 @@ static void explain_shell(void)
 
 static int run_words(struct shell *sh, struct vxc_words *words)
 {
-    if (is_word(words, "vxc")) { /* copied from somewhere */
+    if (is_word(words, "vxc")) { /* allow pasted command lines */
         free(words->list[0]);
         memmove(&words->list[0], &words->list[1], words->count * sizeof words->list[0]);
         words->count--;
@@ -94,7 +94,7 @@ static const char *prompt_of(const struct shell *sh, bool goes_on, char text[96]
         return "> ";
     }
     if (place != NULL) {
-        (void)vxc_text_escape(&shown, vxc_slice_of_string(place)); /* without memory: no name */
+        (void)vxc_text_escape(&shown, vxc_slice_of_string(place)); /* omitted if out of memory */
     }
     if (sh->status != 0) {
         (void)snprintf(status, sizeof status, " [%d]", sh->status);
@@ -115,7 +115,7 @@ static enum vxc_line_end reject_script(struct shell *sh, const char *why)
     return VXC_LINE_OVER;
 }
 
-/* Reads the next line of a command of which `used` bytes were read before. */
+/* Reads the next script line. `used` is the size of the command's previous lines. */
 static enum vxc_line_end read_script(struct shell *sh, size_t used, const char **text)
 {
     int c;
@@ -159,7 +159,7 @@ static enum vxc_line_end read_script(struct shell *sh, size_t used, const char *
     return VXC_LINE_TYPED;
 }
 
-/* Lines until all quotes are closed. *whole is their text, to be freed. */
+/* Reads lines until the command is complete. The caller frees *command, their joined text. */
 static enum vxc_line_end read_command(struct shell *sh, struct vxc_buffer *whole,
                                       struct vxc_words *words, enum vxc_words_end *end)
 {
@@ -195,7 +195,7 @@ static enum vxc_line_end read_command(struct shell *sh, struct vxc_buffer *whole
     return VXC_LINE_TYPED;
 }
 
-/* One command, or nothing: false = there is nothing more to read. */
+/* Reads and runs one command. Returns false when the shell should exit. */
 static bool turn(struct shell *sh)
 {
     struct vxc_buffer whole = {0};
@@ -222,7 +222,7 @@ static bool turn(struct shell *sh)
     return rv != VXC_LINE_OVER && !sh->ends;
 }
 
-/* ---- from beginning to end ---- */
+/* ---- main loop ---- */
 
 static int run_typed(struct shell *sh)
 {
@@ -233,7 +233,7 @@ static int run_typed(struct shell *sh)
             return VXC_EXIT_SIGNAL + number;
         }
         if (sh->status == VXC_EXIT_SIGNAL + SIGINT && number == SIGINT) {
-            (void)fputc('\n', stderr); /* behind the ^C that the terminal shows */
+            (void)fputc('\n', stderr); /* after the echoed ^C */
         }
     }
     return sh->ends ? sh->status : VXC_EXIT_DONE;
@@ -264,7 +264,7 @@ static int run_script(struct shell *sh)
     return sh->ends ? sh->status : first;
 }
 
-/* What was given to the shell counts for each command, unless that says otherwise. */
+/* Copies the shell's own options into `base_args`. A command can override them. */
 static bool take_options(struct shell *sh)
 {
     const struct vxc_cli *cli = sh->cli;
@@ -322,7 +322,7 @@ static int run(struct vxc_cli *cli)
         vxc_line_free(sh.line);
     }
     if (sh.script != NULL && sh.script != stdin) {
-        (void)fclose(sh.script); /* was only read */
+        (void)fclose(sh.script); /* opened for reading */
     }
     vxc_words_free(&sh.before);
     vxc_buffer_free(&sh.read);

@@ -13,7 +13,7 @@ struct splitter {
     struct vxc_words *words;
     struct vxc_buffer word;
     bool in_word;
-    int rv; /* VXC_ENOMEM */
+    int rv; /* VXC_OK or VXC_ENOMEM */
 };
 
 static void put(struct splitter *s, char c)
@@ -54,7 +54,7 @@ static void end_word(struct splitter *s)
     vxc_buffer_clear(&s->word);
 }
 
-/* Is this what sh would put something else in place of? */
+/* Whether sh would perform a parameter or command substitution here. */
 static bool is_expansion(const char *at, bool quoted)
 {
     const char *next = quoted ? "_{(?*@#!$-" : "_{(?*@#!$-'\"";
@@ -78,7 +78,7 @@ static enum vxc_words_end refuse(struct splitter *s)
     return VXC_WORDS_REFUSED;
 }
 
-/* Behind a quote, up to the one that closes it. */
+/* Consumes a quoted string, from its opening quote to the closing one. */
 static enum vxc_words_end take_quoted(struct splitter *s, char quote)
 {
     for (s->at++; *s->at != quote; s->at++) {
@@ -100,7 +100,7 @@ static enum vxc_words_end take_quoted(struct splitter *s, char quote)
     return VXC_WORDS_WHOLE;
 }
 
-/* One character, or what is quoted; `at` is left at its end. */
+/* Consumes one character, quoted string or comment, and leaves `at` on its last byte. */
 static enum vxc_words_end take(struct splitter *s)
 {
     const char c = *s->at;

@@ -15,7 +15,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* Words follow, each with its zero. */
+/* The header of a command for the worker. The NUL-terminated words follow. */
 struct order {
     uint32_t size; /* bytes of the words */
     uint32_t count;
@@ -24,10 +24,10 @@ struct order {
 
 struct answer {
     int status;
-    bool spent; /* the process ends: another one runs what comes next */
+    bool spent; /* the worker exits; a new one runs the next command */
 };
 
-/* ---- whole messages; false: the other one is gone ---- */
+/* ---- messages; false means that the other process is gone ---- */
 
 static bool send_all(int fd, const void *data, size_t size)
 {
@@ -61,8 +61,8 @@ static bool receive_all(int fd, void *data, size_t size)
 
 /* ---- the worker ---- */
 
-/* As sh does for commands in a script that it reads from standard input, but for one thing: a
- * command that wants to read there fails, and does not take the rest of the script. */
+/* Keeps a command from consuming the rest of the script on stdin. Reads fail, except that the
+ * program of `lock run` gets /dev/null. */
 static void close_input(bool runs_others)
 {
     const int fd = runs_others ? open("/dev/null", O_RDONLY | O_CLOEXEC)
@@ -128,7 +128,7 @@ static int run_order(const struct vxc_worker *worker, struct vxc_keep *keep,
     return status;
 }
 
-/* Whether the shell was started so that Ctrl-C is not for it (nohup, a script's background). */
+/* Whether the shell was started with SIGINT ignored, for example in the background of a script. */
 static bool is_deaf;
 
 static void work(const struct vxc_worker *worker, int fd)
@@ -150,9 +150,9 @@ static void work(const struct vxc_worker *worker, int fd)
         }
         (void)signal(SIGINT, is_deaf ? SIG_IGN : SIG_DFL);
         answer.status = run_order(worker, &keep, &order, words);
-        (void)signal(SIGINT, SIG_IGN); /* at the prompt it is for the line that is typed */
+        (void)signal(SIGINT, SIG_IGN); /* at the prompt, Ctrl-C only discards the line */
         free(words);
-        clearerr(stdin); /* one Ctrl-D ends one value */
+        clearerr(stdin); /* a Ctrl-D must not affect the next command */
         answer.spent = keep.spent || ferror(stdout);
         if (!send_all(fd, &answer, sizeof answer)) {
             break;
@@ -185,7 +185,8 @@ bool vxc_worker_has_signal(void)
 void vxc_worker_begin(struct vxc_worker *worker, bool takes_input)
 {
     static const int heard[] = {SIGINT, SIGTERM, SIGHUP};
-    const struct sigaction action = {.sa_handler = on_signal}; /* interrupts whoever waits */
+    /* no SA_RESTART, so it interrupts waits */
+    const struct sigaction action = {.sa_handler = on_signal};
 
     *worker = (struct vxc_worker){.socket = -1,
                                   .capture = memfd_create("vxc-names", MFD_CLOEXEC),
@@ -209,15 +210,15 @@ static void become_worker(const struct vxc_worker *worker, int fd, pid_t shell)
     }
     (void)signal(SIGINT, SIG_IGN);
     (void)signal(SIGTSTP, SIG_DFL);
-    (void)prctl(PR_SET_PDEATHSIG, SIGTERM); /* a command does not outlive who asked for it */
+    (void)prctl(PR_SET_PDEATHSIG, SIGTERM); /* a command must not outlive the shell */
     if (getppid() == shell) {
         work(worker, fd);
     }
     (void)fflush(stdout);
-    _exit(VXC_EXIT_DONE); /* the shell's own handlers are not for us */
+    _exit(VXC_EXIT_DONE); /* skip the shell's exit handlers */
 }
 
-/* 0 or an errno. */
+/* Returns 0 or an errno. */
 static int start(struct vxc_worker *worker)
 {
     const pid_t shell = getpid();
@@ -243,7 +244,7 @@ static int start(struct vxc_worker *worker)
     return 0;
 }
 
-/* Waits for its end. Returns the status as sh has it. */
+/* Waits for the worker to exit, and returns its status in sh's convention. */
 static int bury(struct vxc_worker *worker)
 {
     int status = 0;
@@ -265,8 +266,8 @@ void vxc_worker_end(struct vxc_worker *worker)
     (void)close(worker->capture);
 }
 
-/* Until it has answered or is gone. Signals that end the shell are passed on to the command, so
- * that it ends as it would alone; the terminal has sent it Ctrl-C already. */
+/* Waits until the worker responds or exits. Forwards SIGTERM and SIGHUP, so that the command
+ * terminates as it would outside the shell; Ctrl-C reaches it from the terminal. */
 static int await(struct vxc_worker *worker)
 {
     struct answer answer;
@@ -275,7 +276,7 @@ static int await(struct vxc_worker *worker)
 
     for (;;) {
         struct pollfd news = {.fd = worker->socket, .events = POLLIN};
-        const int ready = poll(&news, 1, 100); /* what it has started may hold the socket open */
+        const int ready = poll(&news, 1, 100); /* its children may hold the socket open */
         const int number = shell_signal;
         if (number != passed_on && (number == SIGTERM || number == SIGHUP)) {
             (void)kill(worker->pid, number);
@@ -317,7 +318,7 @@ static bool order(const struct vxc_worker *worker, const char *const *words, siz
 
 static int run(struct vxc_worker *worker, const char *const *words, size_t count, bool captured)
 {
-    /* One that has ended meanwhile is replaced: it has not begun with this. */
+    /* If the worker exited before it received the command, start a new one. */
     for (int attempt = 0; attempt < 2; attempt++) {
         const int failed = worker->pid == 0 ? start(worker) : 0;
         if (failed != 0) {

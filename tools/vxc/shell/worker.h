@@ -1,7 +1,9 @@
-/* The process that runs the commands of `vxc shell`, one after the other, over kept connections.
+/* The worker process that runs the commands of `vxc shell` in sequence, over cached connections.
  *
- * A command ends by an exit status, by Ctrl-C, or by a crash. In a process of its own none of these
- * ends the shell, and whatever a command leaves behind in its process (connection/cache.h) goes with it. */
+ * Because it is a separate process, a command that exits, crashes or gets Ctrl-C cannot terminate
+ * the shell. Any state that a command leaves behind (connection/cache.h) disappears with the
+ * worker.
+ */
 #ifndef VXC_TOOLS_VXC_SHELL_WORKER_H
 #define VXC_TOOLS_VXC_SHELL_WORKER_H
 
@@ -11,23 +13,23 @@
 #include <sys/types.h>
 
 struct vxc_worker {
-    pid_t pid; /* 0 = none; one is made when there is something to do */
+    pid_t pid; /* 0 = not running; started on demand */
     int socket;
-    int capture;         /* a file in memory, which it shares */
-    bool takes_input;    /* false: standard input is the shell's script, and not for commands */
-    bool is_typed;       /* as in struct vxc_keep */
-    int inherited_count; /* as in struct vxc_keep */
+    int capture;         /* a shared memfd for captured output */
+    bool takes_input;    /* false if stdin is the script, which commands must not read */
+    bool is_typed;       /* passed on to struct vxc_keep */
+    int inherited_count; /* passed on to struct vxc_keep */
 };
 
 void vxc_worker_begin(struct vxc_worker *worker, bool takes_input);
 /* Runs a command and returns its exit status. */
 int vxc_worker_run(struct vxc_worker *worker, const char *const *words, size_t count);
-/* The same, without a word to anybody: what it prints is appended to `out`. */
+/* Runs a command silently, and appends its standard output to `out` if it succeeds. */
 int vxc_worker_ask(struct vxc_worker *worker, const char *const *words, size_t count,
                    struct vxc_buffer *out);
 void vxc_worker_end(struct vxc_worker *worker);
 
-/* The last signal that the shell itself got while it waited, 0 = none; asking forgets it. */
+/* Returns and clears the last signal that the shell itself received; 0 = none. */
 int vxc_worker_signal(void);
 bool vxc_worker_has_signal(void);
 

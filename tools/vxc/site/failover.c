@@ -1,4 +1,4 @@
-/* site failover: finds a node of the target site, and sends it the request exactly once. */
+/* vxc site failover: finds a node of the target site, and sends it the request exactly once. */
 #include "tools/vxc/site/site.h"
 
 #include "base/minmax.h"
@@ -12,7 +12,7 @@ enum { HOLD_ELECTION_TIMEOUTS = 8 }; /* the longest that a node holds the reques
 struct failover {
     struct vxc_cli *cli;
     const char *target;
-    uint64_t timeout_ms; /* of the request */
+    uint64_t timeout_ms; /* for the failover request */
     struct vxc_site_call call;
 };
 
@@ -62,7 +62,7 @@ static int refuse(const struct failover *f, const struct vxc_status_poll *census
     return VXC_EXIT_UNREACHED;
 }
 
-/* Replaces the client of the run with one that is connected to a node of the site. */
+/* Replaces the command's client with one that is connected to a node of the site. */
 static int connect_to_site(struct failover *f)
 {
     struct vxc_cli *cli = f->cli;
@@ -230,8 +230,8 @@ static int confirm(struct failover *f)
         print_report(f, stderr, true);
         rv = vxc_cli_confirm(f->cli);
     }
-    /* If the connection was closed during the prompt, a read reconnects, but the failover would
-     * have an unknown outcome. */
+    /* The connection may have closed during the prompt. A read reconnects safely, whereas the
+     * failover request would have an unknown outcome. */
     return rv != 0 ? rv : vxc_cli_call(f->cli, &probe, &reply);
 }
 

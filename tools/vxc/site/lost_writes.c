@@ -1,4 +1,4 @@
-/* site lost-writes: the commands in a node's directory that a failover did not keep. */
+/* vxc site lost-writes: prints the commands in a node's directory that a failover discarded. */
 #include "tools/vxc/site/site.h"
 
 #include "base/minmax.h"
@@ -9,11 +9,11 @@
 #include <inttypes.h>
 
 struct saved {
-    unsigned count; /* of the directories that were listed */
-    int status;     /* to exit with, once all are */
+    unsigned count; /* directories listed */
+    int status;     /* exit status, after all are listed */
 };
 
-/* The last entry that the new epoch kept; term 0 = unknown. */
+/* Finds the last entry that the new epoch kept; term 0 = unknown. */
 static int find_start(struct vxc_cli *cli, const char *data, uint64_t *index, uint64_t *term)
 {
     struct vxc_fence fence;
@@ -103,7 +103,7 @@ static void judge_saved(struct vxc_cli *cli, const char *path, uint64_t index,
     }
 }
 
-/* A member that stayed in the cluster has saved what it discarded. Returns 0 or an exit status. */
+/* Lists the discarded entries that a surviving member saved. Returns 0 or an exit status. */
 static int list_saved(struct vxc_cli *cli, const char *data, struct saved *saved)
 {
     struct vxc_lost_writes found = {0};

@@ -1,4 +1,4 @@
-/* site: the command table, and what its commands share. */
+/* vxc site: the command table and shared helpers. */
 #include "tools/vxc/site/site.h"
 
 #include "base/system/clock.h"
@@ -19,7 +19,7 @@ int vxc_site_check_name(const struct vxc_cli *cli, const char *name)
 
 void vxc_site_print_error(const struct vxc_status_poll_row *row)
 {
-    if (row->err.code == VXC_ECLOSED) { /* the client has named the endpoint */
+    if (row->err.code == VXC_ECLOSED) { /* the text already names the endpoint */
         (void)fprintf(stderr, "  %s\n", row->err.text);
     } else {
         (void)fprintf(stderr, "  %s: %s\n", row->address, row->err.text);
@@ -128,7 +128,7 @@ void vxc_site_call_close(struct vxc_cli *cli, struct vxc_site_call *call)
 {
     vxc_cli_hang_up(cli);
     if (call->signals >= 0) {
-        (void)close(call->signals); /* the signals stay blocked: the run ends here */
+        (void)close(call->signals); /* the signals stay blocked until exit */
     }
 }
 

@@ -1,16 +1,16 @@
-/* What the commands of the family `site` share. */
+/* Helpers shared by the `vxc site` commands. */
 #ifndef VXC_TOOLS_SITE_SITE_H
 #define VXC_TOOLS_SITE_SITE_H
 
 #include "tools/vxc/site/topology.h"
 
-/* The functions that return int return 0, or an exit status after a message. */
+/* An int result is 0, or an exit status after a message. */
 
 /* Validates a site name from the command line. */
 int vxc_site_check_name(const struct vxc_cli *cli, const char *name);
 
 /* Polls the endpoints and all members that they know, without needing a primary. Fails if no node
- * responds or if the nodes belong to different clusters. The caller always frees the census. */
+ * responds or if the nodes belong to different clusters. The caller always frees `status_poll`. */
 int vxc_site_survey(struct vxc_cli *cli, struct vxc_status_poll *census,
                     vxc_poll_once_done_cb is_done, const void *data);
 
@@ -25,10 +25,10 @@ struct vxc_site_call {
     struct vxc_error err; /* code 0 = success, VXC_ECANCELED = interrupted */
     bool found;
     int64_t number;
-    struct vxc_failover_record failover; /* its site is not set */
+    struct vxc_failover_record failover; /* `site` is not set */
 };
 
-/* Sends the request with the client of the run, and waits for the response or a signal. */
+/* Sends the request with the command's client, and waits for the response or a signal. */
 void vxc_site_call(struct vxc_cli *cli, const struct vxc_request *request,
                    struct vxc_site_call *call);
 /* Waits for the given time or a signal. */

@@ -1,4 +1,4 @@
-/* site status: the role and replication lag of each site, with or without a primary. */
+/* vxc site status: prints each site's role and replication lag, even without a primary. */
 #include "tools/vxc/site/site.h"
 
 #include "base/system/clock.h"
@@ -79,7 +79,7 @@ static void show_rows(struct vxc_cli *cli, const struct vxc_topology *t)
     vxc_out_end(&cli->out);
 }
 
-/* Raw output keeps stdout for the rows. */
+/* In raw mode, stdout is reserved for the rows. */
 static void show_line(struct vxc_cli *cli, const char *text)
 {
     if (cli->out.mode == VXC_OUT_TABLE) {

@@ -1,5 +1,6 @@
-/* site switchover: repeats the request until no step remains. The server keeps no state of its own
- * between the steps, so the request is safe to retry after any failure. */
+/* vxc site switchover: repeats the request until no step remains. The server keeps no state of its
+ * own between the steps, so the request is safe to retry after any failure.
+ */
 #include "tools/vxc/site/site.h"
 
 #include "base/system/clock.h"
@@ -9,7 +10,7 @@
 
 enum {
     RETRY_MS = 50,  /* between attempts: writes cross the WAN until the last step is done */
-    SITES_SAFE = 3, /* with voters in so many sites, the cluster can survive the loss of one */
+    SITES_SAFE = 3, /* voting sites needed to survive the loss of one */
 };
 
 struct switchover {
@@ -17,13 +18,14 @@ struct switchover {
     const char *target;
     struct vxc_topology before;
     struct vxc_site_call call;
-    uint64_t steps;        /* known to have been taken by this run */
-    bool may_have_changed; /* also by a request whose outcome is unknown */
+    uint64_t steps;        /* steps that this run is known to have completed */
+    bool may_have_changed; /* includes requests with an unknown outcome */
 };
 
 /* ---- before the first step ---- */
 
-/* False if the site has enough members to replace all voters. */
+/* Formats the warning about fewer voters. Returns false if the site has enough members to replace
+ * all voters. */
 static bool describe_fewer_voters(const struct switchover *s, const struct vxc_site *site,
                                   char *text, size_t size)
 {
@@ -100,8 +102,8 @@ static int prepare(struct switchover *s)
 
 /* ---- the steps ---- */
 
-/* The client resends the request after a lost connection, and the first one may have taken effect.
- */
+/* The client resends the request after a lost connection, and the first attempt may have
+ * succeeded. */
 static void on_notice(void *data, const struct vxc_notice *notice)
 {
     struct switchover *s = data;
@@ -121,15 +123,15 @@ static bool is_transient(const struct switchover *s, int code)
     case VXC_ETIMEOUT:
     case VXC_EUNKNOWN:
         return true;
-    case VXC_ELIMIT: /* a new primary does not know the members' lag at once */
+    case VXC_ELIMIT: /* a new primary does not yet know the members' lag */
         return s->may_have_changed;
     default:
         return false;
     }
 }
 
-/* Only after the first step: a member without sites is refused, and would be counted in the wrong
- * one. */
+/* Called only after the first step, which the server refuses if a member predates sites. Such a
+ * member would be counted in the wrong site. */
 static void warn_of_fewer_voters(const struct switchover *s)
 {
     const struct vxc_site *site = vxc_topology_find(&s->before, s->target);

@@ -15,13 +15,13 @@ const struct vxc_site *vxc_topology_find(const struct vxc_topology *topology, co
 /* Whether any member is in a site other than the default one. */
 bool vxc_topology_has_sites(const struct vxc_topology *topology);
 
-/* "a, b" */
+/* Formats the site names as "a, b". */
 void vxc_topology_names(const struct vxc_topology *topology, char text[VXC_SITE_LIST_SIZE]);
 
 /* "active" (all voters), "voting" (some) or "standby" (none). */
 const char *vxc_site_role(const struct vxc_topology *topology, const struct vxc_site *site);
 
-/* The site of a census row, also if only other nodes report it; "" = unknown. */
+/* The site of a polled node, even if only other nodes report it; "" = unknown. */
 const char *vxc_topology_site_of(const struct vxc_topology *topology,
                                  const struct vxc_status_poll_row *row);
 

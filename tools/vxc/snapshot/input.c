@@ -1,4 +1,4 @@
-/* The argument that names a snapshot to read: a file, a FIFO, or "-" for standard input. */
+/* Resolves a snapshot input argument: a file, a FIFO, or "-" for standard input. */
 #include "tools/vxc/snapshot/snapshot.h"
 
 #include <poll.h>

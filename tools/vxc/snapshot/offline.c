@@ -1,9 +1,10 @@
-/* snapshot save --data: of a node that is stopped, for good perhaps: its cluster has no majority
- * any more, or its machine is gone and the disk is left.
+/* vxc snapshot save --data: saves a stopped node's state, for example after the loss of its quorum
+ * or its machine.
  *
- * The data directory is only read: it may be a read-only copy. If the log has more entries than the
- * state, they are applied to a temporary copy. The lock of the directory is shared while its files
- * are read, so that no node can start there. */
+ * The data directory is only read, so it may be a read-only copy. Log entries beyond the state are
+ * applied to a temporary copy. A shared lock on the directory keeps nodes from starting there
+ * meanwhile.
+ */
 #include "tools/vxc/snapshot/offline.h"
 
 #include "base/crc.h"
@@ -31,12 +32,12 @@
 #include <unistd.h>
 
 enum {
-    COPY_SIZE = 1024 * 1024, /* bytes at a time */
-    LOCK_TRIES = 50,       /* a killed process holds its lock until its memory is given back … */
-    LOCK_PAUSE_US = 20000, /* … which takes a moment */
-    NODE_FILE_FORMAT = 2,  /* of DATA/node, the newest that is known */
+    COPY_SIZE = 1024 * 1024, /* bytes per read */
+    LOCK_TRIES = 50,         /* a killed process holds its lock until its memory is freed */
+    LOCK_PAUSE_US = 20000,   /* between attempts to lock */
+    NODE_FILE_FORMAT = 2,    /* newest known format of DATA/node */
     NODE_FILE_SIZE_MIN = 24,
-    NODE_FILE_SIZE = 40, /* from format 2 on */
+    NODE_FILE_SIZE = 40, /* since format 2 */
 };
 
 static int failed(struct vxc_offline_save *w, const char *doing, const char *name)
@@ -50,7 +51,7 @@ static bool has(const struct vxc_offline_save *w, const char *name)
     return faccessat(w->folder, name, F_OK, 0) == 0;
 }
 
-/* ---- whose it is ---- */
+/* ---- lock and identity ---- */
 
 static int say_locked(struct vxc_offline_save *w)
 {
@@ -75,7 +76,7 @@ static int take_lock(struct vxc_offline_save *w)
     return w->lock >= 0 || errno == ENOENT ? 0 : failed(w, "open", "lock");
 }
 
-/* Returns `rv`, the result of reading the directory, unless a node may have changed it. */
+/* Returns the read result `rv`, or VXC_ELOCKED if a node may have changed the directory. */
 static int release_lock(struct vxc_offline_save *w, int rv)
 {
     if (w->lock >= 0) {
@@ -90,10 +91,10 @@ static int release_lock(struct vxc_offline_save *w, int rv)
     return rv;
 }
 
-/* A copy of the directory may lack the file. */
+/* A copy of the directory may lack the `node` file. */
 int vxc_offline_save_read_identity(struct vxc_offline_save *w)
 {
-    uint8_t raw[256]; /* room for what a newer version may write */
+    uint8_t raw[256]; /* newer formats may be longer */
     int fd = openat(w->folder, "node", O_RDONLY | O_CLOEXEC);
     ssize_t size;
 
@@ -101,10 +102,10 @@ int vxc_offline_save_read_identity(struct vxc_offline_save *w)
         return errno == ENOENT ? 0 : failed(w, "open", "node");
     }
     size = read(fd, raw, sizeof raw);
-    (void)close(fd); /* only read from */
+    (void)close(fd); /* opened read-only */
     if (size < NODE_FILE_SIZE_MIN || memcmp(raw, "vxc node", 8) != 0 ||
         vxc_load_u32(raw + size - 4) != vxc_crc32(0, raw, (size_t)size - 4)) {
-        return 0; /* damaged: nobody depends on it here */
+        return 0; /* corrupt, but the identity is optional here */
     }
     if (vxc_load_u32(raw + 8) > NODE_FILE_FORMAT) {
         return vxc_error_set(&w->err, VXC_EVERSION,
@@ -203,8 +204,8 @@ static int copy_state(struct vxc_offline_save *w, int from)
 }
 
 /* Opens the state without a copy, unless entries must be applied to it. The directory then stays
- * locked until the snapshot is written, which must not depend on the reader of a stream. A symbolic
- * link keeps LMDB's lock file out of the directory. */
+ * locked until the snapshot is written, so streams are excluded: their reader could stall. A
+ * symbolic link keeps LMDB's lock file out of the directory. */
 static bool open_in_place(struct vxc_offline_save *w, int fd)
 {
     const struct vxc_store_options options = {.read_only = true};
@@ -245,7 +246,7 @@ int vxc_offline_save_open_log(struct vxc_offline_save *w, bool may_omit_trailing
     return rv;
 }
 
-/* A log that begins with the first entry of all makes good for a state that is damaged. */
+/* Returns VXC_ENOTFOUND if a corrupt state can be rebuilt, because the log starts at index 1. */
 static int do_without_state(struct vxc_offline_save *w, int rv)
 {
     if (rv != VXC_ECORRUPT || w->log == NULL || vxc_log_last_index(w->log) == 0 ||
@@ -320,7 +321,7 @@ static int read_directory(struct vxc_offline_save *w)
     return w->is_in_place ? rv : release_lock(w, rv);
 }
 
-/* ---- the file ---- */
+/* ---- writing the snapshot ---- */
 
 static bool is_wanted(void *data)
 {
@@ -368,7 +369,7 @@ bool vxc_offline_save_warn_fenced(const struct vxc_offline_save *w)
     return true;
 }
 
-/* What others would have to say about it, if there are any. */
+/* Reports writes that the snapshot may lack, or that may be uncommitted. */
 static void say_what_it_has(const struct vxc_offline_save *w)
 {
     struct vxc_configuration members;
@@ -399,7 +400,7 @@ static void say_what_it_has(const struct vxc_offline_save *w)
     }
 }
 
-/* ---- all of it ---- */
+/* ---- the command ---- */
 
 static void close_all(struct vxc_offline_save *w)
 {
@@ -408,10 +409,10 @@ static void close_all(struct vxc_offline_save *w)
     vxc_log_close(w->log);
     vxc_scratch_close(&w->scratch);
     if (w->lock >= 0) {
-        (void)close(w->lock); /* gives it back */
+        (void)close(w->lock); /* releases the lock */
     }
     if (w->folder >= 0) {
-        (void)close(w->folder); /* only read from */
+        (void)close(w->folder); /* opened read-only */
     }
 }
 

@@ -11,23 +11,23 @@
 struct vxc_offline_save {
     /* Set by the command. */
     struct vxc_cli *cli;
-    const char *output; /* the argument that names it */
+    const char *output; /* the output file argument */
     enum vxc_snapshot_codec compression;
     /* Sets `store` and `report`. Returns 0, or a code with `err`. */
     int (*build)(struct vxc_offline_save *save);
     /* Prints the result, after the snapshot has been written. */
     void (*show)(const struct vxc_offline_save *save);
-    void *context; /* for those two */
+    void *context; /* for `build` and `show` */
 
     const char *data;
-    int folder;                          /* of the data directory */
-    int lock;                            /* -1 = it is not locked */
+    int folder;                          /* the data directory */
+    int lock;                            /* -1 if not locked */
     uint64_t node_id, incarnation, life; /* 0 = unknown */
     struct vxc_progress_bar bar;
     struct vxc_scratch scratch;
     struct vxc_store *store;
-    bool is_in_place;    /* the store is the directory's own file */
-    struct vxc_log *log; /* NULL = there is none */
+    bool is_in_place;    /* the store is the data directory's own file, not a copy */
+    struct vxc_log *log; /* NULL if there is no log */
     struct vxc_fsm_catch_up_report report;
     struct vxc_snapshot_metadata info;
     struct vxc_snapshot_pipe pipe;
@@ -37,10 +37,10 @@ struct vxc_offline_save {
 /* Opens the directory of --data, builds the state and writes it. Returns the exit status. */
 int vxc_offline_save_run(struct vxc_offline_save *save);
 
-/* For `build`. These return 0, or a code with `err`. */
+/* Helpers for `build`; they return 0, or a code with `err`. */
 int vxc_offline_save_read_identity(struct vxc_offline_save *save);
 int vxc_offline_save_open_log(struct vxc_offline_save *save, bool may_omit_trailing);
-/* Writes the next bytes of the state to `scratch`. `trickle` starts as zeros. */
+/* Writes the next bytes of the state to `scratch`. `trickle` must start zeroed. */
 int vxc_offline_save_put(struct vxc_offline_save *save, struct vxc_disk_trickle *trickle,
                          uint64_t offset, struct vxc_slice bytes);
 

@@ -16,7 +16,7 @@
 #include <unistd.h>
 
 enum {
-    SIGNAL_MS = 50, /* between looks for a signal, while a reader takes nothing */
+    SIGNAL_MS = 50, /* between checks for a signal while the pipe is full */
     DRAIN_MS = 5,   /* between checks whether a pipe is empty */
 };
 
@@ -39,7 +39,7 @@ static int open_stream(struct vxc_cli *cli, const char *path, struct vxc_snapsho
     if (destination.kind == VXC_DESTINATION_DESCRIPTOR) {
         p->name = is_dash ? "standard output" : path;
         p->fd = destination.fd;
-        /* A descriptor with FD_CLOEXEC was not inherited: it is one of this program's own. */
+        /* A descriptor with FD_CLOEXEC was opened by vxc itself, not inherited. */
         if (fcntl(p->fd, F_GETFD) != 0 || (fcntl(p->fd, F_GETFL) & O_ACCMODE) == O_RDONLY) {
             return vxc_cli_fail(cli, VXC_EXIT_REFUSED, "%s is not open for writing", p->name);
         }
@@ -68,16 +68,16 @@ int vxc_snapshot_pipe_open(struct vxc_cli *cli, const char *path, struct vxc_sna
     }
     p->is_fifo = S_ISFIFO(status.st_mode);
     if (S_ISREG(status.st_mode)) {
-        p->step = INT_MAX; /* a file never makes anybody wait for a reader */
+        p->step = INT_MAX; /* writes to a file never wait for a reader */
     }
-    (void)signal(SIGPIPE, SIG_IGN); /* writing says it too */
+    (void)signal(SIGPIPE, SIG_IGN); /* write() reports EPIPE instead */
     return 0;
 }
 
 void vxc_snapshot_pipe_close(struct vxc_snapshot_pipe *p)
 {
     if (p->owns_fd) {
-        (void)close(p->fd); /* flushed, or of no use */
+        (void)close(p->fd); /* already flushed, or abandoned */
         p->owns_fd = false;
     }
 }
@@ -120,7 +120,7 @@ int vxc_snapshot_pipe_write(struct vxc_snapshot_pipe *p, const void *bytes, size
     return 0;
 }
 
-/* Bytes in the pipe's buffer have not arrived yet: the reader may exit without reading them. */
+/* Waits until the pipe is empty, because the reader may exit without reading the buffered bytes. */
 static int drain(struct vxc_snapshot_pipe *p, const struct vxc_snapshot_progress *progress,
                  struct vxc_error *err)
 {

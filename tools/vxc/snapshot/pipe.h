@@ -1,5 +1,6 @@
-/* A stream that takes a snapshot: an inherited descriptor, a FIFO or a device. Its reader may be
- * slow, as an upload is, or exit early, which is an error. */
+/* Writes a snapshot to a stream: an inherited descriptor, a FIFO or a device. The reader may be
+ * slow, like an upload; its early exit is an error.
+ */
 #ifndef VXC_TOOLS_VXC_SNAPSHOT_PIPE_H
 #define VXC_TOOLS_VXC_SNAPSHOT_PIPE_H
 
@@ -13,18 +14,19 @@ struct vxc_snapshot_pipe {
     bool owns_fd;
     bool is_fifo;
     uint64_t written;
-    size_t step; /* that surely does not block */
+    size_t step; /* largest write that cannot block */
 };
 
 /* Opens `path` if it is a stream; "-" is standard output. Opening a FIFO waits for its reader.
- * Returns 0, or an exit status after a message: a terminal is refused. Close it in any case. */
+ * Rejects a terminal. Returns 0, or an exit status after a message; close the pipe in either
+ * case. */
 int vxc_snapshot_pipe_open(struct vxc_cli *cli, const char *path, struct vxc_snapshot_pipe *pipe);
-/* Writes the next bytes. Calls on_wait regularly while the pipe is full; false gives VXC_ECANCELED.
- * VXC_ECLOSED: the reader has exited. VXC_ENOSPC, VXC_EIO. */
+/* Writes the next bytes. While the pipe is full, calls on_wait regularly, which returns false to
+ * cancel. Errors: VXC_ECANCELED, VXC_ECLOSED (the reader exited), VXC_ENOSPC, VXC_EIO. */
 int vxc_snapshot_pipe_write(struct vxc_snapshot_pipe *pipe, const void *bytes, size_t size,
                             bool (*on_wait)(void *data), void *data, struct vxc_error *err);
-/* Call when all is written. Flushes a file, and waits until the reader has emptied a pipe.
- * VXC_ECLOSED, VXC_ECANCELED, VXC_EIO, VXC_ENOSPC. */
+/* Finishes the stream: flushes a file, or waits until the reader has emptied a pipe. Fails like
+ * vxc_snapshot_pipe_write(). */
 int vxc_snapshot_pipe_end(struct vxc_snapshot_pipe *pipe,
                           const struct vxc_snapshot_progress *progress, struct vxc_error *err);
 void vxc_snapshot_pipe_close(struct vxc_snapshot_pipe *pipe);

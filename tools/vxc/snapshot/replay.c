@@ -1,9 +1,11 @@
-/* snapshot replay: a backup and the Raft log of a stopped or running member (fsm/offline/replay.h).
+/* vxc snapshot replay: applies a stopped or running member's Raft log to a backup
+ * (fsm/offline/replay.h).
  *
- * Entries carry cluster time, which never runs faster than real time but can pause. So the
- * offset of the wall clock from it only grows. The member's time record gives the latest offset,
- * which dates no entry too early. The backup gives a lower bound, because the entry that follows it
- * was written after it was saved. */
+ * Entries carry cluster time, which can pause but never runs faster than real time, so the wall
+ * clock's offset from it only grows. The member's time record gives the latest offset, an upper
+ * bound. The backup gives a lower bound, because the next entry was written after the backup was
+ * saved.
+ */
 #include "fsm/offline/replay.h"
 #include "base/system/clock.h"
 #include "node/data/clock_file.h"
@@ -23,11 +25,11 @@ struct job {
     struct vxc_snapshot_input backup;
     struct vxc_fsm_catch_up_options until;
     int64_t until_unix_ms; /* INT64_MAX = the limit is not a time */
-    int64_t saved_unix_ms; /* of the backup */
+    int64_t saved_unix_ms; /* when the backup was saved */
     struct vxc_replay replay;
     bool has_clock;
     int64_t offset_ms;     /* Unix time minus cluster time */
-    uint64_t primary_term; /* in which that offset is exact; 0 = none */
+    uint64_t primary_term; /* the term in which offset_ms is exact; 0 = none */
 };
 
 static bool wants_json(const struct vxc_cli *cli)
@@ -166,7 +168,7 @@ static int read_clock(struct vxc_offline_save *s, struct job *job)
     return 0;
 }
 
-/* The latest wall clock time at which an entry with this stamp was written. */
+/* Formats the latest wall clock time at which an entry with this stamp can have been written. */
 static const char *time_text(const struct job *job, uint64_t stamp_ms,
                              char text[VXC_TEXT_TIMESTAMP_SIZE])
 {

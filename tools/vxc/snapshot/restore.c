@@ -1,4 +1,4 @@
-/* snapshot restore: a data directory for a new cluster, of one node or of several. */
+/* vxc snapshot restore: creates the data directory for one member of a new cluster. */
 #include "base/system/clock.h"
 #include "cluster/cluster.h"
 #include "consensus/engine/configuration.h"
@@ -75,7 +75,7 @@ static void say_pin(const struct restore *r, const uint8_t id[VXC_SNAPSHOT_CLUST
     }
 }
 
-/* For a snapshot with users. Not subject to --quiet. */
+/* Called for a snapshot with users. Ignores --quiet. */
 static void warn_of_credentials(void)
 {
     vxc_cli_warn(
@@ -85,7 +85,7 @@ static void warn_of_credentials(void)
         "set NAME --revoke, vxc user remove NAME, vxc cert refuse FILE");
 }
 
-/* vxcd with the arguments that this command read the configuration with. */
+/* Appends a vxcd command line with the options from which the configuration was read. */
 static int put_configured_start(const struct vxc_cli *cli, struct vxc_buffer *line)
 {
     static const enum vxc_option_id ids[] = {VXC_OPTION_CONFIG, VXC_OPTION_DATA, VXC_OPTION_NODE_ID,
@@ -100,7 +100,7 @@ static int put_configured_start(const struct vxc_cli *cli, struct vxc_buffer *li
     return rv != 0 ? rv : vxc_buffer_put_u8(line, 0);
 }
 
-/* The line that starts the node, and what is to be done on the others. */
+/* Prints the node's start command, and the steps for the other members. */
 static void say_what_next(struct vxc_cli *cli, const struct vxc_restore_target *t,
                           const struct vxc_restored_state *state)
 {
@@ -204,7 +204,7 @@ static void show_plan(const struct restore *r, const struct vxc_snapshot_metadat
     if (has_known_id) {
         show_id(cli, cluster_id);
     } else {
-        vxc_out_null(&cli->out); /* it will be random */
+        vxc_out_null(&cli->out); /* the cluster id will be random */
     }
     show_id(cli, info->cluster_id);
     vxc_out_u64(&cli->out, info->applied_index);

@@ -1,6 +1,7 @@
-/* The account that will run the restored node. No option of vxcd names it, so root infers it from
- * the files that only this account can use. docs/operators/backup.md lists the rules in the same
- * order. */
+/* Chooses the owner of the restored files: the account that will run the node. No vxcd option names
+ * it, so root infers it from files that only this account can use. docs/operators/backup.md lists
+ * the rules in the same order.
+ */
 #include "tools/vxc/snapshot/restore_target.h"
 
 #include "tools/vxc/text/text.h"
@@ -13,7 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* What the packages install. */
+/* The account and paths of the packaged service. */
 #define SERVICE_USER   "vertx-cluster"
 #define SERVICE_DATA   "/var/lib/vertx-cluster"
 #define SERVICE_CONFIG "/etc/vertx-cluster"

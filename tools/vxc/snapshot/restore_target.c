@@ -1,6 +1,7 @@
 /* With --config the values are those that `vxcd --config FILE` would use in this environment. A
  * flag may supply a value that the configuration leaves at its default. It may not override one,
- * because vxcd would then start with other values than the directory was restored for. */
+ * because vxcd would then start with values that do not match the restored directory.
+ */
 #include "tools/vxc/snapshot/restore_target.h"
 
 #include "base/log/async_output.h"
@@ -17,7 +18,7 @@
 
 /* ---- comparing a flag with the configuration ---- */
 
-/* The directory itself need not exist. False if its parent does not. */
+/* Resolves a path whose last component need not exist. Returns false if its parent is missing. */
 static bool resolve(const char *path, char resolved[PATH_MAX])
 {
     char parent[PATH_MAX], name[PATH_MAX], base[PATH_MAX];
@@ -123,7 +124,7 @@ static void show_trouble(void *data, bool is_fatal, const char *text)
     char line[2 * VXC_ERROR_TEXT_MAX];
 
     (void)snprintf(line, sizeof line, "%s", text);
-    vxc_async_output_tame(line); /* it may quote the file */
+    vxc_async_output_tame(line); /* may contain text from the file */
     if (is_fatal) {
         (void)vxc_cli_fail(r->cli, VXC_EXIT_USAGE, "%s", line);
     } else {
@@ -179,7 +180,8 @@ static int read_configuration(struct vxc_cli *cli, struct vxc_restore_target *ta
     }
     memcpy(argv, words, sizeof argv); /* argv is not const, but it is only read */
     if (argc > 3) {
-        if (stat(path, &status) == 0 && S_ISFIFO(status.st_mode)) { /* it cannot be read twice */
+        if (stat(path, &status) == 0 && S_ISFIFO(status.st_mode)) {
+            /* a pipe cannot be read twice */
             return vxc_cli_fail(
                 cli, VXC_EXIT_USAGE,
                 "--config %s is a pipe: move %s into the configuration, or use a regular file",

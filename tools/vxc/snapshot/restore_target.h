@@ -1,5 +1,6 @@
-/* What a restore creates: directory, node id, members and file owner, from the flags and from the
- * configuration of the node. */
+/* The target of a restore: directory, node id, members and file owner, from the flags and the
+ * node's configuration.
+ */
 #ifndef VXC_TOOLS_SNAPSHOT_RESTORE_TARGET_H
 #define VXC_TOOLS_SNAPSHOT_RESTORE_TARGET_H
 
@@ -11,15 +12,15 @@ struct vxc_restore_target {
     char *data;
     uint64_t node_id;
     char *members;     /* as --initial-cluster; NULL = a single node */
-    char *secret_file; /* of the configuration; NULL = none */
-    char *tls;         /* likewise */
-    char *cluster_id;  /* likewise */
-    char *discover;    /* likewise */
-    /* restore_owner.c */
+    char *secret_file; /* this and the next three come from the configuration; NULL = unset */
+    char *tls;
+    char *cluster_id;
+    char *discover;
+    /* set by restore_owner.c */
     uid_t user;
     gid_t group;
     char owner[80];           /* "user:group" */
-    const char *owner_source; /* why this owner; NULL = the user who runs vxc */
+    const char *owner_source; /* how the owner was chosen; NULL = the user who runs vxc */
 };
 
 /* Returns 0, or an exit status after a message. Free the target in either case. */

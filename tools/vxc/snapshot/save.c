@@ -1,5 +1,7 @@
-/* snapshot save: downloads a snapshot (node/data/download.h). A file is verified before it gets its
- * name. A stream gets the bytes as they arrive, so its reader must check the exit status. */
+/* vxc snapshot save: downloads a snapshot (node/data/download.h). A file is verified before it is
+ * renamed into place. A stream gets the bytes as they arrive, so its reader must check the exit
+ * status.
+ */
 #include "base/error.h"
 #include "base/system/clock.h"
 #include "base/system/thread.h"
@@ -23,15 +25,15 @@ enum {
 struct save {
     struct vxc_cli *cli;
     struct vxc_progress_bar bar;
-    const char *path; /* NULL: to a stream */
+    const char *path; /* NULL when writing to a stream */
     struct vxc_atomic_file aside;
     struct vxc_snapshot_pipe pipe;
     struct vxc_download download;
-    struct vxc_buffer piece, record; /* the values of the last read, and of any other request */
-    struct vxc_buffer *awaited;      /* one of them, while a request is in flight */
+    struct vxc_buffer piece, record; /* reply values: of the last read, and of other requests */
+    struct vxc_buffer *awaited;      /* the buffer for the request in flight, or NULL */
     uint64_t called_ms;              /* when the last request was sent */
-    struct vxc_error remote;         /* why it failed */
-    bool local;                      /* the destination has failed */
+    struct vxc_error remote;         /* error of the last request */
+    bool local;                      /* the error concerns the destination, not the node */
     int code;
     struct vxc_error err;
 };
@@ -97,7 +99,7 @@ static int call(void *data, const struct vxc_request *request, struct vxc_bytes 
 static int on_pause(void *data, unsigned ms, struct vxc_error *err)
 {
     if (ms != 0) {
-        (void)poll(NULL, 0, (int)ms); /* may be shorter */
+        (void)poll(NULL, 0, (int)ms); /* a signal may shorten it */
     }
     return show_progress(data, err);
 }
@@ -145,8 +147,8 @@ static int download(struct save *s, enum vxc_snapshot_codec compression)
     return vxc_download_run(&s->download, compression, &s->err);
 }
 
-/* A snapshot ends with its connection. The save starts again unless it has written to a stream, or
- * has got no further than an earlier attempt for the whole timeout. */
+/* The node discards a snapshot when the connection closes. The save then restarts, unless it has
+ * written to a stream, or has not passed its farthest offset within the timeout. */
 static int download_with_restarts(struct save *s, enum vxc_snapshot_codec compression)
 {
     uint64_t farthest = 0;
@@ -170,7 +172,7 @@ static int download_with_restarts(struct save *s, enum vxc_snapshot_codec compre
     }
 }
 
-/* ---- all of it ---- */
+/* ---- the command ---- */
 
 static int fail(struct save *s)
 {
@@ -206,7 +208,7 @@ static int save(struct save *s, enum vxc_snapshot_codec compression)
 {
     int rv;
 
-    vxc_thread_lower_priority(); /* on the machine of a node, its clients come first */
+    vxc_thread_lower_priority(); /* yield to a node on the same machine */
     s->download = (struct vxc_download){.data = s, .call = call, .put = put, .pause = on_pause};
     s->code = download_with_restarts(s, compression);
     if (s->code == 0) {
@@ -224,7 +226,7 @@ static int save(struct save *s, enum vxc_snapshot_codec compression)
     }
     rv = s->code == 0 ? VXC_EXIT_DONE : fail(s);
     if (s->code != 0 ||
-        s->awaited != NULL) { /* the snapshot ends, and so does a request in flight */
+        s->awaited != NULL) { /* closing discards the snapshot and any pending request */
         vxc_client_free(s->cli->client);
         s->cli->client = NULL;
     }

@@ -1,4 +1,4 @@
-/* What a snapshot file says of itself, as JSON and as tables. */
+/* Formats a snapshot's metadata as JSON or tables. */
 #include "base/error.h"
 #include "base/system/clock.h"
 
@@ -11,7 +11,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-/* ---- what a file says ---- */
+/* ---- metadata ---- */
 
 static const char *const roles[] = {"standby", "voter", "spare"};
 
@@ -51,7 +51,7 @@ json_t *vxc_snapshot_describe(const struct vxc_snapshot_metadata *info, const ch
     hex(info->sha256, sizeof info->sha256, text);
     (void)json_object_set_new(all, "sha256", json_string(text));
     (void)vxc_configuration_decode(vxc_slice(info->configuration, info->configuration_size),
-                                   &configuration); /* none before the first entry */
+                                   &configuration); /* empty before the first entry */
     for (uint32_t i = 0; i < configuration.count; i++) {
         (void)json_array_append_new(
             members, json_pack("{s:I,s:s}", "id", (json_int_t)configuration.members[i].id, "role",
@@ -93,7 +93,7 @@ static void show_scalar(struct vxc_cli *cli, const json_t *value)
     }
 }
 
-/* A list of objects as a table whose columns are the members of the first one. */
+/* Prints an array of objects as a table, with the first object's keys as columns. */
 static void show_list(struct vxc_cli *cli, const char *name, json_t *list)
 {
     const char *columns[VXC_OUT_COLUMNS_MAX] = {NULL};
@@ -166,7 +166,7 @@ enum { LARGEST = 10 };
 
 struct largest {
     enum vxc_database db;
-    json_t *items[LARGEST]; /* by bytes, falling */
+    json_t *items[LARGEST]; /* largest first */
     size_t count;
     uint64_t objects[VXC_DB_COUNT];
 };
@@ -268,9 +268,9 @@ int vxc_snapshot_find_largest(struct vxc_store *store, json_t *all, struct vxc_e
     return rv;
 }
 
-/* ---- the names of namespaces ---- */
+/* ---- namespace names ---- */
 
-enum { ID_TEXT_SIZE = 24 }; /* bytes with NUL of a 64-bit number */
+enum { ID_TEXT_SIZE = 24 }; /* a 64-bit decimal number and its NUL */
 
 static const char *id_text(const json_t *id, char text[ID_TEXT_SIZE])
 {

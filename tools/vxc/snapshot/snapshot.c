@@ -1,5 +1,6 @@
-/* snapshot: files that hold a whole state, looked at and unpacked without a server. Saving, which
- * needs one, and restoring have files of their own. */
+/* vxc snapshot: the command table, and the commands that verify, inspect, extract, compare and
+ * export snapshot files offline.
+ */
 #include "base/error.h"
 
 #include "fsm/fsm.h"
@@ -11,7 +12,7 @@
 
 #include <inttypes.h>
 
-/* ---- how it ends ---- */
+/* ---- shared helpers ---- */
 
 int vxc_snapshot_fail(struct vxc_cli *cli, const struct vxc_progress_bar *bar, int code,
                       const struct vxc_error *err)
@@ -140,7 +141,7 @@ static int run_extract(struct vxc_cli *cli)
 
 struct diff {
     struct vxc_cli *cli;
-    json_t *namespaces[2]; /* of each snapshot: two clusters may use one id for different names */
+    json_t *namespaces[2]; /* names by id, per snapshot: clusters may assign ids differently */
 };
 
 static void show_namespace(struct vxc_cli *cli, const json_t *names, json_t *header)
@@ -287,7 +288,7 @@ static int export_database(struct vxc_cli *cli, struct vxc_store *store, enum vx
         if (rv == VXC_OK) {
             vxc_cli_dump_row(cli, vxc_bytes(name, strlen(name)), vxc_bytes(line.data, line.size));
             (*left)--;
-        } else if (rv != VXC_ENOTFOUND) { /* a row that is not shown */
+        } else if (rv != VXC_ENOTFOUND) { /* VXC_ENOTFOUND skips the row */
             (void)vxc_error_set(err, rv, "%s: this version cannot decode one of the rows", name);
             break;
         }

@@ -1,4 +1,4 @@
-/* What the commands on snapshot files share. */
+/* Helpers shared by the `vxc snapshot` commands. */
 #ifndef VXC_TOOLS_SNAPSHOT_SNAPSHOT_H
 #define VXC_TOOLS_SNAPSHOT_SNAPSHOT_H
 
@@ -6,11 +6,12 @@
 
 #include <jansson.h>
 
-/* Exit 6 for damage, 2 for a newer version or a missing file, 7 for a folder that is not empty. */
+/* Reports an error and returns its exit status: 6 for corruption, 2 for a newer version or a
+ * missing file, 7 for a non-empty directory. */
 int vxc_snapshot_fail(struct vxc_cli *cli, const struct vxc_progress_bar *bar, int code,
                       const struct vxc_error *err);
 
-/* The value of --compression. Returns 0, or an exit status after a message. */
+/* Parses --compression. Returns 0, or an exit status after a message. */
 int vxc_snapshot_compression(const struct vxc_cli *cli, enum vxc_snapshot_codec *compression);
 
 /* Unpacks and verifies the snapshot of this argument. Returns 0, or an exit status after a
@@ -18,7 +19,7 @@ int vxc_snapshot_compression(const struct vxc_cli *cli, enum vxc_snapshot_codec 
 int vxc_snapshot_open_view(struct vxc_cli *cli, const char *argument,
                            struct vxc_snapshot_state *view);
 
-/* ---- which file (input.c) ---- */
+/* ---- the input argument (input.c) ---- */
 
 struct vxc_snapshot_input {
     const char *path; /* for vxc_snapshot_reader_open_input(); a stream can be read only once */
@@ -28,26 +29,26 @@ struct vxc_snapshot_input {
 /* Checks the argument. Returns 0, or an exit status after a message. */
 int vxc_snapshot_input(struct vxc_cli *cli, const char *argument, struct vxc_snapshot_input *input);
 
-/* ---- what a file says (show.c) ---- */
+/* ---- metadata (show.c) ---- */
 
-/* One object with all of it; lists are members. */
+/* Returns all metadata as one JSON object. */
 json_t *vxc_snapshot_describe(const struct vxc_snapshot_metadata *info, const char *path);
 /* Adds the state format and the oldest release that reads it. */
 int vxc_snapshot_add_format(struct vxc_store *store, json_t *all, struct vxc_error *err);
-/* Adds the numbers of objects and the largest of them. */
+/* Adds the object counts and the largest objects. */
 int vxc_snapshot_find_largest(struct vxc_store *store, json_t *all, struct vxc_error *err);
-/* Prints and takes over the object; exit status. */
+/* Prints and releases `all`. Returns the exit status. */
 int vxc_snapshot_show(struct vxc_cli *cli, json_t *all);
 
-/* A header row of an object as JSON, or NULL when no version of ours wrote it. */
+/* Returns an object's header row as JSON, or NULL if it cannot be decoded. */
 json_t *vxc_snapshot_describe_header(enum vxc_database db, uint64_t id, struct vxc_slice body);
-/* Its name as member "name", or "name64" when it is not UTF-8. */
+/* Copies the object's name from `header` to the field "name", or "name64" if it is not UTF-8. */
 void vxc_snapshot_take_name(json_t *to, const json_t *header);
 
 /* Adds the name of each namespace to the object `names`, by id. Omits names that are not UTF-8. */
 int vxc_snapshot_read_namespaces(struct vxc_store *store, json_t *names, struct vxc_error *err);
-/* `item` has the id of a namespace as member "namespace". For a terminal, replaces it with the
- * name; for JSON, adds "namespace_name". Other output keeps the id. */
+/* Resolves the id in item's field "namespace". For a terminal, replaces it with the name; for JSON,
+ * adds "namespace_name". Other output keeps the id. */
 void vxc_snapshot_name_namespace(const struct vxc_cli *cli, const json_t *names, json_t *item);
 
 /* ---- restore (restore.c) ---- */

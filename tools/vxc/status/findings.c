@@ -12,7 +12,7 @@ static_assert(VXC_STATUS_POLL_MAX + VXC_MEMBERS_MAX <= VXC_DIAGNOSIS_NODES_MAX,
 void vxc_poll_once_diagnose(const struct vxc_status_poll *census, struct vxc_diagnosis *d)
 {
     const struct vxc_clock *clock = vxc_clock_system();
-    /* A continuous census is shown as of its last poll, however long ago that was. */
+    /* A continuous poll is diagnosed as of its last sample, however old. */
     uint64_t now_ms = census->is_continuous ? 0 : vxc_clock_now_ms();
 
     for (size_t i = 0; i < census->count; i++) {
@@ -60,7 +60,7 @@ json_t *vxc_findings_json(const struct vxc_diagnosis *d, enum vxc_severity min,
     json_t *list = json_array();
 
     for (const struct vxc_finding *f = d->findings; f < d->findings + d->count; f++) {
-        if (f->severity >= min && f->severity <= max) { /* out of memory shortens the list */
+        if (f->severity >= min && f->severity <= max) { /* omitted if out of memory */
             (void)json_array_append_new(
                 list,
                 json_pack("{s:s,s:s,s:s,s:s,s:s,s:s,s:s}", "check", f->rule->check, "level",

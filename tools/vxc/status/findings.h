@@ -1,4 +1,4 @@
-/* The findings of a census (node/diagnosis/diagnosis.h), and the forms that commands share. */
+/* Diagnoses a status poll (node/diagnosis/diagnosis.h) and formats the findings. */
 #ifndef VXC_TOOLS_STATUS_FINDINGS_H
 #define VXC_TOOLS_STATUS_FINDINGS_H
 
@@ -8,7 +8,7 @@ struct vxc_finding_text {
     char text[VXC_CAUSE_SIZE + 160];
 };
 
-/* Row i of the census is node i of the diagnosis, which borrows from it. */
+/* Row i of the poll becomes node i of the diagnosis, which borrows from it. */
 void vxc_poll_once_diagnose(const struct vxc_status_poll *census, struct vxc_diagnosis *diagnosis);
 
 /* "members 1, 3: CAUSE" */
@@ -25,7 +25,8 @@ int vxc_findings_warn(const struct vxc_diagnosis *diagnosis, const char *checks)
 /* Prints the value as one line and releases it. Returns 0, or an exit status after a message. */
 int vxc_print_json(struct vxc_cli *cli, json_t *value);
 
-/* The problems of diagnosis->nodes[node] for a table. JSON keeps the released values. */
+/* The problems of diagnosis->nodes[node], worded for a table. JSON keeps the wording of earlier
+ * releases. */
 const char *vxc_trouble_text(const struct vxc_diagnosis *diagnosis, size_t node);
 
 #endif

@@ -40,7 +40,7 @@ static void merge_aliases(struct vxc_status_poll *census)
 
 /* ---- polling once ---- */
 
-/* Accepted by a node that is at its connection limit. */
+/* A node at its connection limit still accepts this client name. */
 #define CLIENT_NAME "vxc status"
 
 /* A member without a usable address is shown as unreachable. */
@@ -148,9 +148,9 @@ json_t *vxc_poll_once_request(struct vxc_cli *cli, const char *address, uint64_t
     return status;
 }
 
-/* ---- exploring ---- */
+/* ---- discovering members ---- */
 
-enum { REFRESH_ROUNDS = 2 }; /* all nodes, then the near ones that waited for the distant ones */
+enum { REFRESH_ROUNDS = 2 }; /* all nodes, then the near ones whose status aged meanwhile */
 
 /* Polls a member unless it has a row already. */
 static int add_member(struct vxc_status_poll *census, const json_t *member)
@@ -218,7 +218,7 @@ int vxc_poll_once_discover(struct vxc_cli *cli, uint64_t timeout_ms, struct vxc_
     return rv == VXC_OK ? 0 : vxc_cli_fail_code(cli, rv, "");
 }
 
-/* Whether the response has aged for longer than a new one would take. */
+/* Whether the response is older than its round-trip time. */
 static bool is_outdated(const struct vxc_status_poll_row *row, uint64_t now_ms)
 {
     return now_ms - row->responded_ms > row->responded_ms - row->requested_ms;

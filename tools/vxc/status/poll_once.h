@@ -8,21 +8,21 @@
 #define VXC_STATUS_POLL_MS                                                                         \
     2000u /* a node that has not responded by then is reported as unreachable */
 
-/* Asks the members (none is fine: an older node has no list) and the endpoints of the run. The same
- * node is one row. Takes at most VXC_STATUS_POLL_MS, or --timeout if that is less. Returns 0, or an exit
- * status after a message. */
+/* Polls `members` (empty for an older node) and the command's endpoints, with one row per node.
+ * Takes at most VXC_STATUS_POLL_MS or --timeout, whichever is less. Returns 0, or an exit status
+ * after a message. */
 int vxc_poll_once(struct vxc_cli *cli, const struct vxc_members *members,
                   struct vxc_status_poll *census);
 
-/* Polls the endpoints of the run, and each member as soon as a response names it, so an endpoint
- * that hangs delays nothing but the end. Stops early at a row for which `is_done` (may be NULL)
- * returns true. The nodes that responded stay connected. Returns like vxc_poll_once(). */
+/* Polls the command's endpoints, and each member as soon as a response names it, so a hung endpoint
+ * does not delay the others. Stops early at a row for which `is_done` (may be NULL) returns true.
+ * The nodes that responded stay connected. Returns like vxc_poll_once(). */
 typedef bool (*vxc_poll_once_done_cb)(const struct vxc_status_poll_row *row, const void *data);
 int vxc_poll_once_discover(struct vxc_cli *cli, uint64_t timeout_ms, struct vxc_status_poll *census,
                            vxc_poll_once_done_cb is_done, const void *data);
 
-/* After vxc_poll_once_discover(), polls the nodes that responded again, so that each status is about
- * one round trip old. */
+/* After vxc_poll_once_discover(), polls the nodes that responded again, so that each status is
+ * about one round trip old. */
 int vxc_poll_once_refresh(struct vxc_cli *cli, struct vxc_status_poll *census);
 
 struct vxc_poll_once_response {
@@ -31,8 +31,8 @@ struct vxc_poll_once_response {
     enum vxc_failure_cause cause;
 };
 
-/* The status of the node at this address, to be freed by json_decref(); NULL without an answer.
- * Then *response says why (may be NULL). */
+/* Returns the status of the node at `address`, to be freed with json_decref(). On failure, returns
+ * NULL and stores the cause in the optional *response. */
 json_t *vxc_poll_once_request(struct vxc_cli *cli, const char *address, uint64_t timeout_ms,
                               struct vxc_poll_once_response *response);
 

@@ -1,4 +1,4 @@
-/* status, ping, version. */
+/* The commands `vxc status`, `ping` and `version`. */
 #include "base/error.h"
 #include "base/system/clock.h"
 
@@ -14,7 +14,7 @@ enum { CHECKPOINT_POLL_MS = 50 };
 
 /* ---- status ---- */
 
-/* A scalar as people read it; objects and lists as JSON. */
+/* Prints one status field: a string as text, anything else as JSON. */
 static void show_member(struct vxc_cli *cli, const char *name, const json_t *value)
 {
     vxc_out_text(&cli->out, name);
@@ -30,7 +30,7 @@ static void show_member(struct vxc_cli *cli, const char *name, const json_t *val
     vxc_out_end_row(&cli->out);
 }
 
-/* The time since `last_ms`, such as "1h5m", or `none` if that is 0. */
+/* Prints the time since `last_ms`, such as "1h5m", or `none` if last_ms is 0. */
 static void show_age(struct vxc_cli *cli, const char *name, uint64_t last_ms, const char *none)
 {
     char text[VXC_AGE_TEXT_SIZE];
@@ -40,7 +40,7 @@ static void show_age(struct vxc_cli *cli, const char *name, uint64_t last_ms, co
     vxc_out_end_row(&cli->out);
 }
 
-/* A group of members, one line each: "log.segments". */
+/* Prints a nested object, one field per line, such as "log.segments". */
 static void show_group(struct vxc_cli *cli, const char *group, json_t *members)
 {
     const char *name;
@@ -178,7 +178,7 @@ static json_t *members_json(const struct vxc_status_poll *census,
                                   row->status == NULL ? json_null()
                                                       : json_object_get(row->status, fields[f]));
         }
-        (void)json_array_append_new(list, member); /* out of memory shortens a status */
+        (void)json_array_append_new(list, member); /* omitted if out of memory */
     }
     return list;
 }
@@ -221,18 +221,18 @@ static void show_friendly(struct vxc_cli *cli, const struct vxc_status_poll *cen
     }
 }
 
-/* ---- a checkpoint, and whether all members have the same state there ---- */
+/* ---- comparing digests at a checkpoint ---- */
 
 struct checkpoint {
     uint64_t index;
     int responses;
-    bool reached;    /* every member that answers has written its state there or later … */
-    bool comparable; /* … all of them at the same place … */
-    bool equal;      /* … with the same digest */
+    bool reached;    /* every responding member has a digest at `index` or later */
+    bool comparable; /* all digests are from the same index */
+    bool equal;      /* all digests are equal */
 };
 
-/* Where a node's state has last been written as a whole, and its digest there: at a checkpoint,
- * else at the last commit. */
+/* Returns the index of a node's digest: its checkpoint if that is recent enough, else its last
+ * commit. */
 static uint64_t digest_of(const json_t *status, uint64_t at_least, const char **digest)
 {
     const uint64_t index = vxc_status_number(status, "checkpoint_index");
@@ -268,7 +268,7 @@ static void compare_digests(const struct vxc_status_poll *census, struct checkpo
     }
 }
 
-/* Asks for one; 0 or an exit status, said. */
+/* Requests a checkpoint. Returns 0, or an exit status after a message. */
 static int make_checkpoint(struct vxc_cli *cli, struct checkpoint *c)
 {
     const struct vxc_request request = vxc_request(VXC_CALL_CHECKPOINT);
@@ -279,7 +279,7 @@ static int make_checkpoint(struct vxc_cli *cli, struct checkpoint *c)
     return rv;
 }
 
-/* Until all that answer can be compared, or --timeout is over. */
+/* Polls until the responding members' digests are comparable, or --timeout expires. */
 static int await_checkpoint(struct vxc_cli *cli, const struct vxc_members *members,
                             struct vxc_status_poll *census, struct checkpoint *c)
 {
@@ -345,9 +345,9 @@ static json_t *checkpoint_json(const struct checkpoint *c)
                      c->responses);
 }
 
-/* ---- all of it ---- */
+/* ---- the status command ---- */
 
-/* The status of the node that was reached first, which is asked until --timeout is over. */
+/* Requests the status of the first reachable node, retrying until --timeout. */
 static int ask_first(struct vxc_cli *cli, json_t **status)
 {
     const struct vxc_request request = vxc_request(VXC_CALL_STATUS);
@@ -385,7 +385,7 @@ static int run_status(struct vxc_cli *cli)
         return rv;
     }
     if (vxc_members_ask(cli, true, VXC_STATUS_POLL_MS, &members) != VXC_OK) {
-        members.count = 0; /* an older node, or none any more: the endpoints are left */
+        members.count = 0; /* an older node or no response: poll only the endpoints */
     }
     rv = checkpoint ? await_checkpoint(cli, &members, &census, &c)
                     : vxc_poll_once(cli, &members, &census);
@@ -402,7 +402,7 @@ static int run_status(struct vxc_cli *cli)
         } else {
             show_friendly(cli, &census, &diagnosis, status);
         }
-        /* A program finds the other findings in the JSON. */
+        /* JSON output already contains the other findings. */
         rv = rv != 0 ? rv : vxc_findings_warn(&diagnosis, is_json ? "one_cluster sites" : NULL);
     }
     if (rv == 0 && checkpoint) {

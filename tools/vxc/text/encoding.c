@@ -29,7 +29,7 @@ int vxc_encoding_convert(enum vxc_encoding from, struct vxc_slice text, size_t *
     size_t at = 0;
 
     *taken = 0;
-    if (vxc_buffer_reserve(out, text.size / 2 * 3) != VXC_OK) { /* 3 bytes of 2 at the worst */
+    if (vxc_buffer_reserve(out, text.size / 2 * 3) != VXC_OK) { /* 2 bytes become at most 3 */
         return VXC_ENOMEM;
     }
     while (text.size - at >= 2) {
@@ -53,7 +53,7 @@ int vxc_encoding_convert(enum vxc_encoding from, struct vxc_slice text, size_t *
 struct vxc_slice vxc_encoding_skip_mark(struct vxc_slice text)
 {
     while (vxc_slice_has_prefix(
-        text, vxc_slice_of_string("\xef\xbb\xbf"))) { /* converting a file may have added another */
+        text, vxc_slice_of_string("\xef\xbb\xbf"))) { /* a conversion may have added a second one */
         text = vxc_slice(text.data + 3, text.size - 3);
     }
     return text;

@@ -10,9 +10,9 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#define WHOLE_REAL_MAX 9007199254740992.0 /* 2^53: up to there a double is exact */
+#define WHOLE_REAL_MAX 9007199254740992.0 /* 2^53: doubles represent all integers up to this */
 
-/* The members that a line may have, and must have. */
+/* The JSON members that each kind of line may have. */
 static const struct form {
     const char *members[6]; /* ends with NULL */
     const char *example;
@@ -26,7 +26,7 @@ static const struct form {
     [VXC_ENTRY_OF_NAMESPACE] = {{NULL}, "{\"map\":\"m\",\"key\":\"a\",\"value\":\"b\"}"},
 };
 
-/* The member that names the object of a line in a namespace. */
+/* The member that names a line's object in a namespace export. */
 static const char *const types[VXC_ENTRY_OF_NAMESPACE][2] = {
     {"map", "map64"}, {"set", "set64"}, {"multimap", "multimap64"}, {"counter", "counter64"}};
 
@@ -48,7 +48,7 @@ static int complain(struct vxc_entry_line *entry, const char *format, ...)
     return VXC_EINVAL;
 }
 
-/* `name` is one of the form's, with 64 behind it when the bytes are given as base64. */
+/* Reads a string member, and decodes it from base64 if `name` ends in 64. */
 static int take_bytes(struct vxc_entry_line *entry, const json_t *member, const char *name,
                       struct vxc_buffer *decoded, struct vxc_bytes *bytes)
 {
@@ -71,7 +71,7 @@ static int take_bytes(struct vxc_entry_line *entry, const json_t *member, const 
     return VXC_OK;
 }
 
-/* Programs for tables write 5000.0 when other rows have no number, and null there. */
+/* Accepts 5000.0 and null, which data frame tools write for a column with missing numbers. */
 static int take_ttl(struct vxc_entry_line *entry, const json_t *member)
 {
     const double real = json_real_value(member);
@@ -95,7 +95,7 @@ static int take_number(struct vxc_entry_line *entry, const json_t *member)
         return complain(entry, "\"value\" must be an integer");
     }
     entry->number = json_integer_value(member);
-    entry->value = vxc_text(""); /* there is one */
+    entry->value = vxc_text(""); /* marks the value as present */
     return VXC_OK;
 }
 
@@ -135,7 +135,7 @@ static int take_member(enum vxc_entry_of of, struct vxc_entry_line *entry, const
     if (strcmp(name, "ttl_ms") == 0) {
         return take_ttl(entry, member);
     }
-    if (i < 2) { /* the first two say what it is called */
+    if (i < 2) { /* the first two members are the key and its base64 form */
         entry->key64 = i == 1;
         return take_bytes(entry, member, name, &entry->decoded[0], &entry->key);
     }
@@ -144,7 +144,7 @@ static int take_member(enum vxc_entry_of of, struct vxc_entry_line *entry, const
                : take_bytes(entry, member, name, &entry->decoded[1], &entry->value);
 }
 
-/* What jansson says may quote the line, whatever stands there. */
+/* Escapes jansson's message, because it may quote arbitrary bytes of the line. */
 static int refuse_text(struct vxc_entry_line *entry, const json_error_t *error)
 {
     struct vxc_buffer shown = {0};
@@ -177,7 +177,7 @@ bool vxc_entry_line_is_too_complex(struct vxc_slice beginning)
     return count > VXC_ENTRY_LINE_PUNCTUATION_MAX;
 }
 
-/* Finds the member that names the object, and takes the name. */
+/* Finds and reads the member that names the object. */
 static int take_type(struct vxc_entry_line *entry, const char **type)
 {
     for (int of = 0; of < VXC_ENTRY_OF_NAMESPACE; of++) {
@@ -204,7 +204,7 @@ static int take_type(struct vxc_entry_line *entry, const char **type)
                     forms[VXC_ENTRY_OF_NAMESPACE].example);
 }
 
-/* `type`: the member that is taken already. */
+/* Reads all members except `type`, which has already been read. */
 static int take_members(struct vxc_entry_line *entry, const char *type)
 {
     const enum vxc_entry_of of = entry->of;

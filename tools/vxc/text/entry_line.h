@@ -1,18 +1,19 @@
-/* What exports write and imports read: a line of JSON for each entry. Pure.
+/* The format of exports and imports: one JSON line per entry. No I/O.
  *
- *   maps       {"key":"…","value":"…","ttl_ms":5000}   without ttl_ms, or with 0, for ever
+ *   maps       {"key":"…","value":"…","ttl_ms":5000}   ttl_ms absent or 0: no expiry
  *   sets       {"value":"…"}
  *   multimaps  {"key":"…","value":"…"}
  *   counters   {"name":"…","value":5}
  *
- * In a namespace each line also names its object, and the last line marks the end:
+ * In a namespace export, each line also names its object, and the last line marks the end:
  *
  *   {"map":"m"}                            the object exists, perhaps without entries
  *   {"map":"m","key":"…","value":"…"}      likewise "set" and "multimap"
  *   {"counter":"c","value":5}
  *   {"end":true}
  *
- * A member whose name ends in 64 (key64, map64) has its bytes as base64. */
+ * A member whose name ends in 64 (key64, map64) is base64-encoded.
+ */
 #ifndef VXC_TOOLS_TEXT_ENTRY_LINE_H
 #define VXC_TOOLS_TEXT_ENTRY_LINE_H
 
@@ -33,47 +34,48 @@ enum vxc_entry_of {
 
 #define VXC_ENTRY_LINE_END "{\"end\":true}"
 
-/* Commas and opening brackets outside the strings of a line. A valid line has four at most, and
- * parsing takes about a hundred bytes of memory for each. */
+/* Limit on the commas and opening brackets outside a line's strings. A valid line has at most four,
+ * and parsing takes about 100 bytes of memory for each. */
 #define VXC_ENTRY_LINE_PUNCTUATION_MAX 1000u
 
 /* "map", "set", "multimap", "counter". */
 const char *vxc_entry_type_name(enum vxc_entry_of of);
 
 struct vxc_entry_line {
-    json_t *object; /* owns the text that key and value may point into; NULL = there is no line */
+    json_t *object; /* owns the text that key and value may point into; NULL = not parsed */
     struct vxc_buffer decoded[3];
-    enum vxc_entry_of of;  /* of this line; VXC_ENTRY_OF_NAMESPACE: it marks the end */
-    struct vxc_bytes name; /* in a namespace: of the map, set or multimap */
-    bool is_object;        /* there: it has no entry */
-    struct vxc_bytes key;  /* of sets: the value; of counters: the name */
+    enum vxc_entry_of of;  /* VXC_ENTRY_OF_NAMESPACE marks the last line */
+    struct vxc_bytes name; /* of the map, set or multimap, in a namespace export */
+    bool is_object;        /* the line only declares an object */
+    struct vxc_bytes key;  /* a set's value, or a counter's name */
     struct vxc_bytes value;
     bool key64; /* the key was given as base64 */
     uint64_t ttl_ms;
-    int64_t number;  /* of a counter */
-    char wrong[300]; /* what is wrong with the line */
+    int64_t number;  /* a counter's value */
+    char wrong[300]; /* why the line is invalid */
 };
 
-/* Reads a line, also a bad one: free it in any case. VXC_OK, or VXC_EINVAL and entry->wrong. */
+/* Parses a line. Returns VXC_OK, or VXC_EINVAL with entry->error_text. Free the entry in any
+ * case. */
 int vxc_entry_line_read(enum vxc_entry_of of, struct vxc_slice line, struct vxc_entry_line *entry);
 void vxc_entry_line_free(struct vxc_entry_line *entry);
 
-/* True if a line that begins like this is over VXC_ENTRY_LINE_PUNCTUATION_MAX. */
+/* Whether the start of a line already exceeds VXC_ENTRY_LINE_PUNCTUATION_MAX. */
 bool vxc_entry_line_is_too_complex(struct vxc_slice beginning);
 
 struct vxc_entry {
     enum vxc_entry_of of;
     bool in_namespace;
-    struct vxc_slice name; /* in a namespace: of the map, set or multimap */
-    struct vxc_slice key;  /* of sets: the value; of counters: the name */
+    struct vxc_slice name; /* of the map, set or multimap, in a namespace export */
+    struct vxc_slice key;  /* a set's value, or a counter's name */
     struct vxc_slice value;
     uint64_t ttl_ms;
     int64_t number;
-    /* Appends the members for a key or value; NULL = its bytes. */
+    /* Appends the JSON members for a decoded key or value. If NULL, the raw bytes are written. */
     void (*put_decoded)(struct vxc_buffer *out, const char *name, struct vxc_slice bytes);
 };
 
-/* These append a line with its newline. 0 or VXC_ENOMEM. */
+/* Both functions append one line, with its newline. They return 0 or VXC_ENOMEM. */
 int vxc_entry_line_write(struct vxc_buffer *out, const struct vxc_entry *entry);
 int vxc_entry_line_write_object(struct vxc_buffer *out, enum vxc_entry_of of,
                                 struct vxc_slice name);

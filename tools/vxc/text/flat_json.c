@@ -4,14 +4,14 @@
 #include "tools/vxc/text/text.h"
 
 enum {
-    MEMBERS_MAX = 4,    /* as in the longest line of a namespace */
+    MEMBERS_MAX = 4,    /* as in the longest line of a namespace export */
     NAME_SIZE_MAX = 15, /* bytes; "multimap64" is the longest name */
-    DIGITS_MAX = 18,    /* cannot overflow */
+    DIGITS_MAX = 18,    /* so that an integer cannot overflow */
 };
 
 struct parser {
     const uint8_t *at, *end;
-    struct vxc_buffer string; /* the last one; has space for the whole text */
+    struct vxc_buffer string; /* the last string parsed; sized for the whole text */
 };
 
 static void skip_space(struct parser *p)
@@ -55,8 +55,8 @@ static size_t read_escape(const uint8_t *at, size_t left, uint32_t *point)
     return sizeof digits;
 }
 
-/* After the opening quote. An escape is a whole character, so it cannot make invalid UTF-8 valid.
- * An escaped surrogate becomes invalid UTF-8, and is left to jansson. */
+/* Reads a string after its opening quote. An escape is a whole character, so it cannot make invalid
+ * UTF-8 valid. An escaped surrogate becomes invalid UTF-8, and is left to jansson. */
 static bool read_string(struct parser *p)
 {
     const uint8_t *at = p->at, *const end = p->end;

@@ -14,7 +14,7 @@ static void skip_space(struct walk *w)
     }
 }
 
-/* From its first quote to behind its last one. */
+/* Advances from the opening quote past the closing one. */
 static void skip_string(struct walk *w)
 {
     for (w->at++; w->at < w->end && *w->at != '"'; w->at++) {
@@ -35,7 +35,7 @@ static void skip_value(struct walk *w)
         if (c == '"') {
             skip_string(w);
         } else if (depth == 0 && (c == ',' || c == '}' || c == ']')) {
-            return; /* behind a number or a word */
+            return; /* end of a number or literal */
         } else {
             depth += c == '{' || c == '[';
             depth -= c == '}' || c == ']';
@@ -47,7 +47,7 @@ static void skip_value(struct walk *w)
     }
 }
 
-/* What opens or divides a list or an object. False at its end. */
+/* Skips an opening bracket or a comma. Returns false at the end of the array or object. */
 static bool next_item(struct walk *w)
 {
     skip_space(w);
@@ -59,7 +59,7 @@ static bool next_item(struct walk *w)
     return w->at < w->end && *w->at != '}' && *w->at != ']';
 }
 
-/* From an object to its member's name. When there is none, *w stays. */
+/* Advances from the start of an object to a member's name. Leaves *w unchanged if it is missing. */
 static bool find_member(struct walk *w, const char *name)
 {
     const size_t size = strlen(name);
@@ -106,7 +106,7 @@ size_t vxc_json_line_of(struct vxc_slice text, const char *list, size_t index, c
         w.at += w.at < w.end;
         skip_space(&w);
         if (find_element(&w, index) && name != NULL) {
-            (void)find_member(&w, name); /* else it is the line of the object */
+            (void)find_member(&w, name); /* if missing, use the object's line */
         }
     }
     for (const char *at = begin; at < w.at; at++) {

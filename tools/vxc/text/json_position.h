@@ -1,12 +1,14 @@
-/* Where something stands in a text of JSON, for messages: the parser keeps no places. Pure. */
+/* Finds line numbers in JSON text for error messages, because the parser records no positions. No
+ * I/O.
+ */
 #ifndef VXC_TOOLS_VXC_TEXT_JSON_POSITION_H
 #define VXC_TOOLS_VXC_TEXT_JSON_POSITION_H
 
 #include "base/bytes.h"
 
-/* The line, from 1, of the object that is element `index` of the list named `list` in an object, or
- * of its member `name` if that is not NULL. `text` must be valid JSON. What is not found has the
- * line of what it would be in. */
+/* Returns the 1-based line of element `index` of the top-level member `list`, or of that element's
+ * member `name` if not NULL. `text` must be valid JSON. A missing item gets the line of its
+ * parent. */
 size_t vxc_json_line_of(struct vxc_slice text, const char *list, size_t index, const char *name);
 
 #endif

@@ -15,13 +15,13 @@ void vxc_lines_init(struct vxc_lines *lines, int fd, size_t size_max)
 void vxc_lines_free(struct vxc_lines *lines)
 {
     if (lines->fd > STDERR_FILENO) {
-        (void)close(lines->fd); /* was only read */
+        (void)close(lines->fd); /* only read */
     }
     vxc_buffer_free(&lines->raw);
     vxc_buffer_free(&lines->buffer);
 }
 
-/* Of what was read as it is in the file: all that is whole becomes text. */
+/* Moves the complete characters from `raw` to `buffer`, as UTF-8. */
 static int convert(struct vxc_lines *lines)
 {
     struct vxc_buffer *raw = &lines->raw;
@@ -107,7 +107,7 @@ bool vxc_lines_next(struct vxc_lines *lines, struct vxc_slice *line)
         }
         const size_t stop = end == NULL ? b->size : (size_t)(end - b->data);
         *line = vxc_slice(b->data + lines->begin, stop - lines->begin);
-        *line = vxc_encoding_skip_mark(*line); /* files with one each may have been joined */
+        *line = vxc_encoding_skip_mark(*line); /* concatenated files may each have one */
         lines->number++;
         lines->begin = lines->searched = end == NULL ? stop : stop + 1;
         if (!is_blank(*line)) {

@@ -1,5 +1,6 @@
-/* Lines: a descriptor read in whole lines, without waiting for more than is there. Text comes as
- * UTF-8 without byte order marks, also from a file in UTF-16 (encoding.h). */
+/* Reads lines from a descriptor as they become available. Lines are returned as UTF-8 without byte
+ * order marks, even from a UTF-16 file (encoding.h).
+ */
 #ifndef VXC_TOOLS_TEXT_LINES_H
 #define VXC_TOOLS_TEXT_LINES_H
 
@@ -12,27 +13,27 @@
 struct vxc_lines {
     int fd;              /* owned unless it is standard input */
     size_t size_max;     /* of one line */
-    bool at_end;         /* nothing more will come; what is buffered may still hold lines */
-    uint64_t number;     /* of the line last given, from 1 */
-    uint64_t bytes_read; /* of the file */
+    bool at_end;         /* end of input; the buffer may still hold lines */
+    uint64_t number;     /* of the line last returned, from 1 */
+    uint64_t bytes_read; /* before conversion */
     enum vxc_encoding encoding;
-    struct vxc_buffer raw; /* read, but not yet text: of a file in UTF-16, and of its beginning */
+    struct vxc_buffer raw; /* input that awaits encoding detection or UTF-16 conversion */
     struct vxc_buffer buffer;
-    size_t begin;    /* of what was not given yet */
-    size_t searched; /* no line ends before here */
+    size_t begin;    /* offset of the first line not yet returned */
+    size_t searched; /* offset at which the search for a newline resumes */
 };
 
 void vxc_lines_init(struct vxc_lines *lines, int fd, size_t size_max);
 void vxc_lines_free(struct vxc_lines *lines);
 
-/* Reads once what is there, and blocks while nothing is. VXC_EIO with errno, VXC_ETOOBIG,
- * VXC_ENOMEM, VXC_EINVAL: broken UTF-16. */
+/* Performs one read(), which blocks if no input is available. Errors: VXC_EIO with errno,
+ * VXC_ETOOBIG, VXC_ENOMEM, VXC_EINVAL (invalid UTF-16). */
 int vxc_lines_read(struct vxc_lines *lines);
 
-/* The next line that is whole and not blank, without its end; borrowed until the next read. */
+/* Gets the next complete, non-blank line, without its newline. It is valid until the next read. */
 bool vxc_lines_next(struct vxc_lines *lines, struct vxc_slice *line);
 
-/* After vxc_lines_next() has returned false: the beginning of the line that is still incomplete. */
+/* Returns the incomplete last line, after vxc_lines_next() has returned false. */
 struct vxc_slice vxc_lines_partial(const struct vxc_lines *lines);
 
 #endif

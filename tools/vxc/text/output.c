@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <wchar.h>
 
-#define TEXT_COLUMNS_MIN 16u /* of a text that gives way to the width of a terminal */
+#define TEXT_COLUMNS_MIN 16u /* a truncated cell keeps at least this width */
 
 int vxc_out_mode_parse(const char *text, enum vxc_out_mode *mode)
 {
@@ -55,7 +55,7 @@ static void keep(int rv)
 
 /* ---- tables ---- */
 
-/* The cells of a table follow each other in out->cells, row by row, each ending with a NUL. */
+/* out->cells holds the table's cells row by row, each NUL-terminated. */
 static struct vxc_slice next_cell(const struct vxc_out *out, size_t *at)
 {
     const struct vxc_slice cell = vxc_slice_of_string((const char *)out->cells.data + *at);
@@ -79,8 +79,8 @@ static void put_headings(struct vxc_out *out)
     }
 }
 
-/* Appends a cell and returns its width. What has no defined width (an unassigned code point, or a
- * tab within JSON) is shown as \xNN. */
+/* Appends a cell and returns its width. Characters without a defined width (an unassigned code
+ * point, or a tab within JSON) are shown as \xNN. */
 static size_t show_cell(struct vxc_buffer *line, struct vxc_slice cell)
 {
     size_t width = 0;
@@ -109,8 +109,8 @@ static bool is_hidden(const struct vxc_out *out, size_t column)
     return (out->hidden_columns >> column & 1) != 0;
 }
 
-/* Returns the number of columns. A heading counts even when it was printed with earlier rows. A
- * cell that is wider than the terminal does not, or it would make every row wrap. */
+/* Computes the column widths, and returns the number of columns. Headings count even if already
+ * printed. Cells wider than the terminal do not, or every row would wrap. */
 static unsigned measure_columns(struct vxc_out *out, size_t widths[VXC_OUT_COLUMNS_MAX])
 {
     const size_t width_max = out->terminal ? (size_t)vxc_terminal_columns(out->file) : SIZE_MAX;
@@ -135,7 +135,7 @@ static unsigned measure_columns(struct vxc_out *out, size_t widths[VXC_OUT_COLUM
     return count;
 }
 
-/* How wide a text in the last column may be. Only a terminal limits it. */
+/* The maximum width of the last column, which is limited only on a terminal. */
 static size_t last_width_max(const struct vxc_out *out, const size_t *widths, unsigned last)
 {
     size_t taken = 0;
@@ -196,7 +196,8 @@ static void print_table(struct vxc_out *out)
     for (unsigned row = 0; row <= out->table_rows; row++) { /* row 0 has the headings */
         format_row(out, &at, widths, last, row == 0 ? SIZE_MAX : width_max);
         if (row > 0 || !out->headed) {
-            (void)fwrite(out->line.data, 1, out->line.size, out->file); /* seen by finish */
+            /* vxc_out_finish() reports errors */
+            (void)fwrite(out->line.data, 1, out->line.size, out->file);
         }
     }
     out->headed = true;
@@ -226,7 +227,7 @@ void vxc_out_begin_single(struct vxc_out *out, const char *const *columns)
     begin(out, columns, true);
 }
 
-/* Before each field: what stands between it and the one before, and its name. */
+/* Starts a field: opens the row, or writes a separator. */
 static void begin_field(struct vxc_out *out)
 {
     vxc_check(out->columns[out->column] != NULL);
@@ -249,7 +250,7 @@ static void put_string(struct vxc_buffer *buffer, const char *text)
     keep(vxc_buffer_append(buffer, text, strlen(text)));
 }
 
-/* A field whose text is the same in all forms. */
+/* Adds a field that needs no quoting or escaping. */
 static void put_literal(struct vxc_out *out, const char *text)
 {
     begin_field(out);
@@ -356,7 +357,8 @@ void vxc_out_end_row(struct vxc_out *out)
         } else {
             keep(vxc_buffer_put_u8(&out->line, '\n'));
         }
-        (void)fwrite(out->line.data, 1, out->line.size, out->file); /* seen by finish */
+        /* vxc_out_finish() reports errors */
+        (void)fwrite(out->line.data, 1, out->line.size, out->file);
     }
     if (out->flush_rows) {
         (void)fflush(out->file);
@@ -376,11 +378,11 @@ void vxc_out_end(struct vxc_out *out)
 void vxc_out_plain(struct vxc_out *out, struct vxc_slice bytes)
 {
     if (fwrite(bytes.data, 1, bytes.size, out->file) != bytes.size && out->error == 0) {
-        out->error = errno; /* reported by finish */
+        out->error = errno; /* reported by vxc_out_finish() */
     }
 }
 
-static _Atomic int stdout_error; /* of the last vxc_out_flush_stdout() that failed */
+static _Atomic int stdout_error; /* errno of the last failed vxc_out_flush_stdout() */
 
 void vxc_out_flush_stdout(void)
 {

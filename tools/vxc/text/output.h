@@ -5,13 +5,13 @@
  *     … vxc_out_bytes(out, key); vxc_out_bytes(out, value); vxc_out_end_row(out); …
  *     vxc_out_end(out);
  *
- *   table  a heading and aligned columns; what cannot be printed is escaped as \NN; on a terminal
- *          a long value in the last column may be cut, and ends with "…" then
+ *   table  a heading and aligned columns; unprintable bytes are escaped as \NN; on a terminal
+ *          a long value in the last column may be truncated with "…"
  *   json   [{"key":"a","value":"b"},…]; bytes that are not UTF-8 as "key64": base64
  *   jsonl  one such object per line
- *   raw    the bytes themselves, fields with a tab between, a newline after each row
+ *   raw    unescaped bytes, with a tab between fields and a newline after each row
  *
- * Rows stream: nothing is kept but a table of up to VXC_OUT_TABLE_ROWS rows.
+ * Rows are streamed; only a table buffers them, up to VXC_OUT_TABLE_ROWS.
  */
 #ifndef VXC_TOOLS_TEXT_OUTPUT_H
 #define VXC_TOOLS_TEXT_OUTPUT_H
@@ -31,16 +31,16 @@ struct vxc_out {
     FILE *file; /* borrowed */
     enum vxc_out_mode mode;
     bool color;
-    bool terminal;   /* it is shown to a person (terminal.h) */
-    bool flush_rows; /* each row leaves at once: events */
+    bool terminal;   /* the output is a terminal (terminal.h) */
+    bool flush_rows; /* flush after each row, for event streams */
 
     const char *const *columns; /* borrowed; ends with NULL */
     bool single;                /* one object, not a list */
     unsigned column;            /* next field of the row */
     uint64_t rows;
-    bool headed; /* a heading was printed */
-    /* Set behind begin: the last column is free text, of which the beginning says enough. Whatever
-     * else a table has may be what the next command needs: names, ids, handles, addresses. */
+    bool headed;
+    /* Set after begin if the last column is free text that may be truncated. Other columns never
+     * are, because the next command may need their names, ids or addresses. */
     bool cuts_text;
     /* Set after begin: a bit for each column that a table omits until it has a cell with text. */
     unsigned hidden_columns;
@@ -50,13 +50,14 @@ struct vxc_out {
     unsigned table_rows;
 };
 
-/* "table", "json", "jsonl", "raw"; VXC_EINVAL else. */
+/* Accepts "table", "json", "jsonl" or "raw"; otherwise returns VXC_EINVAL. */
 int vxc_out_mode_parse(const char *text, enum vxc_out_mode *mode);
 
 /* AUTO becomes a table on a terminal, raw elsewhere. */
 void vxc_out_init(struct vxc_out *out, FILE *file, enum vxc_out_mode mode, bool color);
 
-/* Whether a person reads a table. Only then may its columns differ from the released ones. */
+/* Whether a table goes to a terminal. Only then may its columns differ from the stable, piped
+ * ones. */
 static inline bool vxc_out_is_interactive(const struct vxc_out *out)
 {
     return out->terminal && out->mode == VXC_OUT_TABLE;
@@ -69,7 +70,7 @@ static inline bool vxc_out_is_json(const struct vxc_out *out)
 }
 
 void vxc_out_begin(struct vxc_out *out, const char *const *columns);
-/* The same for what is one thing: json prints an object, not a list of one. */
+/* Like vxc_out_begin(), for a single row: json prints an object, not an array. */
 void vxc_out_begin_single(struct vxc_out *out, const char *const *columns);
 void vxc_out_bytes(struct vxc_out *out, struct vxc_slice bytes);
 void vxc_out_text(struct vxc_out *out, const char *text);
@@ -77,20 +78,20 @@ void vxc_out_u64(struct vxc_out *out, uint64_t number);
 void vxc_out_i64(struct vxc_out *out, int64_t number);
 void vxc_out_bool(struct vxc_out *out, bool truth);
 void vxc_out_null(struct vxc_out *out);
-/* JSON written by somebody else, without newline. */
+/* Adds a field of already formatted JSON, which must have no newline. */
 void vxc_out_json(struct vxc_out *out, struct vxc_slice json);
 /* In JSON output: complete members, such as "a":1,"b":2, in place of the next column. */
 void vxc_out_members(struct vxc_out *out, struct vxc_slice members);
 void vxc_out_end_row(struct vxc_out *out);
 void vxc_out_end(struct vxc_out *out);
 
-/* Bytes as they are, in every mode. */
+/* Writes the bytes unchanged, in every mode. */
 void vxc_out_plain(struct vxc_out *out, struct vxc_slice bytes);
 
 /* Call before a diagnostic: both streams may be one file. vxc_out_finish() reports a failure. */
 void vxc_out_flush_stdout(void);
 
-/* Everything is out: 0, or the errno of the first write that failed. */
+/* Flushes all output. Returns 0, or the errno of the first failed write. */
 int vxc_out_finish(struct vxc_out *out);
 
 #endif

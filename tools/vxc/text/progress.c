@@ -102,7 +102,7 @@ int vxc_progress_begin(struct vxc_cli *cli, struct vxc_progress_bar *bar)
 void vxc_progress_end(struct vxc_progress_bar *bar)
 {
     vxc_bar_clear(&bar->bar);
-    (void)close(bar->signal_fd); /* the signals stay blocked: the run ends soon */
+    (void)close(bar->signal_fd); /* the signals stay blocked, as most commands exit soon */
 }
 
 void vxc_progress_unblock_signals(const struct vxc_progress_bar *bar)

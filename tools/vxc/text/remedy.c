@@ -9,7 +9,7 @@
 #include <string.h>
 #include <strings.h>
 
-enum { LOOK_AT_MAX = 4096 }; /* bytes in which a file shows what wrote it */
+enum { LOOK_AT_MAX = 4096 }; /* bytes searched for signs of a known format */
 
 static bool tell(struct vxc_remedy *remedy, const char *what, const char *command)
 {
@@ -67,7 +67,7 @@ bool vxc_remedy_of_text(struct vxc_slice text, struct vxc_remedy *remedy)
     return false;
 }
 
-/* ---- lines of JSON ---- */
+/* ---- JSON lines ---- */
 
 static struct vxc_slice first_line(struct vxc_slice text)
 {
@@ -89,7 +89,7 @@ static size_t count_of(struct vxc_slice line, char wanted)
     return count;
 }
 
-/* A table saved as text: the separator that its first line has most of, if it has any. */
+/* Recognizes CSV, taking the most frequent separator in the first line. */
 static bool is_table(struct vxc_slice rest, enum vxc_encoding encoding, struct vxc_remedy *remedy)
 {
     static const struct {
@@ -174,7 +174,7 @@ static int put_text(struct vxc_buffer *out, const char *text)
 void vxc_remedy_say(const struct vxc_remedy *remedy, enum vxc_encoding encoding, const char *path,
                     const struct vxc_cli *cli)
 {
-    /* jq reads UTF-8 alone; the command for tables names the encoding itself. */
+    /* jq reads only UTF-8; the CSV command specifies the encoding itself. */
     const bool converts = (encoding == VXC_ENCODING_UTF16LE || encoding == VXC_ENCODING_UTF16BE) &&
                           strncmp(remedy->command, "jq", 2) == 0;
     struct vxc_buffer line = {0};

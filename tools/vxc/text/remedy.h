@@ -1,4 +1,5 @@
-/* What a file is that is no JSON as we read it, and the command that makes it so. */
+/* Recognizes why an input file is not the expected JSON, and suggests a command that converts it.
+ */
 #ifndef VXC_TOOLS_TEXT_REMEDY_H
 #define VXC_TOOLS_TEXT_REMEDY_H
 
@@ -10,21 +11,20 @@
 struct vxc_cli;
 
 struct vxc_remedy {
-    const char *what;  /* "it is compressed by gzip" */
+    const char *what;  /* "the input is compressed with gzip; decompress it:" */
     char command[320]; /* reads the file from standard input */
 };
 
-/* Recognises a text that cannot be read, whatever was expected: compressed, or saved in an older
- * encoding. */
+/* Recognizes input that is compressed or not UTF-8. */
 bool vxc_remedy_of_text(struct vxc_slice text, struct vxc_remedy *remedy);
 
-/* Recognises a file that should have a JSON object per line. `pairs`: with a key and a value.
- * `rest` is what is known of it from its first line on, and `encoding` how it was saved. */
+/* Recognizes other formats where JSON lines were expected. `text` is the input read so far, from
+ * its first line; `encoding` is the file's. `pairs`: lines should have a key and a value. */
 bool vxc_remedy_of_lines(struct vxc_slice rest, enum vxc_encoding encoding, bool pairs,
                          struct vxc_remedy *remedy);
 
-/* Prints what the file is, and the whole command that brings it from the file at `path` ("-" for
- * standard input) to the running command, with its options. */
+/* Prints the diagnosis and a pipeline that converts the file at `path` ("-" for standard input) and
+ * feeds it to the current vxc command, with the same options. */
 void vxc_remedy_say(const struct vxc_remedy *remedy, enum vxc_encoding encoding, const char *path,
                     const struct vxc_cli *cli);
 

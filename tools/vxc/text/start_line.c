@@ -21,7 +21,7 @@ static int put(struct vxc_buffer *out, const char *text)
     return vxc_buffer_append(out, text, strlen(text));
 }
 
-/* The brackets of an address: a shell would look for files that match them. */
+/* Escapes the brackets of an IPv6 address, which a shell would treat as a glob. */
 static int put_escaped(struct vxc_buffer *out, const char *word)
 {
     int rv = 0;
@@ -62,9 +62,9 @@ int vxc_start_put_option(struct vxc_buffer *out, const char *name, const char *v
     return rv;
 }
 
-/* ---- where it listens ---- */
+/* ---- the listen address ---- */
 
-/* The next member of a list that was read before: its id and address. False at the end. */
+/* Parses the next id and address of an already validated member list. Returns false at the end. */
 static bool next_member(const char **at, uint64_t *id, struct vxc_endpoint *endpoint)
 {
     size_t size;
@@ -88,7 +88,8 @@ static bool next_member(const char **at, uint64_t *id, struct vxc_endpoint *endp
     return true;
 }
 
-/* A node listens on addresses. What a name stands for may change, so that is all of them. */
+/* The address to listen on. A host name may later resolve differently, so it maps to all
+ * interfaces. */
 static const char *host_of(const struct vxc_endpoint *endpoint)
 {
     return vxc_host_is_numeric(endpoint->host)    ? endpoint->host
@@ -96,7 +97,7 @@ static const char *host_of(const struct vxc_endpoint *endpoint)
                                                   : "0.0.0.0";
 }
 
-/* ---- the line ---- */
+/* ---- the vxcd command ---- */
 
 static const char *variable(const char *name)
 {
@@ -105,7 +106,8 @@ static const char *variable(const char *name)
     return value != NULL && *value != '\0' ? value : NULL;
 }
 
-/* That of VERTX_CLUSTER_TLS, or what `vxc cert init certs` has created here; NULL = neither. */
+/* Returns VERTX_CLUSTER_TLS, else the directory from `vxc cert init certs` if it exists, else
+ * NULL. */
 static const char *tls_directory(void)
 {
     const char *named = variable("VERTX_CLUSTER_TLS");
@@ -203,7 +205,7 @@ static int put_own_options(struct vxc_buffer *out, const struct vxc_cli *cli)
 int vxc_start_put_own_command(struct vxc_buffer *out, const struct vxc_cli *cli, const char *input)
 {
     const int kept = cli->argc - (input != NULL && cli->argc > 0);
-    bool needs_separator = false; /* which options have to precede */
+    bool needs_separator = false; /* "--", which all options must precede */
     int rv = put(out, "vxc");
 
     for (int i = 0; i < kept; i++) {

@@ -1,4 +1,4 @@
-/* Commands that can be copied into a shell as they are. */
+/* Builds shell-quoted command lines that a user can copy and run. */
 #ifndef VXC_TOOLS_TEXT_START_LINE_H
 #define VXC_TOOLS_TEXT_START_LINE_H
 
@@ -7,20 +7,21 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Appends a word as a shell reads it: in quotes where it needs them. VXC_ENOMEM. */
+/* Appends a word, quoted for a shell if necessary. Returns 0 or VXC_ENOMEM, like all functions
+ * here. */
 int vxc_start_put_word(struct vxc_buffer *out, const char *word);
 
-/* Appends " --name value"; either may be NULL. VXC_ENOMEM. */
+/* Appends " --name value"; either may be NULL. */
 int vxc_start_put_option(struct vxc_buffer *out, const char *name, const char *value);
 
 struct vxc_cli;
-/* Appends the running command with all of its options, and a NUL. `input` replaces its last
- * argument, or is its only one; NULL = neither. VXC_ENOMEM. */
+/* Appends the running vxc command with all its options, and a NUL. Unless NULL, `input` replaces
+ * the last argument, or becomes the only one. */
 int vxc_start_put_own_command(struct vxc_buffer *out, const struct vxc_cli *cli, const char *input);
 
-/* Appends `vxcd …` for the node `id` of an initial cluster (NULL: alone), with a NUL behind it. If
- * members must authenticate each other, it names a secret file: VERTX_CLUSTER_SECRET_FILE, or
- * "secret"; *secret_is_new when there is no such file yet. VXC_ENOMEM. */
+/* Appends the NUL-terminated `vxcd …` command for node `id` of the initial cluster `list` (NULL = a
+ * single node). If members must authenticate each other, it names the secret file
+ * VERTX_CLUSTER_SECRET_FILE or "secret"; *secret_is_new is set if the latter does not exist yet. */
 int vxc_start_line(struct vxc_buffer *out, const char *data, uint64_t id, const char *list,
                    bool require_auth, bool *secret_is_new);
 

@@ -10,10 +10,9 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-/* One of the two streams. Its bytes may end within a character: the rest comes with the next
- * ones. */
+/* The wrapper of stdout or stderr. `held` is an incomplete character from the last write. */
 struct shown {
-    FILE *file; /* NULL = it is no terminal */
+    FILE *file; /* NULL = not a terminal */
     int fd;
     enum vxc_text_escapes escapes;
     uint8_t held[VXC_UTF8_SIZE_MAX];
@@ -22,16 +21,16 @@ struct shown {
 
 static struct shown shown_output = {.fd = STDOUT_FILENO};
 static struct shown shown_errors = {.fd = STDERR_FILENO};
-static bool drawn; /* a line of vxc_terminal_draw() stands there */
+static bool drawn; /* a status line is on the screen */
 
-/* ---- standard streams that are closed ---- */
+/* ---- closed standard descriptors ---- */
 
 static void take_closed_places(void)
 {
     for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++) {
         if (fcntl(fd, F_GETFD) < 0 && errno == EBADF) {
-            /* It can neither be read nor written, is there in every container, and a child does not
-             * get it. The lowest free number is this one. */
+            /* open() returns the lowest free descriptor, which is `fd`. "/" exists in every
+             * container, O_PATH allows no I/O, and children do not inherit it. */
             (void)open("/", O_PATH | O_CLOEXEC);
         }
     }
@@ -55,7 +54,7 @@ static bool write_all(int fd, const uint8_t *data, size_t size)
     return true;
 }
 
-/* What fopencookie() calls: all of it was written, or 0 with errno. */
+/* The fopencookie() callback. Returns `size`, or 0 with errno set. */
 static ssize_t on_write(void *cookie, const char *data, size_t size)
 {
     struct shown *s = cookie;
@@ -80,7 +79,7 @@ static ssize_t on_write(void *cookie, const char *data, size_t size)
     return done ? (ssize_t)size : 0;
 }
 
-/* The stream to write to from now on. */
+/* Returns a filtering stream if s->fd is a terminal, else `original`. */
 static FILE *show(struct shown *s, FILE *instead_of, int buffering)
 {
     static const cookie_io_functions_t functions = {.write = on_write};
@@ -90,7 +89,7 @@ static FILE *show(struct shown *s, FILE *instead_of, int buffering)
     }
     s->file = fopencookie(s, "w", functions);
     if (s->file == NULL || setvbuf(s->file, NULL, buffering, BUFSIZ) != 0) {
-        /* Better no word than one that a terminal obeys. */
+        /* Exit rather than print unfiltered output. */
         static const char text[] = "vxc: out of memory\n";
         (void)write_all(STDERR_FILENO, (const uint8_t *)text, sizeof text - 1);
         _exit(5); /* VXC_EXIT_REFUSED */
@@ -127,7 +126,7 @@ int vxc_terminal_columns(FILE *file)
     return ioctl(fd, TIOCGWINSZ, &size) == 0 && size.ws_col > 0 ? size.ws_col : 80;
 }
 
-/* ---- a line that is drawn again and again ---- */
+/* ---- the status line ---- */
 
 void vxc_terminal_draw(const char *line)
 {
@@ -136,12 +135,12 @@ void vxc_terminal_draw(const char *line)
     if (isatty(STDERR_FILENO) != 1) {
         return;
     }
-    /* A longer line would go on in the next one, and stay there. */
+    /* A longer line would wrap, and could not be erased. */
     const size_t room = (size_t)vxc_terminal_columns(stderr) - 1;
     if (vxc_buffer_put_u8(&text, '\r') == VXC_OK &&
         vxc_text_escape(&text, vxc_text_fit(vxc_slice_of_string(line), room)) == VXC_OK &&
         vxc_buffer_append(&text, "\033[K", 3) == VXC_OK) {
-        (void)write_all(STDERR_FILENO, text.data, text.size); /* it is only decoration */
+        (void)write_all(STDERR_FILENO, text.data, text.size); /* best effort */
         drawn = true;
     }
     vxc_buffer_free(&text);

@@ -1,32 +1,33 @@
-/* The terminal: the one place through which goes what a person sees.
+/* Filters all output that goes to a terminal.
  *
- * Values, names and messages come from others, and a terminal obeys what stands in them: it changes
- * its title, its colours, even what was typed. So where stdout or stderr is a terminal, the stream
- * is replaced by one that shows everything but text, tabs and line ends as \NN, whoever writes to
- * it. Files and pipes get every byte as it is. */
+ * Values, names and messages are untrusted, and escape sequences in them could change a terminal's
+ * title, colors or even its input. So if stdout or stderr is a terminal, it is replaced by a stream
+ * that escapes everything but text, tabs and newlines as \NN. Files and pipes get the bytes
+ * unchanged.
+ */
 #ifndef VXC_TOOLS_TEXT_TERMINAL_H
 #define VXC_TOOLS_TEXT_TERMINAL_H
 
 #include <stdbool.h>
 #include <stdio.h>
 
-/* Takes the places of standard streams that are closed, so that no file and no connection that is
- * opened later gets what is meant for them. Reading and writing there goes on to fail. Then
- * replaces stdout and stderr where they are terminals. To be called once, before anything else. */
+/* Reserves any closed standard descriptors, so that no later file or socket receives their output;
+ * I/O on them still fails. Then wraps stdout and stderr if they are terminals. Call once, before
+ * anything else. */
 void vxc_terminal_begin(void);
 
-/* Is this stream a terminal, or does it stand for one? */
+/* Whether the stream is a terminal, or the wrapper of one. */
 bool vxc_terminal_is(FILE *file);
 
-/* In JSON, \u009b is the way to write what \NN means elsewhere: from here on stdout shows it so. */
+/* Makes stdout escape control characters as \uNNNN instead of \NN, so that JSON stays valid. */
 void vxc_terminal_expect_json(void);
 
-/* Draws a line on the terminal of stderr in place of the one that was drawn before. The next
- * message takes it away. Does nothing where stderr is no terminal. */
+/* Draws a status line on stderr, replacing the previous one; the next output erases it. Does
+ * nothing unless stderr is a terminal. */
 void vxc_terminal_draw(const char *line);
 void vxc_terminal_undraw(void);
 
-/* Characters in a line of stderr's terminal, or of stdout's; 80 when it does not say. */
+/* The width of the terminal of stderr or stdout; 80 if unknown. */
 int vxc_terminal_columns(FILE *file);
 
 #endif

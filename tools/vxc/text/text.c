@@ -26,7 +26,7 @@ bool vxc_text_is_printable(struct vxc_slice bytes)
     return true;
 }
 
-/* ---- what is shown ---- */
+/* ---- escaping and width ---- */
 
 static int put_escaped(struct vxc_buffer *out, const uint8_t *p, size_t size, uint32_t point,
                        enum vxc_text_escapes escapes)
@@ -44,7 +44,7 @@ static int put_escaped(struct vxc_buffer *out, const uint8_t *p, size_t size, ui
     return rv;
 }
 
-/* Whether it is shown as it stands. */
+/* Whether the character needs no escaping. */
 static bool is_plain(struct vxc_slice bytes, size_t at, uint32_t point, bool lines,
                      enum vxc_text_escapes escapes)
 {
@@ -63,7 +63,7 @@ static bool is_plain(struct vxc_slice bytes, size_t at, uint32_t point, bool lin
 static int put_shown(struct vxc_buffer *out, struct vxc_slice bytes, bool lines,
                      enum vxc_text_escapes escapes)
 {
-    size_t plain = 0; /* where the run of characters that need no escape begins */
+    size_t plain = 0; /* start of the current run of unescaped characters */
     int rv = VXC_OK;
 
     for (size_t at = 0; rv == VXC_OK && at < bytes.size;) {
@@ -113,7 +113,7 @@ size_t vxc_text_unfinished(struct vxc_slice bytes)
     return 0;
 }
 
-/* Columns of a terminal that the character takes. */
+/* The character's width in terminal columns. */
 static size_t width_of(uint32_t point)
 {
     const int width = wcwidth((wchar_t)point);
@@ -187,7 +187,7 @@ int vxc_text_timestamp(const char *text, int64_t *unix_ms)
         }
     }
     const int day = parts.tm_mday;
-    int64_t seconds = timegm(&parts); /* which turns February 30 into a day of March */
+    int64_t seconds = timegm(&parts); /* normalizes February 30 into March */
 
     if (*at == '+' || *at == '-') {
         struct tm zone = {0};
@@ -244,12 +244,12 @@ int vxc_text_i64(const char *text, int64_t *number)
     return VXC_OK;
 }
 
-/* ---- did you mean ---- */
+/* ---- spelling suggestions ---- */
 
 const char *vxc_text_suggest(const char *word, const char *const *words, size_t count)
 {
     const size_t size = strlen(word);
-    size_t nearest = size <= 3 ? 2 : size / 2 < 3 ? size / 2 + 1 : 4; /* first that is too far */
+    size_t nearest = size <= 3 ? 2 : size / 2 < 3 ? size / 2 + 1 : 4; /* exclusive distance limit */
     const char *found = NULL;
 
     for (size_t i = 0; i < count; i++) {

@@ -10,7 +10,7 @@
 
 #include <stdlib.h>
 
-/* An element of one of the three lists, for messages. */
+/* Identifies an element of "if", "then" or "else" in error messages. */
 struct place {
     const char *list;
     size_t index;
@@ -23,8 +23,8 @@ struct words {
     size_t count;
 };
 
-/* `member` is the one that it is about, NULL = what is not there, or the whole element. `meant` is
- * a better name, or NULL. */
+/* Reports an error at the line of `member`, or of the whole element if that is NULL. `suggestion`
+ * may be NULL. */
 static int fail_with(struct vxc_txn *t, struct place at, const char *member, const char *what,
                      const char *name, const char *meant)
 {
@@ -57,7 +57,7 @@ static void allow(struct words *words, const char *name)
     words->list[words->count++] = name;
 }
 
-/* A member that is not in the list would be without effect, and whoever wrote it would not know. */
+/* Rejects unknown members, which would otherwise be silently ignored. */
 static int refuse_others(struct vxc_txn *t, struct place at, const json_t *object,
                          const struct words *words)
 {
@@ -78,7 +78,7 @@ static int refuse_others(struct vxc_txn *t, struct place at, const json_t *objec
     return 0;
 }
 
-/* The member `name`, or `name`64. 0 with data NULL when there is none of them. */
+/* Reads the member `name`, or its base64 form. If neither exists, bytes->data is NULL. */
 static int get_bytes(struct vxc_txn *t, struct place at, const json_t *object, const char *name,
                      struct vxc_bytes *bytes)
 {
@@ -184,7 +184,7 @@ static int add_condition(struct vxc_txn *t, const struct vxc_condition_on *condi
     return 0;
 }
 
-/* Each relation becomes a condition of its own: all of them have to hold. */
+/* Adds one condition for each relation in the object; all must hold. */
 static int read_relations(struct vxc_txn *t, struct place at, const json_t *object,
                           const struct vxc_condition_on *of)
 {
@@ -269,7 +269,7 @@ static int read_condition(struct vxc_txn *t, struct place at, const json_t *obje
 
 /* ---- operations ---- */
 
-/* "map put" → its row in the table of commands. */
+/* Looks up a command such as "map put"; NULL if transactions do not allow it. */
 static const struct vxc_cli_command *find_operation(const char *op,
                                                     const struct vxc_family **family)
 {
@@ -293,8 +293,8 @@ static const struct vxc_cli_command *find_operation(const char *op,
                                                                                          : NULL;
 }
 
-/* The names of the member that an argument of the command becomes: as text or number, and as base64
- * (NULL for numbers). */
+/* Gets the JSON member names for a command's argument: the plain one, and the base64 one (NULL for
+ * numbers). */
 static void name_field(char field, const struct vxc_family *family, int operation,
                        const char *names[2])
 {
@@ -414,7 +414,7 @@ static int read_operation(struct vxc_txn *t, struct place at, const json_t *obje
     return rv != 0 ? rv : read_ttl(t, at, object, call);
 }
 
-/* ---- the whole ---- */
+/* ---- the transaction ---- */
 
 static int read_list(struct vxc_txn *t, const char *name,
                      int (*read)(struct vxc_txn *t, struct place at, const json_t *object))
@@ -479,7 +479,7 @@ static int read_all(struct vxc_txn *t)
     return rv != 0 ? rv : read_list(t, "else", read_else);
 }
 
-/* Members with base64 in the whole text: no more than its strings. */
+/* Counts the members of all elements, an upper bound on the number of base64 values. */
 static size_t count_members(const json_t *value)
 {
     size_t count = 0, index;

@@ -1,7 +1,8 @@
-/* The text of a transaction, as txn.c describes it, into a request.
+/* Parses the JSON text of a transaction, as described in txn.c, into a request.
  *
- * Every member counts: one that its place does not know is refused, and of a condition with several
- * relations each is judged. */
+ * No member is ignored: unknown ones are rejected, and if a condition has several comparisons, all
+ * must hold.
+ */
 #ifndef VXC_TOOLS_TEXT_TXN_TEXT_H
 #define VXC_TOOLS_TEXT_TXN_TEXT_H
 
@@ -10,13 +11,13 @@
 
 #include <jansson.h>
 
-/* Everything that the request borrows lives here until it was sent. */
+/* Owns everything that the request borrows, so it must live until the request is sent. */
 struct vxc_txn {
     struct vxc_cli *cli;
     struct vxc_slice text;       /* UTF-8 */
     struct vxc_buffer converted; /* owns the text when the file had another encoding */
     json_t *root;
-    struct vxc_buffer *decoded; /* of …64 members */
+    struct vxc_buffer *decoded; /* the values of base64 members */
     size_t decoded_count;
     struct vxc_condition_on compares[VXC_TRANSACTION_OPS_MAX];
     struct vxc_request calls[2][VXC_TRANSACTION_OPS_MAX]; /* then, else */
@@ -24,8 +25,8 @@ struct vxc_txn {
     size_t compares_count;
 };
 
-/* Reads the file at `path`, or standard input ("-"). 0 or an exit status, said; free it in any
- * case. */
+/* Reads the file at `path`, or standard input ("-"). Returns 0, or an exit status after printing
+ * the error. Free `txn` in any case. */
 int vxc_txn_load(struct vxc_txn *txn, struct vxc_cli *cli, const char *path);
 void vxc_txn_free(struct vxc_txn *txn);
 

@@ -1,4 +1,4 @@
-/* Without memory, a list is shorter. */
+/* Allocation failures in this file only shorten the list. */
 #include "tools/vxc/top/clients.h"
 
 #include "client/payload/payload.h"

@@ -17,15 +17,16 @@ struct vxc_top_client {
     /* The first connection, with the totals and rates of all. It borrows from the records. */
     struct vxc_msg_connection_info info;
     uint64_t connections;
-    uint64_t rank; /* the figure by which it is sorted */
+    uint64_t rank; /* the sort key */
 };
 
 struct vxc_request vxc_top_clients_request(enum vxc_top_client_order order);
-/* Replaces `records` with the rows of the response to that request, or with none after an error. */
+/* Replaces `records` with the rows of the reply to vxc_top_clients_request(); an error empties
+ * it. */
 void vxc_top_clients_keep(struct vxc_buffer *records, const struct vxc_reply *reply);
 
-/* Appends the connections in `records` to the array of struct vxc_top_client in `clients`, except
- * those of this process and, unless `only` is NULL, of other namespaces. */
+/* Appends the connections in `records` to `clients`, an array of struct vxc_top_client. Skips those
+ * of this process, and those outside `namespace_filter` unless it is NULL. */
 void vxc_top_clients_add(struct vxc_buffer *clients, const struct vxc_buffer *records,
                          const char *only);
 /* Merges the connections of each process and sorts the result. Returns the number of clients. */

@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { TEXT_WIDTH_MIN = 8 }; /* a text that gives way keeps so much of itself */
+enum { TEXT_WIDTH_MIN = 8 }; /* a truncated text column keeps at least this width */
 
 static void keep(int rv)
 {
@@ -41,7 +41,7 @@ size_t vxc_top_frame_left(const struct vxc_top_frame *frame)
     return frame->lines == SIZE_MAX ? SIZE_MAX : frame->lines - frame->used;
 }
 
-/* Text that is escaped already. */
+/* Adds a line whose text is already escaped. */
 static void put_line(struct vxc_top_frame *frame, enum vxc_top_style style, struct vxc_slice text)
 {
     static const char *const styles[] = {"", "\033[1m", "\033[2m", "\033[31m"};
@@ -50,12 +50,13 @@ static void put_line(struct vxc_top_frame *frame, enum vxc_top_style style, stru
         return;
     }
     if (frame->screen && frame->used > 0) {
-        put(&frame->text, "\r\n"); /* none behind the last line: the terminal would roll */
+        put(&frame->text, "\r\n"); /* not after the last line, which would scroll the screen */
     }
     if (vxc_text_width(text) > frame->columns) {
         text = vxc_text_fit(text, frame->columns);
     }
-    put(&frame->text, frame->screen ? "\033[K" : ""); /* not behind: the last column would go */
+    /* Erase before the text; erasing after a full line would clear its last column. */
+    put(&frame->text, frame->screen ? "\033[K" : "");
     put(&frame->text, frame->color ? styles[style] : "");
     keep(vxc_buffer_append(&frame->text, text.data, text.size));
     put(&frame->text, frame->color && style != VXC_TOP_PLAIN ? "\033[0m" : "");
@@ -117,10 +118,10 @@ void vxc_top_table_cell(struct vxc_top_table *t, const char *format, ...)
     vxc_top_table_bytes(t, vxc_slice_of_string(text), false);
 }
 
-/* ---- drawing it ---- */
+/* ---- drawing a table ---- */
 
 struct layout {
-    size_t widths[VXC_TOP_COLUMNS_MAX]; /* 0 = left out */
+    size_t widths[VXC_TOP_COLUMNS_MAX]; /* 0 = column omitted */
     size_t all;
 };
 
@@ -143,7 +144,7 @@ static void measure(const struct vxc_top_table *t, struct layout *l)
     }
 }
 
-/* Takes the column away that can best be done without; false: the others all stay. */
+/* Omits the least important column. Returns false if none may be omitted. */
 static bool drop_one(const struct vxc_top_table *t, struct layout *l)
 {
     size_t dropped = SIZE_MAX;
@@ -162,7 +163,8 @@ static bool drop_one(const struct vxc_top_table *t, struct layout *l)
     return true;
 }
 
-/* Long texts give way first: what one has beyond a fair part of the line. */
+/* Fits the table into `width_max`: first narrows long text columns, down to a quarter of it, then
+ * omits columns. */
 static void fit(const struct vxc_top_table *t, struct layout *l, size_t room)
 {
     for (size_t c = t->columns_count; c-- > 0 && l->all > room;) {

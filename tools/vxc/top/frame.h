@@ -1,7 +1,8 @@
-/* A picture made of lines of text: one screen of `vxc top`, or what it prints into a pipe.
+/* A frame of text lines: one screen of `vxc top`, or one report into a pipe.
  *
- * All that is put there is escaped and cut to the width of the frame, so that names and addresses
- * stay text, and a line stays one line. */
+ * All content is escaped and truncated to the frame's width, so that names and addresses cannot
+ * control the terminal or wrap.
+ */
 #ifndef VXC_TOOLS_VXC_TOP_FRAME_H
 #define VXC_TOOLS_VXC_TOP_FRAME_H
 
@@ -13,10 +14,10 @@ enum vxc_top_style { VXC_TOP_PLAIN, VXC_TOP_BOLD, VXC_TOP_DIM, VXC_TOP_RED };
 
 struct vxc_top_frame {
     struct vxc_buffer text;
-    size_t columns, lines; /* room; SIZE_MAX = without limit */
-    size_t used;           /* lines */
+    size_t columns, lines; /* the frame's size; SIZE_MAX = unlimited */
+    size_t used;           /* lines so far */
     bool color;
-    bool screen; /* lines end as a terminal in raw mode needs it, and wipe what stood there */
+    bool screen; /* raw mode: each line also erases the old content */
 };
 
 void vxc_top_frame_begin(struct vxc_top_frame *frame);
@@ -29,22 +30,22 @@ void vxc_top_frame_line(struct vxc_top_frame *frame, enum vxc_top_style style, c
 
 struct vxc_top_column {
     const char *heading; /* "" hides a column whose cells are empty */
-    bool is_text;        /* to the left; numbers go to the right */
-    int drop;            /* where there is no room, the highest one goes first; 0 = stays */
+    bool is_text;        /* left-aligned; numbers are right-aligned */
+    int drop;            /* if too wide, the highest is dropped first; 0 = never */
 };
 
 struct vxc_top_table {
     const struct vxc_top_column *columns; /* ends with heading NULL */
     size_t columns_count, rows, room;
-    struct vxc_buffer *cells; /* escaped, with their zero */
+    struct vxc_buffer *cells; /* escaped and NUL-terminated */
     enum vxc_top_style *styles;
     size_t column; /* next cell of the last row */
 };
 
-/* At most `room` rows; more are ignored. */
+/* Rows beyond `rows_max` are ignored. */
 void vxc_top_table_begin(struct vxc_top_table *table, const struct vxc_top_column *columns,
                          size_t room);
-/* False: there is no room left. */
+/* Starts a row; false if the table is full. */
 bool vxc_top_table_row(struct vxc_top_table *table, enum vxc_top_style style);
 void vxc_top_table_bytes(struct vxc_top_table *table, struct vxc_slice bytes, bool cut);
 void vxc_top_table_cell(struct vxc_top_table *table, const char *format, ...)

@@ -1,10 +1,10 @@
-/* `vxc top -o json`: what the screen shows, as one object. */
+/* `vxc top -o json`: the contents of the screen as one JSON object. */
 #include "base/error.h"
 
 #include "tools/vxc/text/text.h"
 #include "tools/vxc/top/view.h"
 
-/* Out of memory shortens what is shown, here and below. */
+/* In this file, allocation failures only omit fields. */
 static void put(json_t *object, const char *name, json_t *value)
 {
     (void)json_object_set_new(object, name, value);
@@ -15,7 +15,7 @@ static void put_number(json_t *object, const char *name, uint64_t number)
     put(object, name, json_integer((json_int_t)number));
 }
 
-/* What is not UTF-8 is given as NAME64, as everywhere. */
+/* Bytes that are not UTF-8 are written in base64, with "64" appended to the name. */
 static void put_bytes(json_t *object, const char *name, struct vxc_slice slice)
 {
     struct vxc_buffer member = {0};
@@ -42,7 +42,7 @@ static void put_process(json_t *object, struct vxc_process process)
     put_number(object, "pid", process.pid);
 }
 
-/* Null = not known. */
+/* Rounds to one decimal; JSON null if unknown. */
 static json_t *real(bool known, double value)
 {
     return known ? json_real((double)(int64_t)(value * 10 + 0.5) / 10) : json_null();

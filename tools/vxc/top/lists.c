@@ -12,26 +12,26 @@ enum { PATIENCE_MS = 2000, PAGE_ROWS = 1000 };
 
 enum step {
     STEP_NONE,
-    STEP_FIND,     /* the only namespace, which entering would create */
-    STEP_SESSIONS, /* they show whether any lock has a waiter */
+    STEP_FIND,     /* check that the namespace exists; entering would create it */
+    STEP_SESSIONS, /* also shows whether any lock has waiters */
     STEP_LOCKS,
-    STEP_OWN_LOCKS, /* a server before 0.5.0 lists only those of the client's namespace */
+    STEP_OWN_LOCKS, /* servers before 0.5.0 list only the client's own namespace */
     STEP_CONNECTIONS,
 };
 
 struct vxc_top_lists {
     char *endpoints;
-    const char *only; /* the one namespace to show; NULL = all */
+    const char *only; /* NULL = all namespaces */
     bool is_found, is_entered;
     bool is_upgraded;
-    struct vxc_client *client; /* in `only` once that is entered */
+    struct vxc_client *client; /* switches to the filtered namespace once it is found */
     uint64_t answers;
 
     enum step step;
     enum vxc_top_order order;
     enum vxc_top_client_order client_order;
     bool anybody_waits;
-    size_t read; /* rows of this step */
+    size_t read; /* in this step */
     bool replied;
     int code;
     char why[160];
@@ -65,7 +65,7 @@ static int compare_names(const struct vxc_top_name *a, const struct vxc_top_name
     return order != 0 ? order : (a->size > b->size) - (a->size < b->size);
 }
 
-/* ---- the first ones of a list ---- */
+/* ---- sorted insertion ---- */
 
 static int falling(uint64_t a, uint64_t b)
 {
@@ -177,7 +177,7 @@ static void take_lock(struct vxc_top_lists *l, struct vxc_bytes name, struct vxc
     keep_lock(&l->next, &lock);
 }
 
-/* ---- asking ---- */
+/* ---- requests ---- */
 
 static void on_page(void *data, const struct vxc_reply *reply);
 
@@ -211,7 +211,7 @@ static void on_page(void *data, const struct vxc_reply *reply)
 
     l->replied = true;
     l->answers++;
-    if (l->step == STEP_CONNECTIONS) { /* the other lists are shown without them */
+    if (l->step == STEP_CONNECTIONS) { /* an error here does not fail the other lists */
         vxc_top_clients_keep(&l->connections, reply);
         return;
     }
@@ -243,7 +243,7 @@ static void on_notice(void *data, const struct vxc_notice *notice)
 {
     struct vxc_top_lists *l = data;
 
-    l->answers += notice->type == VXC_NOTICE_CONNECTED ? 2 : 0; /* to the hello, and who is where */
+    l->answers += notice->type == VXC_NOTICE_CONNECTED ? 2 : 0; /* the hello and the member list */
 }
 
 static int dial(struct vxc_top_lists *l, struct vxc_bytes name, struct vxc_client **client)
@@ -259,7 +259,7 @@ static int dial(struct vxc_top_lists *l, struct vxc_bytes name, struct vxc_clien
     return vxc_client_create(&options, client);
 }
 
-/* ---- step by step ---- */
+/* ---- steps of a refresh ---- */
 
 static void enter_only(struct vxc_top_lists *l)
 {
@@ -313,7 +313,7 @@ static void step_on(struct vxc_top_lists *l)
     }
 }
 
-/* ---- the interface ---- */
+/* ---- public interface ---- */
 
 struct vxc_top_lists *vxc_top_lists_new(const char *endpoints, const char *only)
 {
@@ -333,7 +333,7 @@ struct vxc_top_lists *vxc_top_lists_new(const char *endpoints, const char *only)
 void vxc_top_lists_free(struct vxc_top_lists *l)
 {
     if (l != NULL) {
-        vxc_client_free(l->client); /* what is under way ends: on_page once more */
+        vxc_client_free(l->client); /* calls on_page() for a request in flight */
         vxc_buffer_free(&l->connections);
         free(l->endpoints);
         free(l);

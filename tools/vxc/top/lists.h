@@ -1,7 +1,8 @@
-/* The sessions of all clients, and the locks that somebody waits for, for `vxc top`.
+/* The lists of sessions and contended locks for `vxc top`.
  *
- * They are read from the primary page by page, over a connection of their own. The display does not
- * wait for them, and shows the last complete lists. */
+ * They are read from the primary page by page, over a separate connection. The display does not
+ * wait for them, but shows the last complete lists.
+ */
 #ifndef VXC_TOOLS_VXC_TOP_LISTS_H
 #define VXC_TOOLS_VXC_TOP_LISTS_H
 
@@ -11,11 +12,11 @@
 
 #include <poll.h>
 
-#define VXC_TOP_ROWS_MAX  200u   /* of each list; no terminal has more lines */
-#define VXC_TOP_READ_MAX  10000u /* rows that one look reads at most */
-#define VXC_TOP_NAME_SIZE 128u   /* bytes; more of a name is not shown */
+#define VXC_TOP_ROWS_MAX  200u   /* per list; more than a terminal can show */
+#define VXC_TOP_READ_MAX  10000u /* rows read per list and refresh */
+#define VXC_TOP_NAME_SIZE 128u   /* bytes; longer names are truncated */
 
-/* The beginning of a name, which may be any bytes. */
+/* A possibly truncated name of arbitrary bytes. */
 struct vxc_top_name {
     uint8_t data[VXC_TOP_NAME_SIZE];
     size_t size;
@@ -43,41 +44,42 @@ struct vxc_top_session {
 struct vxc_top_lock {
     uint64_t session, token, waiting;
     bool held;
-    struct vxc_top_name name, place, owner; /* place: its namespace */
-    struct vxc_top_process process;         /* of the holder */
+    struct vxc_top_name name, place, owner;
+    struct vxc_top_process process; /* of the holder */
 };
 
 enum vxc_top_order { VXC_TOP_BY_LOCKS, VXC_TOP_BY_IDLE, VXC_TOP_BY_NAME, VXC_TOP_ORDERS_COUNT };
 
-/* The first ones in their order. */
+/* The top rows of both lists, sorted. */
 struct vxc_top_page {
     struct vxc_top_session sessions[VXC_TOP_ROWS_MAX];
-    struct vxc_top_lock locks[VXC_TOP_ROWS_MAX]; /* the longest queue first */
+    struct vxc_top_lock locks[VXC_TOP_ROWS_MAX]; /* longest queue first */
     size_t sessions_count, locks_count;
-    bool is_part; /* there are more than were read, or than have room here */
+    bool is_part; /* some rows were not read or did not fit */
 };
 
 struct vxc_top_lists;
 
-/* NULL = out of memory. The endpoints are copied. `only`: the one namespace to show, borrowed; NULL
- * = all. */
+/* Copies `endpoints`. `namespace_filter` (borrowed) is the namespace to show, or NULL for all.
+ * Returns NULL if out of memory. */
 struct vxc_top_lists *vxc_top_lists_new(const char *endpoints, const char *only);
 void vxc_top_lists_free(struct vxc_top_lists *lists);
-/* Begins to read, unless it does already. `is_upgraded`: the primary reports each session's
+/* Starts a refresh, unless one is in progress. `is_upgraded`: the primary reports each session's
  * namespace. */
 void vxc_top_lists_ask(struct vxc_top_lists *lists, enum vxc_top_order order,
                        enum vxc_top_client_order client_order, bool is_upgraded);
-/* Handles what has come; true when nothing is under way. */
+/* Handles received responses. Returns true if no refresh is in progress. */
 bool vxc_top_lists_turn(struct vxc_top_lists *lists);
-/* What poll() has to wait for. Lowers *timeout_ms (-1 = none) to what the client needs. */
+/* Returns the descriptor and events to poll. Lowers *timeout_ms (-1 = none) to the client's
+ * timeout. */
 struct pollfd vxc_top_lists_poll(const struct vxc_top_lists *lists, int64_t *timeout_ms);
-/* Answers that servers gave to these lists so far. */
+/* The number of responses received so far. */
 uint64_t vxc_top_lists_answers(const struct vxc_top_lists *lists);
-/* The last lists that were whole, and why there are no newer ones ("" = they are new). */
+/* The last complete lists, and the error of the last refresh ("" if it succeeded). */
 const struct vxc_top_page *vxc_top_lists_page(const struct vxc_top_lists *lists);
 const char *vxc_top_lists_why(const struct vxc_top_lists *lists);
-/* The connections to the primary in the namespace `only` (clients.h). They are read here only
- * for a tenant, who cannot see them from the default namespace, in which the members are polled. */
+/* The connections to the primary in the filtered namespace (clients.h). They are read here only for
+ * a tenant, who cannot see them from the default namespace, in which the members are polled. */
 const struct vxc_buffer *vxc_top_lists_connections(const struct vxc_top_lists *lists);
 
 #endif

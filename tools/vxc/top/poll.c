@@ -29,7 +29,7 @@ static void free_history(void *data)
     }
 }
 
-/* The window moves by halves: what is judged is between half of it and all of it old. */
+/* The window advances in halves, so it covers between half and all of VXC_TOP_WINDOW_MS. */
 static void move_window(struct vxc_top_history *h, uint64_t now_ms)
 {
     if (h->window == NULL) {
@@ -71,7 +71,7 @@ static bool record_status(const struct vxc_top_look *look, struct vxc_status_pol
 
 /* ---- membership ---- */
 
-/* A node that is known by two addresses is one member: the one that answers stays. */
+/* If another row has the same node id, removes one of the two, keeping the one that responds. */
 static void merge(struct vxc_status_poll *census, size_t at)
 {
     const struct vxc_status_poll_row *m = &census->rows[at];
@@ -86,7 +86,7 @@ static void merge(struct vxc_status_poll *census, size_t at)
     }
 }
 
-/* The row with the most current member list; NULL = no node answers. */
+/* The row with the most current member list; NULL if no node responds. */
 static const struct vxc_status_poll_row *source_row(const struct vxc_top_look *look)
 {
     for (size_t i = 0; i < look->census.count; i++) {
@@ -124,8 +124,9 @@ static struct vxc_status_poll_row *find(struct vxc_status_poll *census, uint64_t
     return NULL;
 }
 
-/* A member that has moved is polled at its new address, unless it still responds at the old one.
- * A forwarded port is kept if no advertised address is known to be reachable. */
+/* Adds or updates a member's row. A member that has moved is polled at its new address, unless it
+ * still responds at the old one. A forwarded port is kept if no advertised address is known to be
+ * reachable. */
 static void meet(struct vxc_top_look *look, uint64_t id, const char *address)
 {
     struct vxc_status_poll *census = &look->census;
@@ -148,7 +149,7 @@ static void meet(struct vxc_top_look *look, uint64_t id, const char *address)
     }
 }
 
-/* After answers have come: who they are, and who else is a member now. */
+/* Updates the rows from new statuses: node ids, duplicates, and added or removed members. */
 static void settle(struct vxc_top_look *look)
 {
     struct vxc_status_poll *census = &look->census;
@@ -168,7 +169,8 @@ static void settle(struct vxc_top_look *look)
     }
     vxc_poll_once_diagnose(census, &look->diagnosis);
     const struct vxc_status_poll_row *row = source_row(look);
-    const struct vxc_status *best = row == NULL ? NULL : row->parsed; /* rows move, but not this */
+    /* stays valid when rows move */
+    const struct vxc_status *best = row == NULL ? NULL : row->parsed;
     const json_t *list = row == NULL ? NULL : json_object_get(row->status, "members");
     json_array_foreach(list, at, member)
     {
@@ -202,7 +204,8 @@ static void on_connections(struct vxc_status_poll_row *m, const struct vxc_reply
     vxc_top_clients_keep(&h->connections, reply);
 }
 
-/* A denial would be audited. An older release rejects the request, and then lists nothing. */
+/* Whether to request the member's connections. Permission is checked first, because a denial would
+ * be audited. Older releases reject the request, and list nothing. */
 static bool lists_connections(const struct vxc_status_poll_row *m)
 {
     return m->data != NULL && m->client != NULL && m->submitted == 0 &&

@@ -1,56 +1,57 @@
-/* What `vxc top` knows about the members: a continuous census that follows membership changes, and
- * the earlier statuses of each member. Rates are computed from two statuses and the member's own
- * clock. */
+/* The member monitor of `vxc top`: a continuous status poll that follows membership changes, and
+ * each member's recent statuses. Rates are computed from two statuses and the member's own clock.
+ */
 #ifndef VXC_TOOLS_VXC_TOP_POLL_H
 #define VXC_TOOLS_VXC_TOP_POLL_H
 
 #include "tools/vxc/status/findings.h"
 #include "tools/vxc/top/clients.h"
 
-#define VXC_TOP_WINDOW_MS 60000u /* over which flush latency is measured */
+#define VXC_TOP_WINDOW_MS 60000u /* the period over which flush latency is measured */
 
-/* The `data` of a census row; NULL before its first poll, or if out of memory. */
+/* The `data` of a status poll row; NULL before its first poll, or if out of memory. */
 struct vxc_top_history {
     json_t *now;    /* the last status, even if later requests failed */
-    json_t *before; /* the one before that */
-    json_t *window; /* the one that the window begins with … */
-    json_t *middle; /* … and the one with which the next window will */
+    json_t *before; /* the status before `latest` */
+    json_t *window; /* the status at the start of the flush latency window */
+    json_t *middle; /* the status at which the next window starts */
     uint64_t middle_ms;
-    uint64_t own;                  /* responses to our own requests; … */
-    uint64_t own_now, own_before;  /* … before `now`, and before `before` */
-    struct vxc_buffer connections; /* the busiest ones (clients.h) */
+    uint64_t own;                  /* responses to vxc top's own requests */
+    uint64_t own_now, own_before;  /* their count at `latest` and at `previous` */
+    struct vxc_buffer connections; /* the busiest connections (clients.h) */
 };
 
 struct vxc_top_look {
     struct vxc_status_poll census;
-    struct vxc_diagnosis diagnosis; /* of the census, as of the last turn */
-    uint64_t others;                /* answers that the primary gave to other questions of ours */
+    struct vxc_diagnosis diagnosis; /* as of the last dispatch */
+    uint64_t others;                /* responses of the primary to the requests in lists.c */
 };
 
-/* What two answers say together. */
+/* Request rates between a member's last two statuses. */
 struct vxc_top_rates {
-    bool known;           /* there were two, with neither a restart nor another role between them */
-    double writes, reads; /* a second */
+    bool known;           /* false before two statuses, and after a restart or role change */
+    double writes, reads; /* per second */
 };
 
-/* The endpoints of the run are whom to ask first; the members are learned from their answers. */
+/* Polling starts with `endpoints`; their responses reveal the other members. */
 void vxc_top_look_begin(struct vxc_top_look *look, const char *endpoints);
-/* Asks everybody who is not being asked. */
+/* Requests the status of every member that has no request in flight. */
 void vxc_top_look_ask(struct vxc_top_look *look, enum vxc_top_client_order order);
-/* Handles what has come; true when nobody is waited for any more. */
+/* Handles received responses. Returns true if none is outstanding. */
 bool vxc_top_look_turn(struct vxc_top_look *look);
 
-/* The primary, if it answers; else NULL. */
+/* Returns the primary if it responds, else NULL. */
 const struct vxc_status_poll_row *vxc_top_primary(const struct vxc_top_look *look);
 size_t vxc_top_answering(const struct vxc_top_look *look);
 struct vxc_top_rates vxc_top_rates_of(const struct vxc_status_poll_row *member);
-/* How far the member's state is behind the primary's log, in entries; false = not known. */
+/* How many entries the member's applied index is behind the primary's commit index; false if
+ * unknown. */
 bool vxc_top_lag_of(const struct vxc_top_look *look, const struct vxc_status_poll_row *member,
                     uint64_t *entries);
-/* What 99 of 100 flushes did not exceed, in steps of base/stats/latency.h: within the window, or since
- * the member's start while the window has too few to say. 0 = not known. */
+/* The p99 flush latency, rounded up to a bucket of base/stats/latency.h. It covers the window, or
+ * the member's whole uptime if the window has too few flushes. 0 if unknown. */
 uint64_t vxc_top_flush_p99_us(const struct vxc_status_poll_row *member);
-/* The name of the bound that is fullest, with its percentage; NULL = not known. */
+/* Returns the name of the most heavily used limit, and its usage in *percent; NULL if unknown. */
 const char *vxc_top_fullest(const struct vxc_status_poll_row *member, unsigned *percent);
 
 #endif

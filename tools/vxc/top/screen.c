@@ -11,11 +11,11 @@
 #include <termios.h>
 #include <unistd.h>
 
-/* Another page of the terminal, without cursor; and back. */
+/* Switch to the alternate screen and hide the cursor, and the reverse. */
 static const char enter[] = "\033[?1049h\033[?25l\033[H\033[J";
 static const char leave[] = "\033[0m\033[?25h\033[?1049l";
 
-/* Of the process, as the terminal is. */
+/* Global, because a process has only one terminal. */
 static struct {
     volatile sig_atomic_t open;
     bool has_keys;
@@ -34,7 +34,7 @@ static void write_all(const void *data, size_t size)
             continue;
         }
         if (n <= 0) {
-            return; /* the terminal is gone; SIGHUP says so */
+            return; /* the terminal is gone; SIGHUP follows */
         }
         at += n;
         size -= (size_t)n;
@@ -47,7 +47,7 @@ bool vxc_top_screen_can(void)
     return isatty(STDOUT_FILENO) == 1 && term != NULL && *term != '\0' && strcmp(term, "dumb") != 0;
 }
 
-/* Only calls that a signal handler may make. */
+/* Async-signal-safe. */
 static void give_back(void)
 {
     if (screen.open) {
@@ -75,12 +75,12 @@ static void take(void)
     write_all(enter, sizeof enter - 1);
 }
 
-/* ---- ends that nobody planned ---- */
+/* ---- crashes ---- */
 
 static void on_crash(int number)
 {
     give_back();
-    (void)raise(number); /* once more: SA_RESETHAND has made it deadly */
+    (void)raise(number); /* SA_RESETHAND has restored the default action */
 }
 
 static void on_fatal(void *data)
@@ -102,7 +102,7 @@ static void expect_crashes(void)
     vxc_last_wish_add(&wish);
 }
 
-/* ---- the interface ---- */
+/* ---- public interface ---- */
 
 int vxc_top_screen_open(void)
 {
@@ -148,7 +148,7 @@ void vxc_top_screen_show(struct vxc_slice text)
 {
     struct vxc_buffer all = {0};
 
-    /* In one piece, so that no half of it is seen. */
+    /* One write, to avoid showing a partial frame. */
     if (vxc_buffer_append(&all, "\033[H", 3) == VXC_OK &&
         vxc_buffer_append(&all, text.data, text.size) == VXC_OK) {
         write_all(all.data, all.size);
@@ -178,7 +178,7 @@ int vxc_top_screen_signal(void)
         } else if (info.ssi_signo != SIGWINCH) {
             return (int)info.ssi_signo;
         } else {
-            write_all("\033[J", 3); /* a wider terminal has rests of the narrow one */
+            write_all("\033[J", 3); /* erase leftovers from the old window size */
         }
     }
     return 0;

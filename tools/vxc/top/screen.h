@@ -1,5 +1,6 @@
-/* A terminal that is drawn on as a whole, and left as it was however the program ends (but for
- * SIGKILL, which nobody sees). */
+/* The full-screen mode of `vxc top`. The terminal is restored on exit, even after a crash, but not
+ * after SIGKILL.
+ */
 #ifndef VXC_TOOLS_VXC_TOP_SCREEN_H
 #define VXC_TOOLS_VXC_TOP_SCREEN_H
 
@@ -7,18 +8,18 @@
 
 #include <stdbool.h>
 
-/* Can stdout be drawn on? Not a pipe, nor a terminal that says it is dumb. */
+/* Whether stdout is a terminal, and not a dumb one. */
 bool vxc_top_screen_can(void);
-/* Takes the terminal. 0 or an errno. */
+/* Enters full-screen mode. Returns 0 or an errno. */
 int vxc_top_screen_open(void);
 void vxc_top_screen_close(void);
 void vxc_top_screen_size(size_t *columns, size_t *lines);
 void vxc_top_screen_show(struct vxc_slice text);
-/* Readable when there is something for vxc_top_screen_signal(); and whence keys come, -1 = none. */
+/* The descriptors to poll for signals and for keys (-1 = no keyboard). */
 int vxc_top_screen_signals(void);
 int vxc_top_screen_keys(void);
-/* Ctrl-Z stops here, and goes on here. Returns the signal that the program is to end with, else
- * 0: then the screen is to be drawn again. */
+/* Handles pending signals, including suspension by Ctrl-Z. Returns a signal that should terminate
+ * the program, or 0 if the screen should be redrawn. */
 int vxc_top_screen_signal(void);
 
 #endif

@@ -1,4 +1,4 @@
-/* Figures of a member, out of its statuses. */
+/* Computes a member's statistics for `vxc top` from its statuses; declared in poll.h. */
 #include "base/stats/latency.h"
 
 #include "tools/vxc/top/poll.h"
@@ -25,7 +25,7 @@ bool vxc_top_lag_of(const struct vxc_top_look *look, const struct vxc_status_pol
         return false;
     }
     const int64_t lag = primary->parsed->commit_index - member->parsed->applied_index;
-    *entries = lag > 0 ? (uint64_t)lag : 0; /* it may have answered later */
+    *entries = lag > 0 ? (uint64_t)lag : 0; /* the member's status may be the newer one */
     return true;
 }
 
@@ -36,7 +36,7 @@ static const json_t *counts_of(const json_t *status, const char *what)
     return json_object_get(json_object_get(json_object_get(status, "latency"), what), "counts");
 }
 
-/* How many there were since `before` (NULL = the start), up to this step. */
+/* Sums the first `steps` buckets of latency histogram `what` since `before` (NULL = startup). */
 static uint64_t counted(const json_t *now, const json_t *before, const char *what, size_t steps)
 {
     const json_t *new = counts_of(now, what), *old = counts_of(before, what);
@@ -44,12 +44,12 @@ static uint64_t counted(const json_t *now, const json_t *before, const char *wha
 
     for (size_t i = 0; i < steps && i < json_array_size(new); i++) {
         sum += json_integer_value(json_array_get(new, i)) -
-               json_integer_value(json_array_get(old, i)); /* 0 of what is not there */
+               json_integer_value(json_array_get(old, i)); /* a missing value counts as 0 */
     }
     return sum < 0 ? 0 : (uint64_t)sum;
 }
 
-#define SECONDS_MIN 0.05 /* a rate of less is chance */
+#define SECONDS_MIN 0.05 /* rates over shorter intervals are noise */
 
 static double grown(const struct vxc_top_history *h, const char *name)
 {
@@ -67,7 +67,7 @@ struct vxc_top_rates vxc_top_rates_of(const struct vxc_status_poll_row *m)
         return rates;
     }
     const double writes = (double)counted(m->status, h->before, "write", SIZE_MAX);
-    /* Whatever else was answered is a read, but for what we have asked ourselves. */
+    /* All other responses count as reads, except those to our own requests. */
     const double reads =
         grown(h, "replies_total") - writes - ((double)h->own_now - (double)h->own_before);
     rates.known = true;
@@ -80,7 +80,7 @@ struct vxc_top_rates vxc_top_rates_of(const struct vxc_status_poll_row *m)
 
 uint64_t vxc_top_flush_p99_us(const struct vxc_status_poll_row *m)
 {
-    enum { ENOUGH = 100 }; /* of fewer, the 99th of a hundred is only the longest */
+    enum { ENOUGH = 100 }; /* with fewer samples, p99 is just the maximum */
     const json_t *steps = json_object_get(json_object_get(m->status, "latency"), "steps_us");
     const struct vxc_top_history *h = m->data;
     const json_t *before = h == NULL ? NULL : h->window;
@@ -101,9 +101,9 @@ uint64_t vxc_top_flush_p99_us(const struct vxc_status_poll_row *m)
     return vxc_status_number(json_object_get(m->status, "log"), "flush_us_max");
 }
 
-/* ---- bounds ---- */
+/* ---- limits ---- */
 
-/* Caches are meant to be full, and say nothing about what is left. */
+/* A full cache is normal, so caches do not count as limits. */
 static bool is_cache(const char *name)
 {
     return strcmp(name, "clean_rows") == 0 || strcmp(name, "lmdb_buffers") == 0 ||

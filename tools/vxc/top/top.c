@@ -1,4 +1,4 @@
-/* top: all members at once, live. */
+/* vxc top: a live view of all members. This file has the refresh loop and the keys. */
 #include "base/error.h"
 #include "base/minmax.h"
 #include "base/system/clock.h"
@@ -16,11 +16,11 @@
 
 enum {
     EVERY_MS = 1000,
-    EVERY_MS_MIN = 100, /* more often than anybody can read */
+    EVERY_MS_MIN = 100, /* faster would be unreadable */
     EVERY_MS_MAX = 3600000,
-    ONCE_MS = 500,                     /* between the two looks of --once, which rates need */
-    DRAW_MS = 300,                     /* who has not answered by then is drawn as he was */
-    FDS_MAX = VXC_STATUS_POLL_MAX + 3, /* the lists, signals and keys */
+    ONCE_MS = 500, /* between the two samples that --once needs for rates */
+    DRAW_MS = 300, /* after this, late members are drawn with their last status */
+    FDS_MAX = VXC_STATUS_POLL_MAX + 3, /* plus the lists, signals and keys */
 };
 
 struct top {
@@ -31,12 +31,12 @@ struct top {
     uint64_t every_ms;
     enum vxc_top_order order;
     enum vxc_top_client_order client_order;
-    struct vxc_buffer clients; /* struct vxc_top_client */
+    struct vxc_buffer clients; /* array of struct vxc_top_client */
     bool paused, on_screen;
     uint64_t asked_ms;
 };
 
-/* Valid until the next turn. */
+/* The view is valid until the next dispatch(). */
 static struct vxc_top_view view_of(struct top *t)
 {
     const char *only = vxc_namespace_filter(t->cli);
@@ -63,7 +63,7 @@ static struct vxc_top_view view_of(struct top *t)
                                  .paused = t->paused};
 }
 
-/* ---- looking ---- */
+/* ---- polling ---- */
 
 static void ask(struct top *t)
 {
@@ -75,7 +75,7 @@ static void ask(struct top *t)
     vxc_top_lists_ask(t->lists, t->order, t->client_order, is_upgraded);
 }
 
-/* Handles what has come; true when all have answered. */
+/* Handles received responses. Returns true if none is outstanding. */
 static bool turn(struct top *t)
 {
     const bool lists = vxc_top_lists_turn(t->lists);
@@ -84,7 +84,7 @@ static bool turn(struct top *t)
     return vxc_top_look_turn(&t->look) && lists;
 }
 
-/* Waits for answers, for signals and keys (on a screen), or until the time is over. */
+/* Waits for a response, the timeout or, in full-screen mode, a signal or key. */
 static void wait_for(const struct top *t, uint64_t timeout_ms, bool *signal, bool *key)
 {
     struct pollfd fds[FDS_MAX];
@@ -100,7 +100,7 @@ static void wait_for(const struct top *t, uint64_t timeout_ms, bool *signal, boo
     *key = any && fds[1].revents != 0;
 }
 
-/* One look: until all have answered, or as long as one who hangs is given. */
+/* Refreshes, and waits until all members have responded or the poll times out. */
 static void look_once(struct top *t)
 {
     bool signal, key;
@@ -111,7 +111,7 @@ static void look_once(struct top *t)
     }
 }
 
-/* ---- showing ---- */
+/* ---- output ---- */
 
 static int show(struct top *t)
 {
@@ -135,9 +135,9 @@ static int show(struct top *t)
     return VXC_EXIT_DONE;
 }
 
-/* ---- living on ---- */
+/* ---- main loop ---- */
 
-/* True: quit. */
+/* Returns true to quit. */
 static bool take_key(struct top *t)
 {
     char keys[64];
@@ -154,13 +154,13 @@ static bool take_key(struct top *t)
             break;
         case 's':
             t->order = (t->order + 1) % VXC_TOP_ORDERS_COUNT;
-            t->asked_ms = 0; /* another order needs another list */
+            t->asked_ms = 0; /* refresh now, in the new order */
             break;
         case 'c':
             t->client_order = (t->client_order + 1) % VXC_TOP_CLIENT_ORDERS_COUNT;
             t->asked_ms = 0;
             break;
-        case 27: /* the rest belongs to the key: an arrow, for one */
+        case 27: /* ignore the rest of an escape sequence */
             return false;
         default:
             break;
@@ -169,7 +169,7 @@ static bool take_key(struct top *t)
     return count <= 0;
 }
 
-/* Until q or a signal; returns the exit status. */
+/* Runs until q or a signal, and returns the exit status. */
 static int live(struct top *t)
 {
     bool drawn = false, signal, key;
@@ -185,7 +185,7 @@ static int live(struct top *t)
             const int rv = show(t);
             drawn = true;
             if (rv != 0 || (!t->on_screen && (fflush(stdout) != 0 || ferror(stdout)))) {
-                return rv; /* who reads has enough; finish tells */
+                return rv; /* vxc_out_finish() reports write errors */
             }
         }
         const uint64_t next_ms = t->paused ? EVERY_MS_MAX : drawn ? t->every_ms : DRAW_MS;
@@ -233,7 +233,8 @@ static int read_options(struct top *t)
     return rv;
 }
 
-/* The remedy depends on the client that failed, so it stands in for the command's own. */
+/* Reports the error with the row's client in place of the command's, because the remedy depends on
+ * it. */
 static int fail_unreached(const struct vxc_cli *cli, const struct vxc_status_poll_row *row)
 {
     struct vxc_cli failed = *cli;
@@ -245,7 +246,7 @@ static int fail_unreached(const struct vxc_cli *cli, const struct vxc_status_pol
 
 static int begin(struct top *t)
 {
-    int rv = vxc_cli_client(t->cli); /* it finds the endpoints, and is not used */
+    int rv = vxc_cli_client(t->cli); /* only to find the endpoints */
 
     if (rv != 0) {
         return rv;
@@ -259,7 +260,7 @@ static int begin(struct top *t)
     if (vxc_top_answering(&t->look) == 0) {
         return fail_unreached(t->cli, &t->look.census.rows[0]);
     }
-    look_once(t); /* rates begin here: to connect was load too */
+    look_once(t); /* baseline for rates, excluding the load of connecting */
     if (vxc_namespace_filter(t->cli) != NULL && vxc_top_lists_why(t->lists)[0] != '\0') {
         vxc_cli_print_message(t->cli, "cannot list sessions and locks: %s",
                               vxc_top_lists_why(t->lists));
@@ -288,7 +289,7 @@ static int show_once(struct top *t)
 
 static int run(struct vxc_cli *cli)
 {
-    static struct top top; /* the look alone is larger than a stack likes */
+    static struct top top; /* too large for the stack */
     struct top *t = &top;
     int rv;
 

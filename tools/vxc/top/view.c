@@ -13,7 +13,7 @@
 
 enum { NUMBER_SIZE = 32 };
 
-/* ---- numbers as people read them ---- */
+/* ---- number formatting ---- */
 
 static const char *rate_text(bool known, double rate, char text[NUMBER_SIZE])
 {
@@ -48,7 +48,7 @@ static const char *us_text(uint64_t us, char text[NUMBER_SIZE])
     return text;
 }
 
-/* The largest unit is enough: "3d", "4h", "12s". */
+/* Formats an age in a single unit: "3d", "4h", "12s". */
 static const char *age_text(uint64_t ms, char text[NUMBER_SIZE])
 {
     const uint64_t s = ms / 1000;
@@ -65,7 +65,7 @@ static const char *age_text(uint64_t ms, char text[NUMBER_SIZE])
     return text;
 }
 
-/* ---- the first line ---- */
+/* ---- summary line ---- */
 
 static void draw_summary(const struct vxc_top_view *view, struct vxc_top_frame *frame)
 {
@@ -173,7 +173,7 @@ static void draw_members(const struct vxc_top_look *look, struct vxc_top_frame *
     vxc_top_table_end(&t, frame);
 }
 
-/* ---- what is wrong ---- */
+/* ---- findings and errors ---- */
 
 static void draw_troubles(const struct vxc_top_view *view, struct vxc_top_frame *frame)
 {
@@ -316,7 +316,7 @@ static void draw_sessions(const struct vxc_top_view *view, struct vxc_top_frame 
     vxc_top_table_end(&t, frame);
 }
 
-/* ---- all of it ---- */
+/* ---- the whole frame ---- */
 
 static void draw_keys(const struct vxc_top_view *view, struct vxc_top_frame *frame)
 {

@@ -13,13 +13,13 @@ struct vxc_top_view {
     const struct vxc_top_client *clients;
     size_t client_count;
     enum vxc_top_client_order client_order;
-    bool is_interactive; /* a pipe gets the released tables */
+    bool is_interactive; /* if false, the tables keep their stable piped format */
     bool paused;
 };
 
-/* For people. */
+/* Draws the view as text. */
 void vxc_top_draw(const struct vxc_top_view *view, struct vxc_top_frame *frame);
-/* For programs: one object; NULL = out of memory. */
+/* Returns the view as one JSON object; NULL if out of memory. */
 json_t *vxc_top_json(const struct vxc_top_view *view);
 
 #endif

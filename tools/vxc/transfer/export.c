@@ -1,5 +1,6 @@
-/* export: a map, a set, a multimap, the counters or a whole namespace as JSON lines
- * (entry_line.h), from the cluster or from a snapshot. */
+/* Exports a map, set, multimap, the counters or a whole namespace as JSON lines (entry_line.h),
+ * from the cluster or a snapshot.
+ */
 #include "tools/vxc/data/namespace.h"
 #include "tools/vxc/text/terminal.h"
 #include "tools/vxc/transfer/source.h"
@@ -15,7 +16,7 @@ struct exporter {
     enum vxc_entry_of of;
     bool of_namespace;
     struct vxc_slice name; /* of the map, set or multimap */
-    uint64_t left;         /* lines, by --limit */
+    uint64_t left;         /* lines left under --limit */
     struct vxc_buffer line;
 };
 
@@ -26,7 +27,7 @@ static int print_line(struct exporter *e, int code)
     }
     vxc_out_plain(&e->cli->out, vxc_buffer_slice(&e->line));
     vxc_buffer_clear(&e->line);
-    /* The caller of every command reports a failed write. */
+    /* finish_output() reports a failed write. */
     return --e->left == 0 || ferror(e->cli->out.file) ? VXC_SOURCE_STOP : 0;
 }
 
@@ -82,7 +83,7 @@ static int export_object(struct exporter *e)
     return rv != 0 ? rv : vxc_source_scan(&e->source, e->of, e->name, e, on_entry);
 }
 
-/* The argument selects the namespace. One that does not exist is not created. */
+/* Selects the namespace named by the argument, without creating it. */
 static int enter_namespace(struct vxc_cli *cli)
 {
     bool nowhere = false;
@@ -100,7 +101,7 @@ int vxc_run_export(struct vxc_cli *cli, enum vxc_entry_of of)
     struct vxc_bytes name = {0};
     int rv = vxc_cli_count(cli, VXC_OPTION_LIMIT, 0, UINT64_MAX, UINT64_MAX, &e.left);
 
-    rv = rv != 0 ? rv : vxc_typed_init(&e.typed, cli, false, false); /* it makes no lookup */
+    rv = rv != 0 ? rv : vxc_typed_init(&e.typed, cli, false, false); /* sends no request */
     if (rv == 0 && e.of_namespace) {
         rv = enter_namespace(cli);
     } else if (rv == 0 && of != VXC_ENTRY_OF_COUNTERS) {

@@ -1,4 +1,4 @@
-/* import --replace: removes what is there before the first entry is written. */
+/* import --replace: removes the existing data before the first entry is written. */
 #include "tools/vxc/import/input.h"
 #include "tools/vxc/transfer/source.h"
 #include "tools/vxc/transfer/transfer.h"

@@ -12,11 +12,11 @@
 #include "wire/codec.h"
 
 enum {
-    NUMBER_SIZE = 8,           /* of a counter, and of the expiry time in front of a value */
-    CLEAN_BYTES = 8 * VXC_MIB, /* of cached rows: each is read once */
+    NUMBER_SIZE = 8,           /* bytes of a counter, or of the expiry time before a value */
+    CLEAN_BYTES = 8 * VXC_MIB, /* row cache size; each row is read only once */
 };
 
-/* The same questions as requests to a node and as queries of a state machine. */
+/* The operations for each object type: requests to a node, and queries of a local state machine. */
 static const struct {
     int list_call, scan_call;
     uint16_t list_op, scan_op, size_op;
@@ -39,7 +39,7 @@ struct walk {
     void *data;
     vxc_source_row_cb on_row;
     struct vxc_buffer prefix;
-    struct vxc_buffer cursor; /* empty: the first page, or after the last */
+    struct vxc_buffer cursor; /* empty before the first page and after the last */
 };
 
 /* ---- opening ---- */
@@ -146,8 +146,8 @@ bool vxc_source_next_prefix(const struct vxc_cli *cli, bool of_keys, unsigned *p
 
 /* ---- rows ---- */
 
-/* A page has the cluster time at which an entry expires. The importing cluster has another clock,
- * so a row has the time that remains. */
+/* Passes a row to the callback. Its expiry time becomes a remaining TTL, because the importing
+ * cluster has a different clock. */
 static int pass_row(const struct walk *w, struct vxc_slice first, struct vxc_slice second)
 {
     const struct vxc_source *s = w->source;
@@ -232,7 +232,7 @@ static int ask_time(struct vxc_source *s)
     return rv;
 }
 
-/* A server of an older release, which may be met during an upgrade, has no expiry times. */
+/* Falls back to entries without expiry times if the server runs an older release. */
 static int ask_page(struct vxc_source *s, struct vxc_request *request, struct vxc_reply *reply)
 {
     struct vxc_cli *cli = s->cli;
@@ -280,7 +280,7 @@ static int read_cluster_page(struct walk *w)
     if (rv != 0) {
         return rv;
     }
-    page = s->cli->kept; /* taken over: the callback may make another call */
+    page = s->cli->kept; /* take ownership: the callback may make another call */
     s->cli->kept = (struct vxc_reply){0};
     rv = keep_cursor(w, reply.next.data, reply.next.size);
     while (rv == 0 && vxc_rows_next(&reply.rows, &first, &second)) {

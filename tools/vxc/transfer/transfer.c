@@ -1,15 +1,15 @@
-/* map import, and of sets, multimaps, counters and namespaces: entries as JSON lines
- * (entry_line.h).
+/* Imports maps, sets, multimaps, counters and namespaces from JSON lines (entry_line.h).
  *
  * A restore validates its input (import/input.h), checks that the cluster will accept it
  * (import/check.h), removes what --replace names, and only then writes.
  *
- * Hundreds of writes are under way within one session, so that each takes effect once, however
- * often the server restarts meanwhile. Where a later line may undo an earlier one, two of the same
- * key are never under way together: the later one wins. A key goes to the file of --acked when its
- * put is acknowledged: the text as it stands, or "base64:…" when it was given as key64, holds a
- * line break, or begins with "base64:" itself. What was acknowledged between two waits for the
- * server is written by one write(2).
+ * Hundreds of writes are in flight in one session, so each takes effect exactly once, even across
+ * server restarts. Where order matters, two writes to one key are never in flight together, so the
+ * later line wins.
+ *
+ * A key is appended to the --acked file when its put is acknowledged: literally, or as "base64:..."
+ * if it was given as key64, contains a line break or begins with "base64:". All keys acknowledged
+ * in one poll are written with one write(2).
  */
 #include "base/check.h"
 #include "base/error.h"
@@ -37,11 +37,11 @@
 #include <uthash.h>
 
 #define PIPELINE_DEFAULT   512u
-#define PIPELINE_MAX       4000u           /* below the client's own bound */
-#define INFLIGHT_BYTES_MAX (16u * VXC_MIB) /* or one larger entry */
+#define PIPELINE_MAX       4000u           /* below the client's own limit */
+#define INFLIGHT_BYTES_MAX (16u * VXC_MIB) /* a single entry may exceed it */
 #define PROGRESS_MS        100u
 
-/* ---- one entry under way ---- */
+/* ---- state ---- */
 
 struct import;
 
@@ -49,13 +49,13 @@ struct entry {
     struct import *import;
     uint64_t line;
     size_t size;             /* counted against INFLIGHT_BYTES_MAX */
-    struct vxc_buffer acked; /* its line of the acked file */
+    struct vxc_buffer acked; /* the line for the --acked file */
     UT_hash_handle hh;       /* by key */
-    int64_t number;          /* that a counter is to have */
+    int64_t number;          /* a counter's target value */
     bool is_ordered;
     bool is_object;
     size_t key_size;
-    uint8_t key[]; /* see identify() */
+    uint8_t key[]; /* see build_identity() */
 };
 
 struct import {
@@ -63,14 +63,14 @@ struct import {
     struct vxc_import_input input;
     struct vxc_import_size size_at_most; /* of the validated lines */
     struct vxc_typed typed;
-    struct vxc_buffer suspects; /* import/check.h */
+    struct vxc_buffer suspects; /* see import/check.h */
     uint64_t pipeline;
     int acked_fd; /* -1 = none */
     struct vxc_buffer acked;
-    struct entry *under_way; /* hash by key */
+    struct entry *under_way; /* ordered entries, hashed by key */
     size_t bytes_under_way;
     uint64_t done;
-    uint64_t progress_ms; /* last acknowledgement, or the begin */
+    uint64_t progress_ms; /* time of the last acknowledgment, or of the start */
     uint64_t began_ms;
     uint64_t shown_ms;
     struct vxc_bar bar;
@@ -78,13 +78,13 @@ struct import {
     bool has_removed;           /* existing data may be gone */
     bool has_written;           /* a write has taken effect, or its outcome is unknown */
     bool is_writing;            /* the removal is complete */
-    int status;                 /* of the first failure */
+    int status;                 /* exit status of the first failure */
 };
 
 /* ---- lines ---- */
 
-/* Does it matter which of two lines of a key comes first? Adding to sets and multimaps never undoes
- * what was added before. */
+/* Whether the order of two lines with the same key matters. Additions to sets and multimaps
+ * commute. */
 static bool is_ordered(const struct vxc_entry_line *p)
 {
     return !p->is_object && (p->of == VXC_ENTRY_OF_MAP || p->of == VXC_ENTRY_OF_COUNTERS);
@@ -92,8 +92,8 @@ static bool is_ordered(const struct vxc_entry_line *p)
 
 enum { IDENTITY_HEAD_SIZE = 4 };
 
-/* What two lines share if they write the same thing: u32 size of the map's name plus one (0 for a
- * counter), that name, and the key. */
+/* Builds the key that identifies a line's target: u32 size of the map's name plus one (0 for a
+ * counter), that name, and the entry's key. */
 static int identify(struct import *import, const struct vxc_entry_line *p)
 {
     struct vxc_buffer *out = &import->identity;
@@ -111,7 +111,7 @@ static struct vxc_bytes counter_name(const struct entry *entry)
     return vxc_bytes(entry->key + IDENTITY_HEAD_SIZE, entry->key_size - IDENTITY_HEAD_SIZE);
 }
 
-/* ---- acknowledgements ---- */
+/* ---- acknowledgments ---- */
 
 static int make_acked_line(const struct vxc_entry_line *p, struct vxc_buffer *out)
 {
@@ -163,7 +163,7 @@ static void on_put(void *data, const struct vxc_reply *reply)
     free(entry);
 }
 
-/* One write for all that came together; a file that cannot be written ends the import. */
+/* Writes the pending keys to the --acked file. An error fails the import. */
 static void write_acked(struct import *import)
 {
     size_t at = 0;
@@ -189,15 +189,16 @@ static void write_acked(struct import *import)
 static bool is_under_way(struct import *import)
 {
     struct entry *found;
-    vxc_check(import->identity.data != NULL); /* as identify() made sure */
+    vxc_check(import->identity.data != NULL); /* set by build_identity() */
     HASH_FIND(hh, import->under_way, import->identity.data, import->identity.size, found);
     return found != NULL;
 }
 
 /* ---- counters ----
  *
- * A counter can only be set where its value is known: it is taken to be new, else asked for, until
- * nobody else has changed it in between. */
+ * A counter can be set only by compare-and-set. The first attempt expects 0; after a mismatch, the
+ * import reads the value and retries.
+ */
 
 static void on_counter(void *data, const struct vxc_reply *reply);
 
@@ -212,7 +213,7 @@ static int set_counter(struct entry *entry, int64_t expected)
     return vxc_client_submit(entry->import->cli->client, &cas, entry, on_counter);
 }
 
-/* What could not be sent ends like what was refused. */
+/* Completes an entry whose request could not be sent, as if it had been rejected. */
 static void give_up(struct entry *entry, int code)
 {
     const struct vxc_reply reply = {.code = code,
@@ -258,8 +259,7 @@ static int submit_write(struct import *import, const struct vxc_entry_line *p, s
 {
     struct vxc_request write = vxc_import_request_of(&import->input, p);
 
-    write.timeout_ms =
-        -1; /* the import as a whole gives up when nothing is acknowledged any more */
+    write.timeout_ms = -1; /* has_stalled() enforces the timeout */
     return vxc_client_submit(import->cli->client, &write, entry,
                              p->of == VXC_ENTRY_OF_COUNTERS ? on_counter : on_put);
 }
@@ -319,7 +319,7 @@ static void show_progress(struct import *import)
 
 /* ---- the import ---- */
 
-/* Submits what may go; *wants_input when more lines would be welcome. */
+/* Submits lines until the pipeline is full. Sets *wants_input if it ran out of buffered lines. */
 static void submit_lines(struct import *import, struct vxc_entry_line *held, bool *wants_input)
 {
     *wants_input = false;
@@ -366,7 +366,7 @@ static void run_import(struct import *import)
         const bool idle = vxc_client_pending(client) == 0;
         submit_lines(import, &held, &wants_input);
         if (idle) {
-            import->progress_ms = vxc_clock_now_ms(); /* waiting for input is no stall */
+            import->progress_ms = vxc_clock_now_ms(); /* waiting for input is not a stall */
         }
         if (vxc_client_pending(client) == 0 && !wants_input &&
             (held.object == NULL || import->status != 0)) {
@@ -377,7 +377,7 @@ static void run_import(struct import *import)
             import->status = vxc_import_input_read(&import->input);
         }
         write_acked(import);
-        if (import->status == 0) { /* the writes in flight are awaited, for an exact count */
+        if (import->status == 0) { /* writes in flight still complete, for an exact count */
             import->status = vxc_import_check_signal(&import->input);
         }
         show_progress(import);
@@ -430,7 +430,7 @@ static void show_summary(struct import *import)
 
 static uint32_t import_lease(const struct vxc_cli *cli)
 {
-    /* Longer than a restart that the import is to survive. */
+    /* The session must outlast a server restart. */
     const uint64_t lease_ms = 2 * cli->timeout_ms + VXC_SESSION_TIMEOUT_MS_DEFAULT;
     return lease_ms < VXC_SESSION_TIMEOUT_MS_MAX ? (uint32_t)lease_ms : VXC_SESSION_TIMEOUT_MS_MAX;
 }
@@ -499,8 +499,8 @@ static int validate(struct import *import)
     return vxc_import_input_validate(&import->input, import, measure_line);
 }
 
-/* During the step, a signal is reported through the input. Outside it, where vxc may wait for an
- * unreachable cluster, a signal has its usual effect. */
+/* Runs `step` with signals delivered to input.signal_fd. Outside the steps, where vxc may wait for
+ * an unreachable cluster, signals have their default effect. */
 static int catching_signals(struct import *import, int (*step)(struct import *import))
 {
     sigset_t mask;
@@ -521,7 +521,7 @@ static int catching_signals(struct import *import, int (*step)(struct import *im
     return rv;
 }
 
-/* Lines without a type get the one that the existing entries share. */
+/* Samples the existing entries, whose common type is the default for untyped lines. */
 static int sample_types(struct import *import)
 {
     const struct vxc_import_input *input = &import->input;
@@ -547,7 +547,7 @@ static int import_all(struct import *import)
     }
     rv = catching_signals(import, check_and_write);
     if (rv != VXC_EXIT_TIMEOUT && rv != VXC_EXIT_UNREACHED) {
-        (void)vxc_client_session_close(import->cli->client); /* otherwise it expires */
+        (void)vxc_client_session_close(import->cli->client); /* on failure, the lease expires */
     }
     if (rv == 0) {
         show_summary(import);
@@ -580,7 +580,7 @@ int vxc_run_import(struct vxc_cli *cli, enum vxc_entry_of of)
     rv = vxc_import_input_open(&import.input);
     rv = rv != 0 ? rv : open_acked(&import);
     rv = rv != 0 ? rv : import_all(&import);
-    vxc_client_free(cli->client); /* ends what is under way, while it can still be told */
+    vxc_client_free(cli->client); /* cancels pending writes while their callbacks can run */
     cli->client = NULL;
     write_acked(&import);
     if (import.acked_fd >= 0 && close(import.acked_fd) != 0 && rv == 0) {

@@ -1,5 +1,5 @@
-/* Entries of maps, sets, multimaps, counters and namespaces, in and out as JSON lines
- * (entry_line.h). */
+/* Imports and exports maps, sets, multimaps, counters and namespaces as JSON lines (entry_line.h).
+ */
 #ifndef VXC_TOOLS_VXC_TRANSFER_TRANSFER_H
 #define VXC_TOOLS_VXC_TRANSFER_TRANSFER_H
 
@@ -14,19 +14,19 @@
 
 struct vxc_import_input;
 
-/* The arguments are the name, but for counters, and the file. */
+/* The command's arguments are the name (omitted for counters) and the file. */
 int vxc_run_import(struct vxc_cli *cli, enum vxc_entry_of of);
 
-/* The argument is the name, but for counters. */
+/* The command's argument is the name (omitted for counters). */
 int vxc_run_export(struct vxc_cli *cli, enum vxc_entry_of of);
 
 /* ---- replace.c ---- */
 
-/* Vert.x records its running nodes in this map. Entries from the past would make it fail over the
- * verticles of nodes that have long been replaced. */
+/* Vert.x records its running nodes in this map. Stale entries would make it fail over the verticles
+ * of nodes that no longer exist. */
 #define VXC_VERTX_HA_MAP "__vertx.haInfo"
 
-/* True for an object that the export and the replacement of a namespace leave out. */
+/* Whether a namespace export or replacement skips this object. */
 bool vxc_transfer_skips(enum vxc_entry_of of, struct vxc_slice name);
 /* Whether the import removes the existing data of an object that it writes to. */
 bool vxc_transfer_replaces(const struct vxc_import_input *input, enum vxc_entry_of of,
@@ -38,7 +38,8 @@ typedef int (*vxc_replaced_cb)(void *data, enum vxc_entry_of of, struct vxc_slic
 /* Calls back for the object that the import clears, or for each one that it destroys. */
 int vxc_transfer_each_replaced(struct vxc_import_input *input, void *data,
                                vxc_replaced_cb on_object);
-/* Clears or destroys them. Sets *has_changed if any of them may be gone, also after a failure. */
+/* Clears or destroys the replaced objects. Sets *has_changed if any may be gone, even after a
+ * failure. */
 int vxc_transfer_remove_existing(struct vxc_import_input *input, bool *has_changed);
 
 #endif

@@ -10,9 +10,10 @@
 #include <inttypes.h>
 
 enum {
-    ARGUMENTS_MAX = 4,                /* of a data command */
-    INLINE_SIZE_MAX = 4 * VXC_KIB,    /* of an argument in a suggested command */
-    CHECKED_BYTES_MAX = 64 * VXC_KIB, /* of the names that a shell remembers per connection */
+    ARGUMENTS_MAX = 4,             /* of a data command */
+    INLINE_SIZE_MAX = 4 * VXC_KIB, /* largest argument in a suggested command */
+    /* for the collection names that a shell remembers per connection */
+    CHECKED_BYTES_MAX = 64 * VXC_KIB,
 };
 
 bool vxc_guard_is_interactive(const struct vxc_cli *cli)
@@ -76,14 +77,14 @@ static void put_command(struct vxc_buffer *out, struct vxc_cli *copy, const char
     vxc_buffer_free(&all);
     (void)vxc_typed_check_memory(
         vxc_text_visible(&all, vxc_slice(out->data, out->size - 1), VXC_TEXT_ESCAPES_SOME));
-    if (all.size != out->size - 1) { /* a terminal would show another command */
+    if (all.size != out->size - 1) { /* unprintable: the terminal would show a different command */
         vxc_buffer_clear(out);
     }
     vxc_buffer_free(&all);
 }
 
-/* Appends the command that sends `corrected`, with a NUL. Its arguments are tagged, or if one of
- * them comes from a file or cannot be printed, it has --type. Appends nothing if neither works. */
+/* Appends the NUL-terminated command that sends `corrected`. It uses tagged arguments, or --type if
+ * one comes from a file or is unprintable. Appends nothing if neither works. */
 static void suggest(struct vxc_buffer *out, const struct vxc_cli *cli,
                     const struct vxc_request *given, const struct vxc_request *corrected,
                     bool keeps_ttl)
@@ -167,7 +168,7 @@ static int report(const struct vxc_typed *t, const struct vxc_request *write, co
     return refuses ? VXC_EXIT_UNSAFE : 0;
 }
 
-/* A key or element that is valid, but not the one that an application would look for. */
+/* Whether a valid key or element differs from the one that an application would look up. */
 static bool is_misplaced(const char *noun, struct vxc_bytes given, struct vxc_bytes corrected,
                          char reason[VXC_GUARD_REASON_SIZE])
 {
@@ -192,7 +193,7 @@ struct verdict {
     bool is_corrected;
     char reason[VXC_GUARD_REASON_SIZE];
     struct vxc_request corrected;
-    uint64_t ttl_ms; /* of the entry that the corrected write replaces, if it would remove it */
+    uint64_t ttl_ms; /* the existing entry's TTL, if the corrected write would remove it */
 };
 
 static uint64_t removed_ttl_ms(struct vxc_typed *t, const struct vxc_request *write)
@@ -312,7 +313,7 @@ int vxc_guard_line(struct vxc_typed *t, const struct vxc_request *write, uint64_
     return rv;
 }
 
-/* ---- afterwards ---- */
+/* ---- after a write ---- */
 
 /* Whether an earlier command of the shell has checked the collection. `add` records it. */
 static bool is_checked(const struct vxc_cli *cli, const struct vxc_request *write, bool add)

@@ -1,9 +1,10 @@
 /* Protects the collections of Vert.x applications from writes that the applications cannot read,
- * and explains a miss that a missing type tag has caused. With --type, nothing is checked.
+ * and explains lookups that miss for lack of a type tag. With --type, nothing is checked.
  *
  * On a terminal, such a write is refused unless --yes is given. In a script it takes effect and is
  * reported afterwards, so that the check cannot change the outcome or the timing of a failure. A
- * script pays for a sample only after a write that is not validly tagged. */
+ * script samples the collection only after a write that is not validly tagged.
+ */
 #ifndef VXC_TOOLS_TYPED_GUARD_H
 #define VXC_TOOLS_TYPED_GUARD_H
 
@@ -11,7 +12,7 @@
 
 #define VXC_GUARD_REASON_SIZE 128u /* bytes */
 
-/* Whether a person has typed the command and reads its messages. */
+/* Whether the command was typed on a terminal that also shows its messages. */
 bool vxc_guard_is_interactive(const struct vxc_cli *cli);
 
 /* Whether Java could not decode the key or value that the request stores. Needs no lookup. */
@@ -22,16 +23,16 @@ bool vxc_guard_is_unreadable(const struct vxc_request *write, char reason[VXC_GU
 /* Call before the request of a command. It may add VXC_REQUEST_WANT_OLD. *lost_ttl_ms is the TTL
  * that the write removes, or 0. */
 int vxc_guard_command(struct vxc_typed *typed, struct vxc_request *request, uint64_t *lost_ttl_ms);
-/* Call before a transaction, for each operation. `place` is "then[0]" or the like. */
+/* Call before a transaction, for each operation. `location` names it, such as "then[0]". */
 int vxc_guard_operation(struct vxc_typed *typed, const struct vxc_request *call, const char *place,
                         uint64_t *lost_ttl_ms);
-/* Call before an import writes a line for which vxc_guard_is_unreadable() gave `reason`. Only the
- * operation and name of `write` count. This check also precedes the write in a script. */
+/* Call before an import writes a line for which vxc_guard_is_unreadable() gave `reason`. Uses only
+ * the operation and name of `write`. Even in a script, this check precedes the write. */
 int vxc_guard_line(struct vxc_typed *typed, const struct vxc_request *write, uint64_t line,
                    const char *reason);
 
-/* Call after `count` requests have taken effect. `old` is the value that a single write has
- * replaced, or has data NULL. */
+/* Call after `count` requests have taken effect. `old` is the value that a single write replaced;
+ * otherwise its data is NULL. */
 void vxc_guard_written(struct vxc_typed *typed, const struct vxc_request *requests, size_t count,
                        struct vxc_bytes old);
 
@@ -40,7 +41,7 @@ void vxc_guard_written(struct vxc_typed *typed, const struct vxc_request *reques
 void vxc_guard_report_ttl(struct vxc_typed *typed, const struct vxc_request *write,
                           uint64_t lost_ttl_ms, const char *option);
 
-/* Call after a command has found nothing. On a terminal, it names the command that would match. */
+/* Call after a command has found nothing. On a terminal, suggests the command that would match. */
 void vxc_guard_explain_miss(struct vxc_typed *typed, const struct vxc_request *request);
 
 #endif

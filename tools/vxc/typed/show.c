@@ -6,7 +6,7 @@
 #include "tools/vxc/text/text.h"
 
 #define NUMBER_TAGS     "lihydf"
-#define CELL_SIZE_MAX   (4u * VXC_KIB) /* bytes of a value in a table: more than a terminal's row */
+#define CELL_SIZE_MAX   (4u * VXC_KIB) /* bytes of a table cell; exceeds any terminal's width */
 #define FIELD_NAME_SIZE 32u
 
 static void append(struct vxc_buffer *out, struct vxc_slice bytes)
@@ -41,7 +41,7 @@ static bool is_one_of(char tag, const char *tags)
     return tag != 0 && strchr(tags, tag) != NULL;
 }
 
-/* "key" or "value": the one that the name of a member may belong to. */
+/* The field, "key" or "value", that a JSON member such as "key64" belongs to. */
 static const char *field_of(struct vxc_slice name)
 {
     return vxc_slice_has_prefix(name, vxc_slice_of_string("key")) ? "key" : "value";
@@ -55,7 +55,7 @@ static bool is_field(struct vxc_slice name, const char *field, const char *suffi
     return vxc_slice_equal(name, vxc_slice_of_string(text));
 }
 
-/* Appends a member that vxc_json_next() has returned, as it is. */
+/* Appends a member from vxc_json_next() unchanged. */
 static void copy_member(struct vxc_buffer *out, struct vxc_slice name, struct vxc_slice json)
 {
     put(out, "\"");

@@ -17,7 +17,7 @@
 #define OTHER_TYPE "; to store another type, name it with --type"
 
 enum {
-    SAMPLE_ROWS_MAX = 16,            /* a few foreign entries do not hide the encoding */
+    SAMPLE_ROWS_MAX = 16,            /* enough to outvote a few untagged entries */
     SAMPLE_BYTES_MAX = 64 * VXC_KIB, /* large values make the sample shorter, not slower */
     LOOKUP_MS_MAX = 2000,            /* how long a hint may delay the error of a failing command */
     EXPIRY_SIZE = 8,                 /* bytes in front of a value of VXC_ROWS_TIMED_ENTRIES */
@@ -31,7 +31,7 @@ bool vxc_typed_check_memory(int rv)
     return rv == VXC_OK;
 }
 
-/* ---- the option ---- */
+/* ---- the --type option ---- */
 
 static int read_type(struct vxc_cli *cli, struct vxc_slice name, bool is_allowed, char *tag)
 {
@@ -107,7 +107,7 @@ bool vxc_typed_stores(int operation)
            vxc_op_does(vxc_message_op((uint16_t)operation), VXC_EFFECTS_STORE);
 }
 
-/* Leaves the response in t->reply. A request that `is_required` reports its failure. */
+/* Sends a request and leaves the response in t->reply. Reports a failure only if `is_required`. */
 static bool look_up(struct vxc_typed *t, struct vxc_request request, bool is_required)
 {
     struct vxc_cli *cli = t->cli;
@@ -131,7 +131,7 @@ static bool look_up(struct vxc_typed *t, struct vxc_request request, bool is_req
     return code == VXC_OK;
 }
 
-/* `value` has data NULL in a scan of keys. */
+/* Whether `write` stored this row. `value` has NULL data in a scan of keys. */
 static bool is_written(const struct vxc_request *scan, struct vxc_bytes key, struct vxc_bytes value,
                        const struct vxc_request *write)
 {
@@ -193,7 +193,8 @@ const struct vxc_sample *vxc_typed_sample(struct vxc_typed *t, const struct vxc_
     (void)vxc_typed_check_memory(
         vxc_buffer_append(&s->name, request->name.data, request->name.size));
     scan.name = request->name;
-    /* The keys come first, so that a script never transfers the large values of other programs. */
+    /* Keys are sampled first, so that a script never fetches the large values of non-Vert.x
+     * programs. */
     scan.what = VXC_ROWS_KEYS;
     if (read_sample(t, scan, written, count) && scan.operation != VXC_CALL_SET_SCAN) {
         scan.what = VXC_ROWS_ENTRIES;
@@ -271,7 +272,7 @@ bool vxc_typed_ttl(struct vxc_typed *t, const struct vxc_request *request, uint6
 /* One argument of a request. */
 struct argument {
     const char *noun;        /* for messages */
-    struct vxc_bytes *bytes; /* in the request */
+    struct vxc_bytes *bytes; /* points into the request */
     char tag;                /* from --type */
     bool is_element;
     bool is_key;
@@ -290,7 +291,8 @@ static bool fail(struct vxc_typed *t, const char *format, ...)
     return false;
 }
 
-/* Sets the argument to the text as this type. False if the type cannot hold it. */
+/* Sets the argument to `text`, encoded as type `tag`. Returns false if the text does not fit the
+ * type. */
 static bool set(struct vxc_typed *t, const struct argument *a, char tag, struct vxc_slice text)
 {
     struct vxc_buffer encoded = {0};
@@ -315,8 +317,8 @@ static bool is_written_by_java_only(char tag)
     return tag == 'k' || tag == 'o';
 }
 
-/* For an argument that has no existing counterpart. An application usually declares one key type
- * and one value type, so a write never introduces another one by itself. */
+/* Encodes an argument that has no existing counterpart. An application usually declares one key
+ * type and one value type, so a write never introduces another implicitly. */
 static bool set_new(struct vxc_typed *t, const struct vxc_request *request,
                     const struct argument *a)
 {
@@ -329,7 +331,7 @@ static bool set_new(struct vxc_typed *t, const struct vxc_request *request,
     const char shared = vxc_sample_tag(sample, a->is_key);
 
     if (!t->encodes && given.tag != 0 && shared != 's') {
-        return fail(t, "%s", ""); /* a mistake in the payload, which only the user can correct */
+        return fail(t, "%s", ""); /* a tagged but invalid payload: nothing to suggest */
     }
     if (set(t, a, (char)(shared != 0 ? shared : json), text)) {
         return true;
@@ -364,7 +366,7 @@ static bool exists(struct vxc_typed *t, const struct vxc_request *request, const
     return bytes.size <= VXC_KEY_SIZE_MAX && look_up(t, contains, t->encodes) && t->reply.found;
 }
 
-/* The tags under which the text exists, at most two. */
+/* Finds up to two tags under which the text exists. */
 static void find_tags(struct vxc_typed *t, const struct vxc_request *request,
                       const struct argument *a, struct vxc_slice text, char tags[2])
 {
@@ -380,7 +382,7 @@ static void find_tags(struct vxc_typed *t, const struct vxc_request *request,
     vxc_buffer_free(&candidate);
 }
 
-/* A key or an element, which the server finds by its bytes. */
+/* Resolves a key or an element, which the server matches by its exact bytes. */
 static bool resolve_identity(struct vxc_typed *t, const struct vxc_request *request,
                              const struct argument *a)
 {
@@ -415,7 +417,8 @@ static bool resolve_identity(struct vxc_typed *t, const struct vxc_request *requ
     return set_new(t, request, a);
 }
 
-/* The new or expected value of a map entry. `current` has data NULL if there is none. */
+/* Resolves the new or expected value of a map entry. `current` has NULL data if the entry is
+ * absent. */
 static bool resolve_value(struct vxc_typed *t, const struct vxc_request *request,
                           const struct argument *a, struct vxc_bytes current)
 {
@@ -457,7 +460,7 @@ static bool resolve_values(struct vxc_typed *t, struct vxc_request *request)
     get.name = request->name;
     get.key = request->key;
     if (t->value_tag == 0 && t->is_found && look_up(t, get, t->encodes)) {
-        current = t->reply; /* taken over, because a sample may follow */
+        current = t->reply; /* take ownership: a sample may follow */
         t->reply = (struct vxc_reply){0};
     }
     is_resolved = request->value.data == NULL || resolve_value(t, request, &value, current.value);

@@ -4,8 +4,9 @@
  * With --type, arguments are text and are encoded. Without it they are stored bytes, and the same
  * functions compute what the user probably meant, for the messages of guard.h.
  *
- * The lookups are reads, which everyone who may write is allowed. With --type, a failed lookup
- * fails the command. Without it, the failure is silent and ends all further lookups. */
+ * The lookups need only read permission, which every writer has. With --type, a failed lookup fails
+ * the command. Without it, the failure is silent and ends all further lookups.
+ */
 #ifndef VXC_TOOLS_TYPED_TYPED_H
 #define VXC_TOOLS_TYPED_TYPED_H
 
@@ -14,13 +15,13 @@
 
 #define VXC_TYPED_BINARY_TAGS "uckoU" /* the types whose payload is not their text */
 
-/* What the first entries of a collection reveal. */
+/* The encoding inferred from a collection's first entries. */
 struct vxc_sample {
-    int scan;               /* the operation that read them; 0 = none yet */
+    int scan;               /* the scan operation; 0 = not sampled yet */
     struct vxc_buffer name; /* of the collection */
     unsigned rows;
     bool is_tagged; /* at least half of the rows are valid */
-    char key_tag;   /* of all valid rows; 0 if they differ */
+    char key_tag;   /* common to all valid rows; 0 if they differ */
     char value_tag;
 };
 
@@ -31,14 +32,14 @@ struct vxc_typed {
     struct vxc_cli *cli;
     bool encodes;          /* --type is given */
     char key_tag;          /* from --type; 0 = auto */
-    char value_tag;        /* the same */
+    char value_tag;        /* from --type; 0 = auto */
     bool accepts_untagged; /* an existing key without a tag matches, as in a plain read */
 
     /* results */
     bool has_failed;   /* a lookup has failed */
-    int status;        /* of that failure, if it was reported */
+    int status;        /* its exit status, if the failure was reported */
     bool is_found;     /* the last resolved request matches an existing entry */
-    char other_tag;    /* of a second key with the same text; 0 = none */
+    char other_tag;    /* tag of a second key with the same text; 0 = none */
     char problem[256]; /* why the last request could not be resolved */
     struct vxc_sample sample;
 
@@ -52,31 +53,31 @@ struct vxc_typed {
 int vxc_typed_init(struct vxc_typed *typed, struct vxc_cli *cli, bool has_key, bool has_value);
 void vxc_typed_deinit(struct vxc_typed *typed);
 
-/* The scan of the map, set or multimap that an operation works on; 0 for any other operation. */
+/* The scan operation for the collection type that `operation` works on; 0 if there is none. */
 int vxc_typed_scan_of(int operation);
-/* Whether the operation stores a key or value in one of them. */
+/* Whether the operation stores a key or value in a map, set or multimap. */
 bool vxc_typed_stores(int operation);
 
-/* Samples the collection of a request, unless it was the last one. Rows that match one of the
- * `count` requests in `written` are left out. The result is empty if the lookup fails. */
+/* Samples a request's collection, unless it was just sampled. Skips rows that match one of the
+ * `count` requests in `written`. The sample is empty if the lookup fails. */
 const struct vxc_sample *vxc_typed_sample(struct vxc_typed *typed,
                                           const struct vxc_request *request,
                                           const struct vxc_request *written, size_t count);
 
-/* Replaces the key, value and expected value of a request with their stored forms, which live until
- * deinit. Each has the type of --type, else that of the existing entry, else the type that the
- * sample shares, else JsonObject, JsonArray or String by its first character. False, with
- * `problem`, if one cannot have its type. */
+/* Replaces a request's key, value and expected value with their stored forms, valid until deinit.
+ * Each takes its type from --type, else the existing entry, else the sample, else its first
+ * character (JsonObject, JsonArray or String). Returns false and sets `problem` if one does not fit
+ * its type. */
 bool vxc_typed_resolve(struct vxc_typed *typed, struct vxc_request *request);
-/* The same if --type is given. Returns 0, or an exit status after a message. `place` is the
- * position in a transaction, such as "then[0]", or "". */
+/* Calls vxc_typed_resolve() if --type is given. Returns 0, or an exit status after a message.
+ * `location` is the position in a transaction, such as "then[0]", or "". */
 int vxc_typed_encode(struct vxc_typed *typed, struct vxc_request *request, const char *place);
 
-/* The remaining TTL of a map entry, or 0 if it has none. False if the entry does not exist, the
- * lookup fails, or the server is too old for it. Never prints a message. */
+/* Reads a map entry's remaining TTL (0 = none). Returns false if the entry is absent, the lookup
+ * fails or the server is too old. Prints nothing. */
 bool vxc_typed_ttl(struct vxc_typed *typed, const struct vxc_request *request, uint64_t *ttl_ms);
 
-/* Ends the process if a buffer could not grow. Returns whether `rv` is VXC_OK. */
+/* Exits the process on VXC_ENOMEM. Returns whether `rv` is VXC_OK. */
 bool vxc_typed_check_memory(int rv);
 
 #endif

@@ -10,7 +10,7 @@ static const char *const levels[] = {
 #undef X
 };
 
-/* The namespace up to the first slash that is one, without the marks before the others. */
+/* Copies the namespace up to the first unescaped slash, removing the escapes. */
 static int take_namespace(const char **text, struct vxc_buffer *out)
 {
     int rv = 0;
@@ -48,7 +48,7 @@ int vxc_grant_parse(const char *text, struct vxc_buffer *out)
     grant.namespace_name = vxc_buffer_slice(&space);
     grant.prefix = vxc_slice_of_string(text[0] == '/' ? text + 1 : "");
     if (rv == 0 && text[0] == '/' && (text[1] == '\0' || grant.level == VXC_LEVEL_ADMIN)) {
-        rv = VXC_EINVAL; /* of no names, or of sessions, which have none */
+        rv = VXC_EINVAL; /* an empty prefix, or a prefix with admin, which covers sessions */
     }
     rv = rv != 0 ? rv : vxc_grant_encode(&grant, out);
     out->size = rv != 0 ? before : out->size;

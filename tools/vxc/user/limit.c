@@ -1,4 +1,4 @@
-/* limit: bounds on a namespace's bytes and on a user's connections and sessions. */
+/* vxc limit: manages the limits on a namespace's bytes and on a user's connections and sessions. */
 #include "fsm/tenants/limit.h"
 #include "base/text/size.h"
 #include "client/payload/payload.h"
@@ -13,7 +13,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-/* A primary of an earlier release would only say that it does not know the request. */
+/* An older primary would only report an unknown request. */
 static int require_format(struct vxc_cli *cli)
 {
     uint64_t format = 0;
@@ -24,7 +24,7 @@ static int require_format(struct vxc_cli *cli)
                : vxc_cli_fail_code(cli, VXC_EUNSUPPORTED, VXC_TEXT_NEEDS_FORMAT_3);
 }
 
-/* NAME says what a limit applies to. Entering the namespace of -n could create it. */
+/* The argument NAME selects the subject. Connecting to the namespace of -n could create it. */
 static void leave_namespace(struct vxc_cli *cli)
 {
     if (vxc_cli_explicit(cli, VXC_OPTION_NAMESPACE) != NULL) {
@@ -34,7 +34,7 @@ static void leave_namespace(struct vxc_cli *cli)
     cli->value[VXC_OPTION_NAMESPACE] = NULL;
 }
 
-/* The first two arguments: RESOURCE NAME. */
+/* Parses the arguments RESOURCE and NAME. */
 static int read_subject(struct vxc_cli *cli, struct vxc_request *request)
 {
     enum vxc_resource resource = VXC_RESOURCE_NAMESPACE_BYTES;

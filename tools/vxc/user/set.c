@@ -1,4 +1,4 @@
-/* user add, user set. */
+/* The commands `vxc user add` and `vxc user set`. */
 #include "tools/vxc/user/user.h"
 
 #include "base/system/clock.h"
@@ -19,7 +19,7 @@ struct change {
     struct vxc_buffer grants, certificates;
     struct vxc_buffer added, removed; /* --add-grant, --remove-grant */
     struct vxc_buffer before;         /* the user's grants when they were last read */
-    uint64_t index;                   /* of the user's last change at that time */
+    uint64_t index;                   /* log index of the user's last change, as last read */
     bool has_token;
     struct vxc_token token;
 };
@@ -61,7 +61,7 @@ static int put_difference(struct vxc_buffer *out, const struct vxc_buffer *from,
     return rv;
 }
 
-/* As a request carries it: with the count in front. */
+/* Appends the items in wire format, preceded by their count. */
 static int put_list(struct vxc_buffer *out, const struct vxc_buffer *items)
 {
     struct vxc_slice rest = vxc_buffer_slice(items), item;
@@ -74,7 +74,7 @@ static int put_list(struct vxc_buffer *out, const struct vxc_buffer *items)
     return rv != 0 || count == 0 ? rv : vxc_buffer_append(out, items->data, items->size);
 }
 
-/* The grants for a message; `out` owns the text. */
+/* Formats the grants for a message; `out` owns the text. */
 static const char *grants_text(const struct vxc_buffer *grants, struct vxc_buffer *out)
 {
     struct vxc_slice rest = vxc_buffer_slice(grants), item;
@@ -98,7 +98,7 @@ static int out_of_memory_if(const struct change *c, int code)
 
 /* ---- options ---- */
 
-/* These are valid names, but rarely the intended ones. */
+/* Warns about grants that are valid but probably not what the user meant. */
 static void warn_of_likely_mistake(const char *grant)
 {
     const size_t size = strlen(grant);
@@ -220,9 +220,9 @@ static int read_options(struct change *c)
     return rv != 0 || output == NULL ? rv : read_output(c, output);
 }
 
-/* ---- requests; they print nothing, and return VXC_E… codes ---- */
+/* ---- requests: these print nothing and return VXC_E* codes ---- */
 
-/* *info borrows from cli->kept. */
+/* *info borrows from cli->last_reply. */
 static int find_user(struct vxc_cli *cli, struct vxc_msg_user_info *info)
 {
     struct vxc_request request = vxc_request(VXC_CALL_USER_LIST);
@@ -291,8 +291,8 @@ static int send_change(struct change *c)
     return rv;
 }
 
-/* Applies the edit to the grants as they are at that moment, so that it never undoes a concurrent
- * change. */
+/* Applies the edit to the current grants and retries on a conflict, so that it never undoes a
+ * concurrent change. */
 static int send_edit(struct change *c)
 {
     const uint64_t deadline_ms = vxc_clock_now_ms() + c->cli->timeout_ms;
@@ -312,7 +312,7 @@ static int send_edit(struct change *c)
         if (rv != 0) {
             return rv == VXC_ETIMEOUT ? VXC_ECLOSED : rv; /* no write is outstanding */
         }
-        if (c->index == index) { /* another kind of conflict: let the server name it */
+        if (c->index == index) { /* a different conflict: let the server report it */
             return send_change(c);
         }
     }
@@ -336,7 +336,7 @@ static int check_edit(struct change *c)
     uint64_t format = 0;
     int rv = vxc_cli_status_number(c->cli, "state_format", &format);
 
-    if (rv == 0 && format < VXC_FORMAT_ACCESS) { /* an earlier release ignores the guard */
+    if (rv == 0 && format < VXC_FORMAT_ACCESS) { /* older releases ignore the expected index */
         return vxc_cli_fail(
             c->cli, VXC_EXIT_REFUSED,
             "--add-grant and --remove-grant need state format 3" VXC_TEXT_FORMAT_REMEDY
@@ -354,7 +354,7 @@ static int check_edit(struct change *c)
     return rv;
 }
 
-/* All that can fail without a token having been written. */
+/* Does everything that can fail before the token file is written. */
 static int connect_and_check(struct change *c)
 {
     struct vxc_cli *cli = c->cli;
@@ -374,11 +374,11 @@ static int connect_and_check(struct change *c)
     if (rv == VXC_ENOTFOUND && (c->flags & VXC_USER_KNOWN) == 0) {
         return 0;
     }
-    /* The change itself is to be denied, so that the audit log names the user concerned. */
+    /* If denied, send the change anyway, so that the audit log names the affected user. */
     return rv == 0 || rv == VXC_EDENIED ? 0 : fail_request(c, rv);
 }
 
-/* Appends the grants of `c->grants` that permit all that `removed` did. */
+/* Appends the grants of `c->grants` that still cover `removed`. */
 static int put_covering(const struct change *c, struct vxc_slice removed, struct vxc_buffer *out)
 {
     struct vxc_slice rest = vxc_buffer_slice(&c->grants), item;
@@ -411,7 +411,7 @@ static int report_grants(const struct change *c)
     return out_of_memory_if(c, rv);
 }
 
-/* --token-file has two meanings here, so the one that applied is stated. */
+/* --token-file has two meanings here, so this reports which one applied. */
 static void report_token(const struct change *c)
 {
     const struct vxc_cli *cli = c->cli;

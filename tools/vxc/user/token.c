@@ -92,9 +92,9 @@ int vxc_token_init(struct vxc_token *token, const char *user, const char *path,
     return check_replaceable(token, err);
 }
 
-/* ---- the part ---- */
+/* ---- writing FILE.part ---- */
 
-/* Base64 as it may stand in addresses, without the sign that fills it up. */
+/* Generates a random secret in URL-safe base64, without padding. */
 static int make_secret(struct vxc_buffer *text)
 {
     uint8_t secret[SECRET_SIZE];
@@ -115,7 +115,7 @@ static int make_secret(struct vxc_buffer *text)
     return 0;
 }
 
-/* These return 0 or an errno. */
+/* Returns 0 or an errno value, as does fill_part(). */
 static int sync_directory(const struct vxc_token *token)
 {
     char copy[PATH_MAX];
@@ -124,21 +124,21 @@ static int sync_directory(const struct vxc_token *token)
     (void)stpcpy(copy, token->path);
     fd = open(dirname(copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0) {
-        return errno == EACCES ? 0 : errno; /* a drop box can be written, but not opened */
+        return errno == EACCES ? 0 : errno; /* a write-only directory cannot be opened */
     }
     errnum = vxc_disk_sync_directory(fd) == 0 ? 0 : errno;
     (void)close(fd); /* read-only */
     return errnum;
 }
 
-/* The application that reads the old token must be able to read the new one. */
+/* Copies the old file's owner and group access, so that its application can read the new token. */
 static void keep_access(const struct vxc_token *token, int fd)
 {
     struct stat old;
 
     if (stat(token->path, &old) == 0 && fchown(fd, old.st_uid, old.st_gid) == 0 &&
         (old.st_mode & (S_IRGRP | S_IROTH)) == S_IRGRP) {
-        (void)fchmod(fd, 0640); /* else it stays private */
+        (void)fchmod(fd, 0640); /* on failure the file stays private */
     }
 }
 
@@ -174,7 +174,7 @@ static int write_part(const struct vxc_token *token, struct vxc_slice secret, st
                              "--token-file FILE ping accepts it, and remove it otherwise",
                              token->part_path);
     }
-    /* Not VXC_ENOSPC, which stands for the server's disk. */
+    /* Not VXC_ENOSPC, which refers to the server's disk. */
     return vxc_error_set(err, errnum == ENOENT ? VXC_EINVAL : VXC_EIO, "%s: %s", token->part_path,
                          strerror(errnum));
 }
@@ -197,13 +197,13 @@ int vxc_token_write(struct vxc_token *token, struct vxc_error *err)
     return rv;
 }
 
-/* ---- the outcome ---- */
+/* ---- publishing and discarding ---- */
 
 int vxc_token_publish(const struct vxc_token *token, struct vxc_error *err)
 {
     int errnum;
 
-    if (check_replaceable(token, err) != 0) { /* it was written in the meantime */
+    if (check_replaceable(token, err) != 0) { /* the file changed in the meantime */
         return vxc_error_set(err, err->code, "%s; the new token is in %s", err->text,
                              token->part_path);
     }
@@ -222,5 +222,5 @@ int vxc_token_publish(const struct vxc_token *token, struct vxc_error *err)
 
 void vxc_token_discard(const struct vxc_token *token)
 {
-    (void)unlink(token->part_path); /* one that stays holds a token that nobody accepts */
+    (void)unlink(token->part_path); /* a leftover holds only an invalid token */
 }

@@ -1,7 +1,7 @@
-/* --token-file of `user add` and `user set`.
+/* Decides what --token-file means for `user add` and `user set`.
  *
- * Released scripts name the output file with it, while to all other commands it is the caller's
- * token. Unless an option of the newer syntax is present, the file and the position decide:
+ * Existing scripts use it to name the output file; for all other commands it is the caller's token.
+ * Unless an option of the newer syntax is present, the file and the position decide:
  *
  *   the file                 before the command    after the command
  *   absent, or NAME's token  caller*, else output  output
@@ -10,13 +10,14 @@
  *
  *   * for a change of grants or certificates without --revoke
  *
- * An output is checked like --token-out, so no combination overwrites anything of value. */
+ * An output is checked like --token-out, so no combination overwrites anything of value.
+ */
 #include "tools/vxc/user/user.h"
 
 #include "tools/vxc/connection/credentials.h"
 #include "tools/vxc/user/token.h"
 
-/* The last --token-file before position `end` of cli->all; -1 = none. */
+/* The position of the last --token-file before `end` in cli->given_options; -1 = none. */
 static int find_before(const struct vxc_cli *cli, int end)
 {
     int at = end - 1;
@@ -65,7 +66,8 @@ void vxc_user_prepare_tokens(struct vxc_cli *cli)
     }
 }
 
-/* An operator whose token is her only credential replaces it by naming it once. */
+/* Whether the output file must also authenticate the command, so that an operator can rotate their
+ * only token by naming it once. */
 static bool is_caller_too(struct vxc_cli *cli)
 {
     const char *output = cli->value[VXC_OPTION_TOKEN_OUT];

@@ -1,4 +1,4 @@
-/* user: who may do what. */
+/* vxc user: the command table, and the commands that list and remove users. */
 #include "tools/vxc/user/user.h"
 
 #include "client/payload/payload.h"
@@ -12,8 +12,8 @@
 
 /* ---- remove ---- */
 
-/* Until it has been a user, the generic client certificate writes in every namespace. An earlier
- * release returns to that when the user is removed. */
+/* The generic client certificate may write in every namespace until it is added as a user. Older
+ * releases restore that access when the user is removed. */
 static int report_generic_client(struct vxc_cli *cli, int status)
 {
     uint64_t format = 0;
@@ -47,7 +47,7 @@ static int run_remove(struct vxc_cli *cli)
 
 /* ---- list ---- */
 
-/* Items in a column: with commas between. */
+/* Joins the items with commas, for one column. */
 static int join(struct vxc_list list, int (*put)(struct vxc_slice item, struct vxc_buffer *out),
                 struct vxc_buffer *out)
 {
@@ -74,10 +74,10 @@ static void on_user(struct vxc_cli *cli, struct vxc_bytes name, struct vxc_bytes
 
     vxc_out_bytes(&cli->out, vxc_slice_of(name));
     if (vxc_message_decode(VXC_KIND_USER_INFO, vxc_slice_of(record), &m) == 0) {
-        (void)join(m.user_info.grants, vxc_grant_text, &text); /* as much as there is memory for */
+        (void)join(m.user_info.grants, vxc_grant_text, &text); /* truncated if out of memory */
         vxc_out_bytes(&cli->out, vxc_buffer_slice(&text));
         vxc_out_u64(&cli->out, m.user_info.tokens);
-        (void)join(m.user_info.certificates, put_name, &text); /* the same */
+        (void)join(m.user_info.certificates, put_name, &text); /* truncated if out of memory */
         vxc_out_bytes(&cli->out, vxc_buffer_slice(&text));
     }
     vxc_out_end_row(&cli->out);

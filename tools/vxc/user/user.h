@@ -1,4 +1,4 @@
-/* What the user commands share. */
+/* Declarations shared by the `vxc user` commands. */
 #ifndef VXC_TOOLS_USER_USER_H
 #define VXC_TOOLS_USER_USER_H
 

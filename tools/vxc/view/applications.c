@@ -5,7 +5,7 @@
 
 #include <jansson.h>
 
-/* The processes that a row of the address list names; a terminal shows fewer. */
+/* Most processes named in a row of the address list; a terminal shows fewer. */
 enum { LISTED_CONSUMERS_MAX = 16 };
 
 /* ---- nodes ---- */

@@ -1,4 +1,6 @@
-/* Explains an empty answer or a new object. Often the application uses another namespace. */
+/* Explains an empty result or a newly created object, which often means that the application uses
+ * another namespace.
+ */
 #include "tools/vxc/view/view.h"
 
 #include "base/system/clock.h"
@@ -10,7 +12,7 @@
 #include <stdlib.h>
 
 enum {
-    NAMED_MAX = 5,    /* namespaces; more do not fit a line */
+    NAMED_MAX = 5,    /* namespaces in a hint; more do not fit on a line */
     SEARCH_MS = 1000, /* a hint is not worth a longer wait */
 };
 
@@ -29,11 +31,11 @@ static const struct subject {
 
 struct search {
     const struct subject *subject;
-    struct vxc_bytes name; /* of the object; data NULL for a list, which any object matches */
+    struct vxc_bytes name; /* NULL data for a listing, which any object matches */
     struct vxc_slice own;  /* the namespace of the command */
     bool is_in_own;
     bool is_new;   /* the command has created the object */
-    bool is_found; /* in the visited namespace */
+    bool is_found; /* the visited namespace has a match */
     uint64_t deadline_ms;
     unsigned count;
     struct vxc_buffer options; /* "-n shop or -n bank" */
@@ -78,7 +80,7 @@ static int visit(struct vxc_view *view)
     char *word =
         s->is_found ? strndup(name.size > 0 ? (const char *)name.data : "", name.size) : NULL;
 
-    if (word != NULL) { /* without memory the hint is shorter */
+    if (word != NULL) { /* omitted if out of memory */
         const char *option = s->count++ > 0 ? " or -n " : "-n ";
 
         (void)vxc_buffer_append(&s->options, option, strlen(option));
@@ -131,7 +133,7 @@ static bool has_found_nothing(const struct vxc_cli *cli, int status)
         return cli->out.rows == 0 && cli->out.columns != NULL &&
                !vxc_cli_has(cli, VXC_OPTION_LIMIT);
     }
-    /* The size of a missing object, and the value of a missing counter. */
+    /* A missing object has size 0, and a missing counter has value 0. */
     return (command->show == VXC_SHOW_NUMBER || command->show == VXC_SHOW_COUNTER) &&
            !cli->kept.found && cli->kept.number == 0;
 }

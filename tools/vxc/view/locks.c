@@ -1,11 +1,11 @@
-/* The views of locks: who holds them, since when, and who waits. */
+/* The terminal views of locks: holders, hold times and waiters. */
 #include "tools/vxc/view/view.h"
 
 #include "base/minmax.h"
 #include "client/payload/payload.h"
 #include "tools/vxc/text/text.h"
 
-/* The waiters that a row of the list names; a terminal shows fewer. */
+/* Most waiters named in a row of the list; a terminal shows fewer. */
 enum { LISTED_WAITERS_MAX = 16 };
 
 static void put_age(struct vxc_view *view, uint64_t since_ms)
@@ -16,7 +16,7 @@ static void put_age(struct vxc_view *view, uint64_t since_ms)
     vxc_out_text(&view->cli->out, vxc_duration_text(now_ms - vxc_min_u64(since_ms, now_ms), text));
 }
 
-/* The columns lock, holder, session and held_for. */
+/* Prints the columns lock, holder, session and held_for. */
 static void put_holder(struct vxc_view *view, struct vxc_slice name,
                        const struct vxc_msg_lock_info *lock)
 {

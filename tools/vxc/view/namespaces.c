@@ -1,4 +1,4 @@
-/* The view of the namespaces, with the largest first. */
+/* The terminal view of the namespaces, largest first. */
 #include "tools/vxc/view/view.h"
 
 #include "base/check.h"

@@ -131,7 +131,7 @@ const struct vxc_msg_session_info *vxc_view_find_node(const struct vxc_view *vie
 
 struct candidates {
     int kind;
-    struct vxc_buffer names; /* with their sizes; may repeat */
+    struct vxc_buffer names; /* length-prefixed; may repeat */
 };
 
 static int add_listed(struct vxc_view *view, struct vxc_slice name, struct vxc_slice id)
@@ -159,7 +159,7 @@ static int add_owners(struct vxc_view *view, struct candidates *c)
     const int rv = vxc_view_load_nodes(view);
     const struct vxc_msg_session_info *sessions = (const void *)view->sessions.data;
 
-    append_item(&c->names, view->namespace_name); /* it can have locks that nobody holds */
+    append_item(&c->names, view->namespace_name); /* the command's namespace may have free locks */
     for (size_t i = 0; i < view->sessions.size / sizeof *sessions; i++) {
         const struct vxc_msg_session_info *s = &sessions[i];
 
@@ -175,7 +175,7 @@ static int add_owners(struct vxc_view *view, struct candidates *c)
 static int find_candidates(struct vxc_view *view, struct candidates *c)
 {
     void *data = view->data;
-    int rv = VXC_EKIND; /* also what a server before 0.5.0 says to a request for the usage */
+    int rv = VXC_EKIND; /* also a pre-0.5.0 server's response to a usage request */
 
     view->data = c;
     if (view->is_operator && c->kind != VXC_OBJECT_NAMESPACE) {

@@ -1,8 +1,9 @@
 /* The tables that vxc shows on a terminal instead of the server's rows. They name processes rather
  * than ids, and cover all readable namespaces unless one is selected. Scripts never get them.
  *
- * A view visits namespaces one at a time, each over a connection of its own. For an operator, the
- * sessions or the usage tell which ones are worth a visit. */
+ * A view visits namespaces one at a time, each over its own connection. For an operator, the
+ * session list or the usage selects the namespaces to visit.
+ */
 #ifndef VXC_TOOLS_VIEW_VIEW_H
 #define VXC_TOOLS_VIEW_VIEW_H
 
@@ -27,8 +28,8 @@ struct vxc_view {
 
     /* private */
     struct vxc_error err;
-    struct vxc_buffer records;  /* of the sessions, with their sizes */
-    struct vxc_buffer sessions; /* their struct vxc_msg_session_info, by namespace and node id */
+    struct vxc_buffer records;  /* the session records, length-prefixed */
+    struct vxc_buffer sessions; /* decoded vxc_msg_session_info, sorted by namespace and node id */
     bool has_all_sessions;
 };
 
@@ -51,14 +52,15 @@ int vxc_view_call(struct vxc_view *view, struct vxc_request request, struct vxc_
 /* Passes the rows of all pages to on_row, which may send further requests. */
 int vxc_view_rows(struct vxc_view *view, struct vxc_request request, vxc_view_row_cb on_row);
 
-/* A request for a list of names, limited to the command's --prefix. Older servers ignore that, so
- * check each name too. */
+/* Builds a list request limited to --prefix. Older servers ignore the prefix, so also check each
+ * name with vxc_view_matches_prefix(). */
 struct vxc_request vxc_view_list_request(const struct vxc_cli *cli, int operation);
 bool vxc_view_is_listed(const struct vxc_cli *cli, struct vxc_slice name);
 
 /* Reads the sessions of the visited namespace, for vxc_view_find_node(). */
 int vxc_view_load_nodes(struct vxc_view *view);
-/* The session of an application node there, or an empty one. It is valid during the visit. */
+/* The session of an application node in the visited namespace, or an empty one. Valid during the
+ * visit. */
 const struct vxc_msg_session_info *vxc_view_find_node(const struct vxc_view *view,
                                                       struct vxc_slice node_id);
 
@@ -68,7 +70,7 @@ const struct vxc_msg_session_info *vxc_view_find_node(const struct vxc_view *vie
  * the view spans namespaces. Returns an exit status. */
 int vxc_view_show(struct vxc_view *view, int kind, const char *const *columns,
                   vxc_view_visit_cb visit);
-/* Starts a row, and ends it. The latter returns VXC_VIEW_STOP at the command's --limit. */
+/* Begin and end a row. Ending returns VXC_VIEW_STOP once --limit is reached. */
 void vxc_view_begin_row(struct vxc_view *view);
 int vxc_view_end_row(struct vxc_view *view);
 void vxc_view_put_namespace(struct vxc_out *out, struct vxc_slice name);

@@ -8,16 +8,17 @@
 #include <stdio.h>
 #include <string.h>
 
-/* A foreign web page can make its own name resolve to this machine (DNS rebinding). The browser
- * then sends that name. Where credentials are needed this gains nothing: they stay with their
- * origin. Probes are exempt: they are open on every address, and a proxy sends its own name. */
+/* Guards against DNS rebinding: a foreign web page can make its own name resolve to this machine,
+ * but the browser then sends that name as Host. The attack gains nothing where credentials are
+ * needed, because they stay with their origin. Probes are exempt: they are open on every address,
+ * and a proxy sends its own name. */
 static bool names_loopback(const char *host)
 {
     struct vxc_endpoint endpoint;
     char text[VXC_ENDPOINT_HOST_MAX + 16];
 
     if (host == NULL) {
-        return true; /* no browser */
+        return true; /* not a browser */
     }
     (void)snprintf(text, sizeof text, strrchr(host, ':') > strrchr(host, ']') ? "%s" : "%s:80",
                    host);
@@ -36,7 +37,8 @@ static enum access_status refuse(const struct access *a, const struct access_req
     return status;
 }
 
-/* 0 when the node's loop turns. Otherwise nothing may be queued for it, or the queue would grow. */
+/* Returns 0 if the node's event loop responds. Otherwise, queue nothing for it, or the queue would
+ * grow. */
 static int probe(const struct access *a, bool *has_state, struct vxc_error *why)
 {
     struct vxc_buffer status = {0};
@@ -64,7 +66,7 @@ static enum access_status authorize(const struct access *a, const struct access_
     struct vxc_visitor_identity identity;
     const int rv = vxc_visitor_authenticate(a->node, &visitor, &identity, &d->why);
 
-    if (rv != 0) { /* a node without its state cannot tell whether credentials are wrong */
+    if (rv != 0) { /* a node without its state cannot verify credentials */
         return rv == VXC_EDENIED && has_state ? ACCESS_UNAUTHENTICATED : ACCESS_UNDECIDED;
     }
     if ((identity.levels & bit) == 0) {
@@ -79,7 +81,7 @@ static enum access_status authorize(const struct access *a, const struct access_
     return ACCESS_GRANTED;
 }
 
-/* A reverse proxy in front of an open port forwards its own login, which is not meant for us. */
+/* A reverse proxy in front of an open port may forward its own login, which is ignored. */
 static bool is_anonymous(const struct access_request *request, enum credentials_kind kind)
 {
     return request->authorization_count == 0 || kind == CREDENTIALS_PASSWORD ||

@@ -1,9 +1,10 @@
-/* Decides who may read what on the admin port. It knows no HTTP or TLS library.
+/* Authorizes requests on the admin port, independently of any HTTP or TLS library.
  *
  * Probes are open. Everything else needs a certificate or a token, except on loopback without
  * --require-auth. Even there, application data needs them if the node's client port does. Each
  * request is authenticated again, so a revocation also applies to open connections. Every refusal
- * is in the audit log. */
+ * is in the audit log.
+ */
 #ifndef VXC_TOOLS_VXCD_ACCESS_H
 #define VXC_TOOLS_VXCD_ACCESS_H
 
@@ -16,7 +17,7 @@ enum access_need {
     ACCESS_OPEN,
     ACCESS_MONITOR,
     ACCESS_OPERATOR,
-    ACCESS_DATA /* an operator, and no request that another web origin has caused */
+    ACCESS_DATA /* an operator, and not a cross-origin request */
 };
 
 /* HTTP statuses. */
@@ -29,28 +30,28 @@ enum access_status {
 
 struct access {
     struct vxc_node *node; /* borrowed */
-    bool is_implicit;      /* a request without credentials is an operator's */
-    bool protects_data;    /* except for ACCESS_DATA */
+    bool is_implicit;      /* anonymous requests have operator permission */
+    bool protects_data;    /* ACCESS_DATA needs credentials even if allows_anonymous */
 };
 
 /* All borrowed. */
 struct access_request {
     enum access_need need;
     const char *path;
-    const char *address;                       /* of the peer, "HOST:PORT" */
-    const char *host;                          /* the header; NULL = none */
-    const char *fetch_site;                    /* the same, of Sec-Fetch-Site */
-    const char *authorization;                 /* the same */
-    unsigned authorization_count;              /* of such headers */
+    const char *address;       /* of the peer, "HOST:PORT" */
+    const char *host;          /* Host header, or NULL */
+    const char *fetch_site;    /* Sec-Fetch-Site header, or NULL */
+    const char *authorization; /* Authorization header, or NULL */
+    unsigned authorization_count;
     const struct vxc_certificate_shown *shown; /* NULL = no certificate */
 };
 
 struct access_decision {
     enum access_status status;
     bool is_authenticated;
-    bool may_read_data;           /* if an operator's request was granted */
-    char token[CREDENTIALS_SIZE]; /* that it was granted by; "" = none */
-    struct vxc_error why;         /* it was not */
+    bool may_read_data;           /* valid if operator access was granted */
+    char token[CREDENTIALS_SIZE]; /* the token that granted access; "" = none */
+    struct vxc_error why;         /* reason for a refusal */
 };
 
 /* Takes at most twice VXC_PROBE_TIMEOUT_MS. */

@@ -21,43 +21,44 @@
 #include <unistd.h>
 
 enum {
-    IDLE_MS = 10000, /* a connection that neither sends nor reads for so long is closed */
-    REQUEST_MS =
-        30000 /* and so is one that needs longer for a request, however steadily it sends */
+    IDLE_MS = 10000,   /* a connection without traffic is closed after this time */
+    REQUEST_MS = 30000 /* limit for receiving a whole request, even with steady traffic */
 };
 
 struct admin {
     struct vxc_node *node; /* borrowed */
     struct server *server;
-    struct https *https; /* NULL: only this machine gets here, in clear text */
+    struct https *https; /* NULL: plaintext on loopback */
     struct access access;
-    /* of its thread: */
-    struct access_decision decision; /* on the request that is being answered */
-    struct vxc_buffer status;        /* of the node, as JSON */
-    struct vxc_error why;            /* there is none */
-    bool has_started;                /* it had all that was decided, once since the start */
+    /* used only by the server's thread: */
+    struct access_decision decision; /* for the current request */
+    struct vxc_buffer status;        /* the node's status, as JSON */
+    struct vxc_error why;            /* why the last node query failed */
+    bool has_started;                /* the node has caught up at least once since it started */
     struct vxc_buffer out;
-    const char *type; /* of what is in `out` */
+    const char *type; /* content type of `out` */
 };
 
 static const char plain[] = "text/plain; charset=utf-8";
 static const char json[] = "application/json";
 
-/* ---- answers ---- */
+/* ---- handlers ---- */
 
 struct page {
     const char *path;
     enum access_need need;
     const char *type;
-    unsigned (*write)(struct admin *admin, const struct request *request); /* → HTTP status */
+    /* returns the HTTP status */
+    unsigned (*write)(struct admin *admin, const struct request *request);
 };
 
 static void say(struct admin *a, const char *text)
 {
-    (void)vxc_buffer_append(&a->out, text, strlen(text)); /* without memory there is less */
+    /* out of memory only shortens the response */
+    (void)vxc_buffer_append(&a->out, text, strlen(text));
 }
 
-/* False: the node does not answer. */
+/* Reads the node's status into a->status. Returns false if the node does not respond. */
 static bool ask(struct admin *a)
 {
     double delay_s;
@@ -134,7 +135,7 @@ static unsigned write_ready(struct admin *a, const struct request *request)
                : STATUS_SERVICE_UNAVAILABLE;
 }
 
-/* A node serves before it has caught up with its cluster. Later it may fall behind as it likes. */
+/* A node serves before it has caught up. Once it has, this probe ignores any later lag. */
 static unsigned write_started(struct admin *a, const struct request *request)
 {
     char why[CHECK_WHY_SIZE] = "";
@@ -171,7 +172,7 @@ static unsigned write_status(struct admin *a, const struct request *request)
     if (!ask(a)) {
         return say_silent(a);
     }
-    (void)vxc_buffer_append(&a->out, a->status.data, a->status.size); /* see say() */
+    (void)vxc_buffer_append(&a->out, a->status.data, a->status.size); /* see append_text() */
     say(a, "\n");
     return STATUS_OK;
 }
@@ -197,7 +198,7 @@ static unsigned write_page_script(struct admin *a, const struct request *request
     return STATUS_OK;
 }
 
-/* What the page shows, once a second. */
+/* The data that the web UI polls every second. */
 static unsigned write_page_data(struct admin *a, const struct request *request)
 {
     (void)request;
@@ -273,7 +274,7 @@ static const struct page pages[] = {
 
 /* ---- requests ---- */
 
-/* A basic challenge makes a browser ask its user, which the page's polling must not cause. */
+/* A basic challenge opens the browser's login dialog, which the web UI's polling must not do. */
 static void challenge(const struct request *request)
 {
     if (request_header(request, "X-Requested-With") == NULL) {
@@ -303,7 +304,7 @@ static void answer(struct admin *a, const struct request *request, unsigned stat
     reply_send(request, status, vxc_buffer_slice(&a->out), closes);
 }
 
-/* 0: the request may read the page. Else the HTTP status, and why is said. */
+/* Returns 0 if access is granted; otherwise the HTTP status, with the reason in a->out. */
 static unsigned check_access(struct admin *a, const struct request *request,
                              const struct page *page)
 {
@@ -359,7 +360,7 @@ static void on_request(void *data, const struct request *request)
     answer(a, request, status);
 }
 
-/* ---- birth and death ---- */
+/* ---- start and stop ---- */
 
 int admin_start(struct vxc_node *node, const struct vxc_config *config, struct admin **out,
                 struct vxc_error *err)

@@ -13,7 +13,8 @@
 #include <netinet/tcp.h>
 
 enum {
-    /* bytes: libevent parses more than is served, so that the client gets our explanation */
+    /* bytes; above REQUEST_SIZE_MAX, so that the client gets our error message instead of
+     * libevent's */
     HEADERS_SIZE_MAX = 2 * REQUEST_SIZE_MAX,
     /* bytes of a request and of what was read ahead; libevent does not limit chunk size lines */
     INPUT_SIZE_MAX = 4 * REQUEST_SIZE_MAX,
@@ -29,9 +30,9 @@ struct connection {
     struct visitor *visitor;
     struct event *deadline;
     struct evbuffer_cb_entry *meter;
-    size_t request_size;     /* bytes that the parser has taken since the last reply, … */
-    unsigned request_pieces; /* … in so many reads */
-    bool closes;             /* after the reply */
+    size_t request_size;     /* bytes parsed since the last reply */
+    unsigned request_pieces; /* parser reads since the last reply */
+    bool closes;             /* close after the reply */
 };
 
 struct connections {
@@ -40,7 +41,8 @@ struct connections {
     struct bufferevent *arriving;    /* accepted, not yet registered; we hold a reference */
     struct event *arrival;
     struct visitors visitors;
-    struct connection slots[VISITORS_MAX + 1]; /* the newest one evicts another */
+    /* one spare, for a new connection before it evicts another */
+    struct connection slots[VISITORS_MAX + 1];
 };
 
 static struct timeval timeval_of(unsigned ms)
@@ -78,7 +80,7 @@ static void on_close(struct evhttp_connection *http, void *data)
     *c = (struct connection){0};
 }
 
-/* For callbacks during which libevent is still using the connection. */
+/* Deferred close, for callbacks during which libevent is still using the connection. */
 static void close_soon(const struct connection *c)
 {
     bufferevent_trigger_event(c->stream, BEV_EVENT_READING | BEV_EVENT_ERROR,
@@ -109,7 +111,8 @@ static void skip_empty_lines(struct connection *c)
     (void)evbuffer_cb_set_flags(input, c->meter, EVBUFFER_CB_ENABLED);
 }
 
-/* A read watermark is no alternative: libevent spins when its parser waits at the mark. */
+/* Enforces the input limits. With a read watermark instead, libevent spins when its parser waits at
+ * the mark. */
 static void on_input(struct evbuffer *input, const struct evbuffer_cb_info *change, void *data)
 {
     struct connection *c = data;
@@ -125,7 +128,7 @@ static void on_input(struct evbuffer *input, const struct evbuffer_cb_info *chan
     }
 }
 
-/* libevent's own timeout starts again with every byte. */
+/* Starts the request deadline. libevent's own timeout restarts with every byte. */
 static void await_request(struct connection *c)
 {
     const struct timeval limit = timeval_of(c->all->options.request_ms);
@@ -176,7 +179,8 @@ static void add_connection(struct connections *all, struct evhttp_connection *ht
     vxc_check(c != NULL);
     *c = (struct connection){.all = all, .http = http, .stream = stream};
     evhttp_connection_set_closecb(http, on_close, c);
-    if (getpeername(fd, (struct sockaddr *)&peer, &peer_size) == 0) { /* else it was reset */
+    if (getpeername(fd, (struct sockaddr *)&peer, &peer_size) == 0) {
+        /* fails if the peer reset the connection */
         c->visitor = visitors_add(&all->visitors, c, (struct sockaddr *)&peer);
     }
     c->deadline = evtimer_new(bufferevent_get_base(stream), on_deadline, c);
@@ -239,7 +243,7 @@ static struct bufferevent *create_stream(struct event_base *base, struct https *
         return bufferevent_socket_new(base, -1, BEV_OPT_CLOSE_ON_FREE);
     }
     ssl = https_accept(https);
-    return ssl == NULL ? NULL /* below, libevent frees it on failure, too */
+    return ssl == NULL ? NULL /* libevent frees `ssl` even on failure */
                        : bufferevent_openssl_socket_new(base, -1, ssl, BUFFEREVENT_SSL_ACCEPTING,
                                                         BEV_OPT_CLOSE_ON_FREE);
 }

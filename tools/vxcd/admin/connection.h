@@ -3,7 +3,8 @@
  * libevent 2.1 has no connection limit, and reports a connection only with its first request. Its
  * one earlier hook asks for a bufferevent before that has a socket. So accepting pauses in that
  * hook, and the connection is registered later in the same loop iteration, before anything is read
- * from it. Only the server's thread may call. */
+ * from it. Server thread only.
+ */
 #ifndef VXC_TOOLS_VXCD_CONNECTION_H
 #define VXC_TOOLS_VXCD_CONNECTION_H
 
@@ -23,8 +24,9 @@ struct connections;
 
 struct connection_options {
     struct https *https; /* borrowed; NULL = plaintext */
-    unsigned idle_ms;    /* without progress in reading or writing */
-    unsigned request_ms; /* from the accept, or the previous reply, to the end of a request */
+    unsigned idle_ms;    /* timeout without progress in reading or writing */
+    /* timeout from the accept, or the previous reply, to the end of a request */
+    unsigned request_ms;
 };
 
 /* Makes `http` accept from a listening socket, which remains the caller's. NULL: out of memory. */
@@ -32,13 +34,13 @@ struct connections *connections_create(struct event_base *base, struct evhttp *h
                                        const struct connection_options *options);
 /* Closes all connections, and any that arrive later. The loop must not be running. */
 void connections_close(struct connections *all);
-void connections_free(struct connections *all); /* after connections_close(); NULL is fine */
+void connections_free(struct connections *all); /* after connections_close(); accepts NULL */
 
 /* NULL: memory ran out during the accept. libevent then falls back to plaintext, even on a TLS
  * port, so the request must not be served. */
 struct connection *connections_find(struct connections *all, struct evhttp_request *request);
 
-/* Call after evhttp_send_reply(). Nothing more is read until the client has taken the reply. */
+/* Call after evhttp_send_reply(). Nothing more is read until the client has received the reply. */
 void connection_await_reply(struct connection *c, struct evhttp_request *request, bool closes);
 
 size_t connection_request_size(const struct connection *c); /* bytes of the current request */

@@ -13,7 +13,7 @@ static struct vxc_slice trim(struct vxc_slice text)
     return vxc_slice_trim(text, " \t\r\n");
 }
 
-/* False: it is empty, too long, or no text. */
+/* Returns false if the token is empty, too long or contains a NUL. */
 static bool copy_token(struct vxc_slice text, char token[CREDENTIALS_SIZE])
 {
     text = trim(vxc_utf8_skip_bom(trim(text)));

@@ -6,11 +6,11 @@
 #include <string.h>
 
 struct https {
-    pthread_mutex_t lock; /* for the context */
+    pthread_mutex_t lock; /* guards `context` */
     struct vxc_tls_context *context;
 };
 
-/* With the lock. The node reads the same files, and logs why they are refused. */
+/* Requires the lock. The node reads the same files and logs any error. */
 static void reload(struct https *g)
 {
     struct vxc_tls_context *next;

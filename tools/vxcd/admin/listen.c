@@ -31,7 +31,7 @@ static int read_address(const char *address, bool has_tls, struct sockaddr_stora
     if (rv != 0) {
         return rv;
     }
-    (void)vxc_endpoint_parse(address, strlen(address), &endpoint); /* it is a good one */
+    (void)vxc_endpoint_parse(address, strlen(address), &endpoint); /* validated above */
     if (inet_pton(AF_INET6, endpoint.host, &v6->sin6_addr) == 1) {
         v6->sin6_family = AF_INET6;
         v6->sin6_port = htons((uint16_t)strtoul(endpoint.port, NULL, 10));
@@ -42,7 +42,7 @@ static int read_address(const char *address, bool has_tls, struct sockaddr_stora
     if (strcasecmp(endpoint.host, "localhost") == 0) {
         v4->sin_addr.s_addr = htonl(INADDR_LOOPBACK);
     } else {
-        (void)inet_pton(AF_INET, endpoint.host, &v4->sin_addr); /* it is numeric */
+        (void)inet_pton(AF_INET, endpoint.host, &v4->sin_addr); /* validated above */
     }
     return 0;
 }
@@ -59,8 +59,9 @@ int listen_on(const char *address, bool has_tls, int backlog, int *out, struct v
         return rv;
     }
     fd = socket(place.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    /* The address may be assigned later; the start of the node waits for it, or fails. */
-    (void)setsockopt(fd, IPPROTO_IP, IP_FREEBIND, &yes, sizeof yes); /* otherwise bind() fails */
+    /* The address may be assigned later; the node's startup waits for it, or fails. */
+    /* on failure, bind() reports the error */
+    (void)setsockopt(fd, IPPROTO_IP, IP_FREEBIND, &yes, sizeof yes);
     if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes) != 0 ||
         bind(fd, (const struct sockaddr *)&place,
              place.ss_family == AF_INET6 ? sizeof(struct sockaddr_in6)

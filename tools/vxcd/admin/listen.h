@@ -1,4 +1,4 @@
-/* The socket of --admin: in clear text on loopback alone. */
+/* Opens the listening socket of --admin. Plaintext is allowed only on loopback. */
 #ifndef VXC_TOOLS_VXCD_LISTEN_H
 #define VXC_TOOLS_VXCD_LISTEN_H
 
@@ -6,11 +6,11 @@
 
 #include <stdbool.h>
 
-/* Is this an address of loopback, where HTTP goes in clear text? */
+/* Whether this is a loopback address, which uses plaintext. */
 bool listen_is_local(const char *address);
 
-/* Listens on "HOST:PORT". VXC_EINVAL: it is no such address, or one where others could read along
- * without TLS; VXC_EADDRINUSE, VXC_EADDRESS. */
+/* Listens on "HOST:PORT". Errors: VXC_EINVAL (invalid, or not loopback and without TLS),
+ * VXC_EADDRINUSE, VXC_EADDRESS. */
 int listen_on(const char *address, bool has_tls, int backlog, int *fd, struct vxc_error *err);
 
 #endif

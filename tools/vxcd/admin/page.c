@@ -13,7 +13,7 @@
 #include <string.h>
 #include <time.h>
 
-enum { EVENTS_MAX = 50 }; /* lines: the log has the rest */
+enum { EVENTS_MAX = 50 }; /* recent log lines shown */
 
 /* Too large for a thread's stack. */
 struct survey {
@@ -25,7 +25,8 @@ struct survey {
 
 static void put_file(struct vxc_buffer *out, const char *begin, const char *end)
 {
-    (void)vxc_buffer_append(out, begin, (size_t)(end - begin)); /* without memory there is less */
+    /* out of memory leaves the response empty */
+    (void)vxc_buffer_append(out, begin, (size_t)(end - begin));
 }
 
 void page_write(struct vxc_buffer *out)
@@ -45,14 +46,14 @@ void page_write_script(struct vxc_buffer *out)
 
 /* ---- the data ---- */
 
-/* All members as this node knows them, each with what it says of itself. Member i becomes node i
- * of the diagnosis. */
+/* Lists all members known to this node, each with its own statistics. Member i becomes node i of
+ * the diagnosis. */
 static json_t *members_json(const json_t *status, const struct page_viewer *viewer,
                             struct survey *s)
 {
     struct vxc_diagnosis *d = &s->diagnosis;
     json_t *members = json_deep_copy(json_object_get(status, "members"));
-    size_t own = s->own.member_count; /* unless it is a member */
+    size_t own = s->own.member_count; /* this node's index; past the end if it is not a member */
 
     page_others_add(members, s->own.node_id, viewer, s->others, d->nodes);
     for (size_t i = 0; i < s->own.member_count; i++) {
@@ -106,7 +107,7 @@ static json_t *events_json(void)
     return events;
 }
 
-/* NULL if this node is no member yet. */
+/* Returns NULL if this node is not a member yet. */
 static json_t *own_member(const json_t *data, uint64_t id)
 {
     json_t *member;
@@ -121,7 +122,7 @@ static json_t *own_member(const json_t *data, uint64_t id)
     return NULL;
 }
 
-/* Leaves what an anonymous viewer on loopback could read before the page showed data. */
+/* Removes client and process details, for viewers without access to data. */
 static void remove_client_details(json_t *value)
 {
     const char *name;
@@ -214,7 +215,7 @@ int page_write_view(struct vxc_node *node, const struct page_arguments *argument
         "\"what\" must be nodes, addresses, locks, namespaces, objects, keys or value");
 }
 
-/* ---- birth and death ---- */
+/* ---- setup and teardown ---- */
 
 void page_begin(const char *tls)
 {

@@ -7,7 +7,8 @@
 #include "vxc/client.h"
 #include "vxc/node.h"
 
-/* A browser loads the page's own files and asks this address, and does nothing else for it. */
+/* Content-Security-Policy: the browser may load only the web UI's files and contact only this
+ * origin. */
 #define PAGE_POLICY                                                                                \
     "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src data:; " \
     "base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
@@ -22,8 +23,8 @@ struct page_arguments {
     struct vxc_bytes what, namespace_name, type, name, key, prefix, cursor;
 };
 
-/* `tls`: the folder with the certificate of the node, by which it asks the other members; "" =
- * clear text. Once in a process, around all use of the page. */
+/* Call once per process, before and after all use of the web UI. `tls` is the directory of the
+ * certificate for polling other members; "" = plaintext. */
 void page_begin(const char *tls);
 void page_end(void);
 

@@ -9,8 +9,8 @@
 #include <stdio.h>
 
 enum {
-    SORTED_ROWS_MAX = 1000, /* per response, of the lists that the browser sorts by size */
-    VALUE_TEXT_MAX = 65536, /* bytes of text per response: the rest is for vxc */
+    SORTED_ROWS_MAX = 1000, /* per response, for lists that the browser sorts by size */
+    VALUE_TEXT_MAX = 65536, /* bytes of text per response; vxc can show more */
     EXPIRY_SIZE = 8         /* bytes before the value in VXC_ROWS_TIMED_ENTRIES */
 };
 
@@ -25,7 +25,7 @@ static const struct {
     {"multimap", VXC_CALL_MULTIMAP_LIST, VXC_CALL_MULTIMAP_SCAN, VXC_CALL_MULTIMAP_GET},
     {"counter", VXC_CALL_COUNTER_LIST, 0, VXC_CALL_COUNTER_GET}};
 
-/* TYPES if it is unknown. */
+/* Returns TYPES for an unknown type. */
 static int type_of(const struct page_arguments *arguments)
 {
     int type = 0;
@@ -122,7 +122,8 @@ int page_list_objects(struct page_query *q, const struct page_arguments *argumen
 
 /* ---- keys and values ---- */
 
-/* "type", and at most size_max bytes of "text". Untagged or malformed bytes are shown as stored. */
+/* Returns an object with "type" and at most size_max bytes of "text". Untagged or malformed bytes
+ * are shown as stored. */
 static json_t *decoded(struct vxc_bytes stored, size_t size_max)
 {
     const struct vxc_value value = vxc_value_parse(vxc_slice_of(stored));

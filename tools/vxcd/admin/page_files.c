@@ -1,4 +1,4 @@
-/* The files of the page, as they lie in page/. The build renews this part when one changes. */
+/* Embeds the files in page/. The build recompiles this file when one changes. */
 #include "page_files.h"
 
 #define BYTES(file) ".incbin \"" PAGE_FOLDER "/" file "\"\n"

@@ -1,4 +1,4 @@
-/* Where the files of the page lie in the program. */
+/* The start and end of each web UI file that is embedded in the program. */
 #ifndef VXC_TOOLS_VXCD_PAGE_FILES_H
 #define VXC_TOOLS_VXCD_PAGE_FILES_H
 

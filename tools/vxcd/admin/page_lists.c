@@ -6,8 +6,8 @@
 
 enum {
     LOCK_REQUESTS_MAX = 3,      /* fewer than for other lists, because locks are polled */
-    SESSIONS_PER_REQUEST = 250, /* searched for nodes; each node costs two more requests */
-    CONSUMERS_MAX = 20,         /* nodes that are named per address */
+    SESSIONS_PER_REQUEST = 250, /* sessions searched for nodes; each node costs two more requests */
+    CONSUMERS_MAX = 20,         /* nodes listed per address */
     NODE_INFO_MAX = 16384       /* bytes of a node's info that are parsed as JSON */
 };
 
@@ -137,7 +137,7 @@ static bool prepare_addresses(struct page_query *q, const struct page_arguments 
     return true;
 }
 
-/* "nodes" counts the consumers of the first nodes, and "consumers" those of all. */
+/* "nodes" has the consumer counts of the first CONSUMERS_MAX nodes; "consumers" is the total. */
 static json_t *convert_address(struct page_query *q, const struct page_arguments *arguments,
                                unsigned part, struct vxc_bytes address, struct vxc_bytes record)
 {

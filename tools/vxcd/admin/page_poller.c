@@ -22,11 +22,11 @@ static struct {
     pthread_mutex_t lock;
     pthread_cond_t polled;
     pthread_t thread;
-    bool has_thread; /* that must be joined */
+    bool has_thread; /* `thread` must be joined */
     bool is_running, must_stop;
     int wake; /* eventfd; -1 = none */
     char tls[PATH_MAX];
-    json_t *members; /* of the last viewer, until the thread has polled them */
+    json_t *members; /* from the latest viewer; NULL once the thread has polled them */
     uint64_t own_id;
     uint64_t viewed_ms;
     char token[CREDENTIALS_SIZE]; /* "" = none */
@@ -180,7 +180,8 @@ static void free_lists(void *lists)
 static void *run(void *unused)
 {
     struct vxc_status_poll poller = {.endpoints = "",
-                                     .client_name = "vxc status", /* admitted above the limit */
+                                     /* this name is accepted above the connection limit */
+                                     .client_name = "vxc status",
                                      .timeout_ms = PAGE_OTHERS_TIMEOUT_MS,
                                      .is_continuous = true,
                                      .free_data = free_lists,
@@ -236,7 +237,7 @@ static void offer_token(const char *token)
 static void start_thread(void)
 {
     if (others.has_thread) {
-        (void)pthread_join(others.thread, NULL); /* it no longer takes the lock */
+        (void)pthread_join(others.thread, NULL); /* safe: the old thread is done with the lock */
     }
     others.has_thread = others.is_running = vxc_thread_create(&others.thread, run, NULL) == 0;
 }

@@ -1,8 +1,9 @@
 /* Runs the status poller on a thread, while the web UI has viewers.
  *
- * The thread starts with the first request for the page's data and exits PAGE_OTHERS_IDLE_MS after
+ * The thread starts with the first request for the page's data and exits PAGE_POLLER_IDLE_MS after
  * the last one. It connects to the other members with this node's certificate, and with the token
- * of a current viewer if there is one. Like the signal handlers, it exists once per process. */
+ * of a current viewer if there is one. Like the signal handlers, it exists once per process.
+ */
 #ifndef VXC_TOOLS_VXCD_ADMIN_PAGE_POLLER_H
 #define VXC_TOOLS_VXCD_ADMIN_PAGE_POLLER_H
 
@@ -14,9 +15,9 @@
 enum {
     PAGE_OTHERS_PACE_MS = 500,     /* minimum interval between two polls of a member */
     PAGE_OTHERS_WAIT_MS = 60,      /* how long a viewer waits for members that responded before */
-    PAGE_OTHERS_TIMEOUT_MS = 1500, /* of each request */
+    PAGE_OTHERS_TIMEOUT_MS = 1500, /* per request */
     PAGE_OTHERS_FRESH_MS = 3000,   /* older responses are not shown */
-    PAGE_OTHERS_IDLE_MS = 5000     /* several of the page's intervals */
+    PAGE_OTHERS_IDLE_MS = 5000     /* the thread exits after this time without viewers */
 };
 
 /* `tls` is the directory of the node's certificate, or "" for plaintext; it is copied. As for any
@@ -24,9 +25,9 @@ enum {
 void page_others_begin(const char *tls);
 void page_others_end(void); /* joins the thread */
 
-/* Adds to each of `members` except node `own` its "figures" (page_stats.h) and "clients"
- * (page_records.h), or "why" it has none; and to the primary its "sessions". For member i, a
- * current status is also copied to statuses[i] and set in nodes[i]. From one thread at a time. */
+/* Adds "figures" (page_stats.h) and "clients" (page_records.h) to each of `members` except
+ * `own_id`, or "why" if it has no status. The primary also gets "sessions". Member i's current
+ * status is copied to statuses[i] and set in nodes[i]. Call from one thread at a time. */
 void page_others_add(json_t *members, uint64_t own, const struct page_viewer *viewer,
                      struct vxc_status *statuses, struct vxc_observation *nodes);
 

@@ -7,7 +7,7 @@
 int page_query_open(struct page_query *q, struct vxc_node *node, uint64_t timeout_ms,
                     struct vxc_error *err)
 {
-    /* The page is needed most when clients have taken all connections. */
+    /* Exempt from the connection limit, because the web UI is needed most when that is reached. */
     const struct vxc_connection_who who = {.source = VXC_SOURCE_ADMIN_PORT, .takes_no_place = true};
 
     *q = (struct page_query){.result = json_pack("{s:[]}", "rows"),

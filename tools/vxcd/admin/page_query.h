@@ -11,11 +11,11 @@
 #include <jansson.h>
 
 enum {
-    PAGE_DATA_MS = 250,      /* for the lists of /v1/page, which is polled every second */
-    PAGE_VIEW_MS = 1000,     /* for a view; health probes wait for the same thread */
-    PAGE_REQUESTS_MAX = 16,  /* the usual requests_max of a list: one per key type fits */
+    PAGE_DATA_MS = 250,      /* timeout for the lists of /v1/page, which is polled every second */
+    PAGE_VIEW_MS = 1000,     /* timeout for a view; health probes wait for the same thread */
+    PAGE_REQUESTS_MAX = 16,  /* the usual requests_max of a list; allows one request per key type */
     PAGE_READ_MAX = 1 << 20, /* bytes after which a list reads no further page */
-    PAGE_ROWS_MAX = 100      /* rows of a list that a person reads */
+    PAGE_ROWS_MAX = 100      /* rows per page of the web UI */
 };
 
 struct page_query {
@@ -24,18 +24,18 @@ struct page_query {
     struct vxc_local_client *client;
     uint64_t deadline_ms;
     struct vxc_error *err;     /* describes each failure */
-    struct vxc_buffer scratch; /* for the view */
+    struct vxc_buffer scratch; /* for use by the view */
 };
 
 /* A list that concatenates the pages of one or more requests. */
 struct page_list {
     unsigned parts;        /* the number of different requests */
-    unsigned requests_max; /* pages that are read from the node */
+    unsigned requests_max; /* most pages to read from the node */
     uint32_t rows_max;     /* no further page is read once there are this many rows */
     /* Completes the request of a part. False skips the part. */
     bool (*prepare)(struct page_query *query, const struct page_arguments *arguments, unsigned part,
                     struct vxc_request *request);
-    /* A row of the node as JSON; NULL omits it. */
+    /* Converts a row to JSON; NULL omits it. */
     json_t *(*convert)(struct page_query *query, const struct page_arguments *arguments,
                        unsigned part, struct vxc_bytes first, struct vxc_bytes second);
 };

@@ -2,7 +2,7 @@
 
 #include "page_text.h"
 
-/* Members of the status that the page takes as they are. */
+/* Status fields that are copied unchanged. */
 static const char *const names[] = {"version",
                                     "role",
                                     "term",
@@ -28,11 +28,11 @@ static const char *const names[] = {"version",
 static void take(json_t *out, const char *name, json_t *value)
 {
     if (value != NULL) {
-        (void)json_object_set(out, name, value); /* no memory: the page shows that it is missing */
+        (void)json_object_set(out, name, value); /* out of memory omits the field */
     }
 }
 
-/* The bound that is nearly reached, if there is one. */
+/* Adds "full" if a limit is nearly reached. */
 static void take_bound(json_t *out, const struct vxc_status *status)
 {
     for (const struct vxc_status_usage *b = status->bounds; b < status->bounds + VXC_STATUS_BOUNDS;
@@ -58,7 +58,8 @@ json_t *page_figures(const json_t *status, const struct vxc_status *parsed)
     take(out, "writes", json_object_get(json_object_get(latency, "write"), "counts"));
     take_bound(out, parsed);
     if (parsed->is_primary) {
-        take(out, "members", json_object_get(status, "members")); /* it knows how far each is */
+        /* the primary knows each member's progress */
+        take(out, "members", json_object_get(status, "members"));
     }
     return out;
 }

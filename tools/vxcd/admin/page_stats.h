@@ -1,4 +1,4 @@
-/* What the page shows of one member, and of the health of the cluster. */
+/* The web UI's JSON for member statistics and cluster health. */
 #ifndef VXC_TOOLS_VXCD_ADMIN_PAGE_STATS_H
 #define VXC_TOOLS_VXCD_ADMIN_PAGE_STATS_H
 
@@ -6,11 +6,10 @@
 
 #include <jansson.h>
 
-/* Takes it out of the member's status, which is ten times as long. */
+/* Extracts the fields that the web UI shows, about a tenth of the member's status. */
 json_t *page_figures(const json_t *status, const struct vxc_status *parsed);
 
-/* Adds the findings to the page's data, and the conclusions that its tables show to the members and
- * sites in it. */
+/* Adds the findings to `data`, and the derived table columns to its members and sites. */
 void page_add_diagnosis(json_t *data, const struct vxc_diagnosis *diagnosis);
 
 #endif

@@ -48,7 +48,8 @@ json_t *page_line(const char *line)
 void page_add_text(json_t *object, const char *name, struct vxc_bytes value)
 {
     if (value.size > 0) {
-        (void)json_object_set_new_nocheck(object, name, page_text(value)); /* no memory: one less */
+        /* out of memory omits the field */
+        (void)json_object_set_new_nocheck(object, name, page_text(value));
     }
 }
 

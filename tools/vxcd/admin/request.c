@@ -180,7 +180,7 @@ void request_deinit(struct request *r)
 
 void reply_add_header(const struct request *r, const char *name, const char *value)
 {
-    /* Without memory there is less. */
+    /* Out of memory omits the header. */
     (void)evhttp_add_header(evhttp_request_get_output_headers(r->http), name, value);
 }
 
@@ -190,7 +190,7 @@ void reply_send(const struct request *r, unsigned status, struct vxc_slice body,
     char date[64];
     char size[24];
 
-    /* libevent would send a body after HEAD, too, and no length. */
+    /* libevent would send a body even for HEAD, and omit the length. */
     if (evhttp_request_get_command(r->http) != EVHTTP_REQ_HEAD && body.size > 0 &&
         evbuffer_add(evhttp_request_get_output_buffer(r->http), body.data, body.size) != 0) {
         status = STATUS_SERVICE_UNAVAILABLE;

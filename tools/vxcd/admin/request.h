@@ -22,7 +22,8 @@ struct request_refusal {
 };
 
 struct request {
-    const struct request_refusal *refusal; /* NULL: it is well-formed, and the next two are set */
+    /* NULL if well-formed; then the next two fields are set */
+    const struct request_refusal *refusal;
     struct connection *connection;
     const char *path; /* percent-decoded */
     /* private: */
@@ -30,7 +31,7 @@ struct request {
     struct vxc_buffer parts; /* the path, then each argument's key and value */
 };
 
-/* `connection` may be NULL, as connections_find() says. */
+/* `connection` may be NULL; see connections_find(). */
 void request_init(struct request *request, struct evhttp_request *http,
                   struct connection *connection);
 void request_deinit(struct request *request);
@@ -38,7 +39,7 @@ void request_deinit(struct request *request);
 /* The first header of that name; NULL = none. */
 const char *request_header(const struct request *request, const char *name);
 unsigned request_header_count(const struct request *request, const char *name);
-/* Does the query have this key, in any case and with or without a value? */
+/* Whether the query has this key (case-insensitive), with or without a value. */
 bool request_has_flag(const struct request *request, const char *key);
 bool request_has_argument(const struct request *request, const char *key, const char *value);
 /* The first value of this key, decoded and borrowed; data is NULL if there is none. */

@@ -52,7 +52,7 @@ static void *run(void *data)
 {
     const struct server *s = data;
 
-    (void)pthread_setname_np(pthread_self(), "vxc-admin"); /* for people who look at threads */
+    (void)pthread_setname_np(pthread_self(), "vxc-admin"); /* only for diagnostics */
     if (event_base_dispatch(s->base) != 0) {
         vxc_fatal("admin port: the event loop failed");
     }

@@ -17,7 +17,7 @@ typedef void (*server_request_cb)(void *data, const struct request *request);
  * or descriptors. */
 struct server *server_start(int fd, const struct connection_options *options, void *data,
                             server_request_cb on_request);
-/* Waits for the thread, and closes all connections. NULL is fine. */
+/* Joins the thread and closes all connections. Accepts NULL. */
 void server_stop(struct server *server);
 
 #endif

@@ -48,7 +48,7 @@ static struct visitor *choose_victim(const struct visitors *all)
     for (struct visitor *v = all->oldest; v != NULL; v = v->after, unseen--) {
         if (v->is_authenticated) {
             oldest_authenticated = authenticated++ == 0 ? v : oldest_authenticated;
-        } else if (unseen > most) { /* otherwise its host cannot have more */
+        } else if (unseen > most) { /* otherwise too few remain for its host to exceed `most` */
             const unsigned count = count_unauthenticated(v);
 
             victim = count > most ? v : victim;
@@ -65,7 +65,7 @@ static void name_peer(struct visitor *v, const struct sockaddr *peer)
 
     if (peer->sa_family == AF_INET6) {
         memcpy(&v6, peer, sizeof v6);
-        (void)inet_ntop(AF_INET6, &v6.sin6_addr, v->host, sizeof v->host); /* it fits */
+        (void)inet_ntop(AF_INET6, &v6.sin6_addr, v->host, sizeof v->host); /* cannot fail */
         (void)snprintf(v->address, sizeof v->address, "[%s]:%u", v->host, ntohs(v6.sin6_port));
     } else {
         memcpy(&v4, peer, sizeof v4);

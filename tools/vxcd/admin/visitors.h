@@ -1,14 +1,15 @@
-/* The connections to the admin port. There is always a place for the next one: another is closed
- * for it. That is the oldest unauthenticated connection of the host that has the most of them, so a
- * flood from one host displaces only itself. Authenticated connections are safe for as long as they
- * take at most half of the places; the other half remains for probes and for new clients. */
+/* Tracks the admin port's connections and chooses which to evict when a new one exceeds the limit.
+ * The victim is the oldest unauthenticated connection of the host that has the most of them, so a
+ * flood from one host displaces only itself. Authenticated connections are safe while they use at
+ * most half of the slots; the other half remains for probes and new clients.
+ */
 #ifndef VXC_TOOLS_VXCD_VISITORS_H
 #define VXC_TOOLS_VXCD_VISITORS_H
 
 #include <stdbool.h>
 #include <sys/socket.h>
 
-enum { VISITORS_MAX = 128 }; /* some scrapers and some open pages, each with six connections */
+enum { VISITORS_MAX = 128 }; /* a few scrapers and browsers, each with six connections */
 
 struct visitor;
 
@@ -17,11 +18,11 @@ struct visitors {
     unsigned count;
 };
 
-/* Lists a new connection. NULL: out of memory. */
+/* Registers a new connection. NULL: out of memory. */
 struct visitor *visitors_add(struct visitors *all, void *connection, const struct sockaddr *peer);
-/* The connection to close because there are too many; NULL = none. */
+/* The connection to evict if there are too many; otherwise NULL. */
 void *visitors_surplus(const struct visitors *all);
-/* Its socket is closed. NULL is fine. */
+/* Call when the connection closes. Accepts NULL. */
 void visitors_remove(struct visitors *all, struct visitor *visitor);
 
 const char *visitor_address(const struct visitor *visitor); /* "HOST:PORT" */

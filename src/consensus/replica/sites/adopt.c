@@ -35,7 +35,7 @@ void vxc_replica_fill_log(struct vxc_replica *replica, struct vxc_peer_message *
 
 /* ---- the coordinator ---- */
 
-/* Entries up to here must stay. */
+/* Entries up to this index must not be truncated. */
 static uint64_t committed_index(const struct vxc_replica *replica)
 {
     const uint64_t applied = vxc_replica_begun_index(replica);
@@ -56,7 +56,7 @@ static bool may_enter_epoch(const struct vxc_replica *replica, uint64_t term)
     return term < ours || !vxc_engine_is_voter(replica->engine);
 }
 
-/* A primary of a later term than the source's last entry may count on this node's entries. */
+/* A primary of a later term than the source's last entry may rely on this node's entries. */
 static bool may_truncate(const struct vxc_replica *replica, uint64_t index, uint64_t last_term)
 {
     return index > committed_index(replica) && vxc_replica_last_term(replica) < last_term &&
@@ -127,8 +127,8 @@ static int store_entries(struct vxc_replica *replica, const struct vxc_engine_me
     return rv;
 }
 
-/* The command that starts an epoch is taken only with its configuration, which may lack this
- * node. */
+/* The command that starts an epoch is adopted only together with its configuration, which may
+ * exclude this node. */
 static void hold_back_epoch(struct vxc_engine_message *m)
 {
     const uint32_t count = m->append.count;
@@ -199,7 +199,8 @@ void vxc_replica_begin_adoption(struct vxc_replica *replica, const struct vxc_su
         .raised_term = a->raised_term,
     };
     if (source->id == replica->options.node_id) {
-        a->failure = NO_SPACE; /* or it would take part, and its log would be kept */
+        /* otherwise this node would be a participant, and its log would be kept */
+        a->failure = NO_SPACE;
     } else if ((r->flags & VXC_SURVEY_SENDS_LOG) == 0) {
         a->failure = "that member runs an earlier release";
     } else if ((replica->failover.flags & VXC_FAILOVER_DRY_RUN) == 0) {

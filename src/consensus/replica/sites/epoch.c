@@ -1,5 +1,6 @@
-/* Keeps the epochs (base/site.h) apart. Raft's guarantees hold only within one: a failover may drop
- * committed entries, and the previous site may still have a primary. */
+/* Separates the epochs (base/site.h). Raft's guarantees hold only within an epoch: a failover may
+ * drop committed entries, and the previous site may still have a primary.
+ */
 #include "consensus/replica/internal.h"
 
 #include "base/check.h"
@@ -103,7 +104,7 @@ int vxc_replica_truncate(struct vxc_replica *replica, uint64_t index, uint64_t t
         vxc_fatal("cannot truncate the Raft log at entry %" PRIu64 ": %s", index, err.text);
     }
     if (rv == 0) {
-        replica->flushes = 0; /* none is in flight any more */
+        replica->flushes = 0; /* no flush is in flight after a truncation */
     }
     return rv;
 }
@@ -120,7 +121,7 @@ static bool contradicts(const struct vxc_replica *replica, uint64_t index, uint6
     return index != 0 && index <= vxc_engine_commit_index(replica->engine) && ours != term;
 }
 
-/* Does the primary of a newer epoch lack an entry that is committed here? */
+/* Whether the primary of a newer epoch lacks an entry that is committed here. */
 static bool diverges(const struct vxc_replica *replica, const struct vxc_engine_message *m)
 {
     bool differs;
@@ -138,7 +139,7 @@ static bool diverges(const struct vxc_replica *replica, const struct vxc_engine_
     return differs;
 }
 
-/* Nothing is recorded: after a crash, the next message shows the same. */
+/* The divergence is not stored: after a crash, the next message reveals it again. */
 static void replace_state(struct vxc_replica *replica, const struct vxc_engine_message *m)
 {
     const struct vxc_log_base wanted = {.index = m->type == VXC_ENGINE_SNAPSHOT

@@ -19,19 +19,20 @@
     "the failover has started but is not complete: %s; check vxc site status, and repeat the "     \
     "failover unless the site is active"
 
-enum { SCAN_BYTES_PER_TURN = 1024 * 1024 }; /* of log: a few milliseconds of reading */
+enum { SCAN_BYTES_PER_TURN = 1024 * 1024 }; /* a few milliseconds of reading the log */
 
-/* What the recent responses say. */
+/* A summary of the recent survey responses. */
 struct tally {
-    uint32_t members;                            /* of the site */
-    uint32_t count;                              /* of them that take part */
-    uint32_t ids[VXC_CONFIGURATION_MEMBERS_MAX]; /* of those */
-    const struct vxc_survey_answer *best;        /* of those; NULL = none */
-    uint64_t silent_ms;                          /* the lowest */
-    uint64_t term;                               /* the highest of any member */
-    uint64_t configured_epoch;                   /* likewise */
-    uint64_t site_epoch;                         /* the highest of those that take part */
-    uint64_t rival;                              /* another coordinator; 0 = none */
+    uint32_t members;                            /* members of the target site */
+    uint32_t count;                              /* participating members of the site */
+    uint32_t ids[VXC_CONFIGURATION_MEMBERS_MAX]; /* the participants */
+    /* the participant with the most recent log; NULL = none */
+    const struct vxc_survey_answer *best;
+    uint64_t silent_ms;        /* the lowest reported */
+    uint64_t term;             /* the highest of any member */
+    uint64_t configured_epoch; /* the highest of any member */
+    uint64_t site_epoch;       /* the highest of any participant */
+    uint64_t rival;            /* another coordinator; 0 = none */
 };
 
 static uint64_t window_ms(const struct vxc_replica *replica)
@@ -68,8 +69,8 @@ static void enter(struct vxc_replica *replica, enum vxc_failover_phase phase)
     replica->failover.due_ms = 0;
 }
 
-/* The member follows the primary of a completed failover. This node may know that epoch's term, but
- * lacks its entries, and so cannot tell which site is active. */
+/* Whether the member follows the primary of a completed failover. This node may know that epoch's
+ * term, but lacks its entries, and so cannot tell which site is active. */
 static bool follows_newer_epoch(const struct vxc_replica *replica,
                                 const struct vxc_peer_survey_result *r)
 {
@@ -205,7 +206,7 @@ static bool has_majority(const struct vxc_replica *replica, const struct tally *
            (t->count > 0 && (replica->failover.flags & VXC_FAILOVER_WITHOUT_MAJORITY) != 0);
 }
 
-/* A more recent log in this site has voters elsewhere. */
+/* Whether a more recent log in this site has voters in another site. */
 static bool missed_switchover(const struct vxc_replica *replica, const struct tally *t)
 {
     const struct vxc_peer_survey_result own = {.last_index =
@@ -217,8 +218,8 @@ static bool missed_switchover(const struct vxc_replica *replica, const struct ta
            !VXC_PLANTED(failover_missed_switchover);
 }
 
-/* Members of this site have promised a later epoch that none has begun, and so no longer vote in
- * this node's. */
+/* Whether members of this site have promised a later epoch that has not begun, and so no longer
+ * vote in this node's epoch. */
 static bool is_blocked_by_promises(const struct vxc_replica *replica, const struct tally *t)
 {
     return replica->leader == 0 && t->site_epoch > vxc_term_epoch(replica->vote.term) &&
@@ -227,7 +228,7 @@ static bool is_blocked_by_promises(const struct vxc_replica *replica, const stru
 
 static int check_not_active(const struct vxc_replica *replica, struct vxc_error *err)
 {
-    /* The configuration is outdated by a promise, or may never elect a primary. */
+    /* After an incomplete failover, the configuration is outdated or may never elect a primary. */
     if (vxc_replica_failover_is_incomplete(replica) ||
         vxc_replica_other_site_votes(replica, replica->options.node_id)) {
         return 0;
@@ -235,7 +236,8 @@ static int check_not_active(const struct vxc_replica *replica, struct vxc_error 
     return vxc_error_set(err, VXC_EEXISTS, "site %s is already the active site", own_site(replica));
 }
 
-/* VXC_EBUSY: the survey continues. A site that fell silent just now gets a second window. */
+/* Returns VXC_EBUSY while the survey continues. If the active site has only just fallen silent, the
+ * survey gets a second window. */
 static int judge_survey(const struct vxc_replica *replica, const struct tally *t, uint64_t now_ms,
                         struct vxc_error *err)
 {
@@ -319,7 +321,8 @@ static struct vxc_survey_answer *choose_source(struct vxc_replica *replica,
     return VXC_PLANTED(sites_newer_log_ignored) ? NULL : source;
 }
 
-/* A member that the failover removes keeps its log, but one that stays would follow the new one. */
+/* Fails if a more recent log could not be adopted and its member stays in the cluster, where it
+ * would lose that log. A removed member keeps its log. */
 static int check_nothing_survives(const struct vxc_replica *replica,
                                   const struct vxc_peer_survey_result *kept, uint64_t now_ms,
                                   struct vxc_error *err)
@@ -344,7 +347,8 @@ static int check_nothing_survives(const struct vxc_replica *replica,
     return 0;
 }
 
-/* VXC_EBUSY: the survey continues, and judges the members and the configuration again. */
+/* Returns VXC_EBUSY while adopting; the survey then evaluates the members and the configuration
+ * again. */
 static int adopt_newer_logs(struct vxc_replica *replica, const struct tally *t, uint64_t now_ms,
                             struct vxc_error *err)
 {
@@ -451,7 +455,8 @@ static void turn_survey(struct vxc_replica *replica, uint64_t now_ms)
     enter(replica, VXC_FAILOVER_PROMISE);
 }
 
-/* Any member may have the most recent log, so a majority suffices only after a while. */
+/* Any member may have the most recent log, so a mere majority suffices only after an election
+ * timeout. */
 static void turn_promise(struct vxc_replica *replica, uint64_t now_ms)
 {
     struct vxc_replica_failover *f = &replica->failover;
@@ -550,7 +555,7 @@ int vxc_replica_failover(struct vxc_replica *replica, const char *site, uint32_t
     const struct vxc_clock *clock = replica->options.clock;
     int rv;
 
-    (void)vxc_replica_scan_sites(replica, UINT64_MAX); /* nothing is left */
+    (void)vxc_replica_scan_sites(replica, UINT64_MAX); /* scans to the end */
     if (!vxc_replica_has_sites(replica)) {
         return vxc_error_set(err, VXC_EUNSUPPORTED,
                              "the state of node %" PRIu64

@@ -1,10 +1,11 @@
 /* Replication lag, without synchronized clocks.
  *
- * A member asks the primary for its commit index, and the primary responds after a ReadIndex round.
+ * A member requests the primary's commit index, and the primary responds after a ReadIndex round.
  * Once that index is applied, the state contains every write that was acknowledged before the
  * request was sent, so the time since then is an upper bound. A deposed or unreachable primary
  * confirms nothing, and the bound grows. The member echoes the primary's clock reading of the same
- * exchange, which gives the primary a bound on its own clock. */
+ * exchange, which gives the primary a bound on its own clock.
+ */
 #include "consensus/replica/internal.h"
 
 #include "base/minmax.h"
@@ -66,7 +67,7 @@ void vxc_replica_on_lag(struct vxc_replica *replica, struct vxc_replica_peer *pe
         advance(&peer->lag, request->confirmed_ms);
     }
     peer->round_trip_ms = request->round_trip_ms;
-    /* A request that waits is not replaced, or a slow round would never confirm any. */
+    /* A pending request is not replaced, or a slow round would never confirm any. */
     if ((peer->lag_round != 0 && peer->lag_result.term == replica->term) ||
         vxc_replica_read(replica, 0, &peer->lag_round) != 0) {
         return;
@@ -114,7 +115,8 @@ void vxc_replica_on_lag_result(struct vxc_replica *replica,
     if (lag->round_trip_ms == 0 || round_trip_ms < lag->round_trip_ms) {
         lag->round_trip_ms = (uint32_t)vxc_min_u64(round_trip_ms, UINT32_MAX);
     }
-    if (lag->count == VXC_LAG_RESULTS_MAX) { /* far behind: a coarser bound will do */
+    if (lag->count == VXC_LAG_RESULTS_MAX) {
+        /* far behind: drop every other result, which makes the bound coarser */
         for (size_t i = 0; i < VXC_LAG_RESULTS_MAX / 2; i++) {
             lag->results[i] = lag->results[2 * i];
         }
@@ -133,7 +135,7 @@ void vxc_replica_discard_older_lag(struct vxc_replica *replica, uint64_t term)
     }
 }
 
-/* An index of one epoch says nothing about a state of another. */
+/* Indexes of different epochs are not comparable. */
 static bool is_applied(const struct vxc_replica *replica, const struct vxc_peer_lag_result *result)
 {
     return result->commit_index <= replica->applied_index &&

@@ -1,5 +1,6 @@
-/* A member's part in a failover: it responds to the coordinator (failover.c), promises the
- * new term, and writes the first entries of the epoch if it is told to. */
+/* A member's part in a failover: it responds to the coordinator (failover.c), promises the new
+ * term, and writes the first entries of the epoch on request.
+ */
 #include "consensus/replica/internal.h"
 
 #include "base/minmax.h"
@@ -7,7 +8,8 @@
 
 #include <inttypes.h>
 
-/* Since this node heard from a primary, or from a voter outside the coordinator's site. */
+/* The time since this node last received a message from a primary, or from a voter outside the
+ * coordinator's site. */
 static uint64_t silent_ms(const struct vxc_replica *replica, uint64_t coordinator)
 {
     struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
@@ -57,8 +59,8 @@ static bool sync_log(struct vxc_log *log)
     return vxc_log_durable_index(log) == vxc_log_last_index(log);
 }
 
-/* Among concurrent coordinators the lowest id wins. This only gives the others a refusal that has
- * changed nothing; safety comes from the promises. */
+/* Among concurrent coordinators, the lowest id wins. This only lets the others fail before they
+ * change anything; safety comes from the promises. */
 static void reserve(struct vxc_replica *replica, uint64_t coordinator, bool dry_run)
 {
     struct vxc_replica_failover *f = &replica->failover;
@@ -73,8 +75,8 @@ static void reserve(struct vxc_replica *replica, uint64_t coordinator, bool dry_
     }
 }
 
-/* A promise is a vote in a term of the new epoch. From then on the log takes no entries of the
- * previous one, so the end that this node reports is final. */
+/* A promise is a vote in a term of the new epoch. From then on the log accepts no entries of the
+ * previous epoch, so the last index that this node reports is final. */
 static void promise(struct vxc_replica *replica, uint64_t coordinator, uint64_t term)
 {
     const uint64_t ours = replica->vote.term;
@@ -107,7 +109,7 @@ struct vxc_peer_survey_result vxc_replica_on_survey(struct vxc_replica *replica,
     struct vxc_peer_survey_result result = {.attempt = survey->attempt,
                                             .flags = VXC_SURVEY_SENDS_LOG};
 
-    (void)vxc_replica_scan_sites(replica, UINT64_MAX); /* nothing is left */
+    (void)vxc_replica_scan_sites(replica, UINT64_MAX); /* scans to the end */
     reserve(replica, coordinator, survey->dry_run);
     promise(replica, coordinator, survey->promise_term);
     result.term = replica->vote.term;
@@ -243,15 +245,15 @@ void vxc_replica_on_failover(struct vxc_replica *replica, uint64_t coordinator,
          vxc_log_type(log, last_index) == VXC_LOG_CHANGE)) {
         return;
     }
-    (void)vxc_replica_scan_sites(replica, UINT64_MAX); /* nothing is left */
+    (void)vxc_replica_scan_sites(replica, UINT64_MAX); /* scans to the end */
     vxc_replica_plan_epoch(replica, order, &failover, &next);
     if (failover.voters == 0) {
         return;
     }
     rv = append_epoch(replica, &failover, &next);
     if (rv != 0) {
-        /* What was appended is written when there is space, and the coordinator repeats its order
-         * for the rest. */
+        /* Entries already appended are written when there is space, and the coordinator repeats its
+         * request for the rest. */
         if (VXC_PLANTED(failover_full_disk)) {
             (void)vxc_log_truncate(log, last_index + 1, NULL);
         }

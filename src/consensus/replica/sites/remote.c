@@ -11,7 +11,7 @@
 
 #include <string.h>
 
-enum { LOOK_MS = 100 }; /* between lookups of the recorded sites */
+enum { LOOK_MS = 100 }; /* between lookups of the members' sites */
 
 /* ---- which members are remote ---- */
 
@@ -60,7 +60,7 @@ bool vxc_replica_is_remote_standby(const struct vxc_replica *replica, uint64_t i
 
 /* ---- batching ---- */
 
-/* When the next batch may leave for this peer; 0 = it gets no batches. */
+/* When the next batch may be sent to this peer; 0 = no batching. */
 static uint64_t batch_due_ms(const struct vxc_replica *replica, const struct vxc_replica_peer *peer)
 {
     if (peer->drained_ms == 0) {
@@ -82,7 +82,7 @@ bool vxc_replica_defers(const struct vxc_replica *replica, struct vxc_replica_pe
         vxc_outbox_can_wait(&peer->outbox)) {
         return true;
     }
-    peer->drained_ms = 0; /* the rest of the outbox leaves with it */
+    peer->drained_ms = 0; /* the whole outbox is sent in this batch */
     return false;
 }
 
@@ -123,7 +123,7 @@ uint64_t vxc_replica_releasable_index(struct vxc_replica *replica)
     return index;
 }
 
-/* ---- what is sent ---- */
+/* ---- shortening appends ---- */
 
 /* The engine probes with entries before it knows that they fit the peer's log, and repeats them
  * with every heartbeat until they are acknowledged. A slow link would carry little else. If entries

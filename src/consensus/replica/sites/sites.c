@@ -47,7 +47,8 @@ static void note_site(struct vxc_replica_sites *sites, const struct vxc_log_entr
     vxc_site_copy(sites->logged[at].name, command->name);
 }
 
-/* Returns the entry's size. One that cannot be read stops the node when it is applied. */
+/* Returns the entry's size. An unreadable entry is skipped here, and stops the node when it is
+ * applied. */
 static uint64_t scan_entry(struct vxc_replica *replica, uint64_t index)
 {
     struct vxc_error ignored = {0};

@@ -1,10 +1,11 @@
-/* A switchover is a series of ordinary membership changes. Each step follows from the configuration
- * alone, so an interrupted one needs no recovery:
+/* A switchover moves the voters to another site by ordinary membership changes. Each step follows
+ * from the configuration alone, so an interrupted switchover needs no recovery:
  *
- *   A A A  →  A A A B B B  →  A B B B  →  the primary role moves to B  →  B B B
+ *   A A A  ->  A A A B B B  ->  A B B B  ->  the primary role moves to B  ->  B B B
  *
- * The role moves once the target site has a quorum of its own, so that the election and the new
- * primary's first commit need no round trip between the sites. */
+ * The role moves once the target site has its own quorum, so that the election and the new
+ * primary's first commit need no round trip between the sites.
+ */
 #include "consensus/replica/internal.h"
 
 #include "base/planted.h"
@@ -13,10 +14,10 @@
 #include <stdio.h>
 
 struct plan {
-    uint32_t members; /* of the target site */
-    uint32_t healthy; /* of them */
+    uint32_t members; /* members of the target site */
+    uint32_t healthy; /* reachable members of the target site */
     uint32_t steps;
-    uint64_t promote, demote, heir; /* 0 = nobody */
+    uint64_t promote, demote, heir; /* member ids; 0 = none */
 };
 
 int vxc_replica_find_site(const struct vxc_replica *replica, const char *site,
@@ -46,7 +47,7 @@ int vxc_replica_find_site(const struct vxc_replica *replica, const char *site,
                          names);
 }
 
-/* May this standby of the target site become a voter? */
+/* Checks that this standby of the target site can become a voter. */
 static int check_standby(const struct vxc_replica *replica, uint64_t id, const char *site,
                          struct vxc_error *err)
 {

@@ -1,4 +1,5 @@
-/* Reads wait for the ReadIndex round that confirms the primary, and keep their order with writes. */
+/* Reads wait for the ReadIndex round that confirms the primary, and keep their order with writes.
+ */
 #include "unit/gateway/request_fixture.h"
 
 #include <stdio.h>
