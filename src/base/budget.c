@@ -5,17 +5,17 @@
 #include "base/system/memory_limit.h"
 
 /* `least` still fits one message of the largest size; more than `most` brings no benefit. */
-static uint64_t part(uint64_t memory, unsigned divisor, uint64_t least, uint64_t most)
+static uint64_t clamped_share(uint64_t memory, unsigned divisor, uint64_t least, uint64_t most)
 {
     const uint64_t share = memory / divisor;
 
     return share < least ? least : share > most ? most : share;
 }
 
-const struct vxc_budget vxc_budget_usual = {
+const struct vxc_budget vxc_budget_default = {
     .all = UINT64_MAX,
     .commit = VXC_COMMIT_BYTES_MAX,
-    .clean = VXC_CLEAN_BYTES_USUAL,
+    .clean = VXC_CLEAN_BYTES_DEFAULT,
     .dirty = VXC_DIRTY_BYTES_MAX,
     .log = VXC_LOG_UNSYNCED_MAX,
     .inflight = VXC_NODE_INFLIGHT_BYTES_MAX,
@@ -31,15 +31,15 @@ struct vxc_budget vxc_budget_of(uint64_t memory)
 
     return (struct vxc_budget){
         .all = all,
-        .commit = part(all, 8, 4ull * VXC_MIB, VXC_COMMIT_BYTES_MAX),
+        .commit = clamped_share(all, 8, 4ull * VXC_MIB, VXC_COMMIT_BYTES_MAX),
         .clean = vxc_max_u64(vxc_min_u64(all / 2, all - vxc_min_u64(all, VXC_WORKING_BYTES_MIN)),
                              VXC_MIB),
-        .dirty = part(all, 8, 2ull * VXC_FRAME_SIZE_MAX, VXC_DIRTY_BYTES_MAX),
+        .dirty = clamped_share(all, 8, 2ull * VXC_FRAME_SIZE_MAX, VXC_DIRTY_BYTES_MAX),
         .log = VXC_LOG_UNSYNCED_MAX,
-        .inflight = part(all, 16, 4ull * VXC_MIB, VXC_NODE_INFLIGHT_BYTES_MAX),
-        .deferred = part(all, 64, 4ull * VXC_MIB, VXC_NODE_DEFERRED_BYTES_MAX),
-        .held = part(all, 8, 2ull * VXC_FRAME_SIZE_MAX, VXC_NODE_HELD_BYTES_MAX),
-        .backlog = part(all, 16, VXC_BACKLOG_BYTES_MIN, VXC_BACKLOG_BYTES_MAX),
-        .history = part(all, 16, VXC_EVENT_HISTORY_BYTES_MIN, VXC_EVENT_HISTORY_BYTES_MAX),
+        .inflight = clamped_share(all, 16, 4ull * VXC_MIB, VXC_NODE_INFLIGHT_BYTES_MAX),
+        .deferred = clamped_share(all, 64, 4ull * VXC_MIB, VXC_NODE_DEFERRED_BYTES_MAX),
+        .held = clamped_share(all, 8, 2ull * VXC_FRAME_SIZE_MAX, VXC_NODE_HELD_BYTES_MAX),
+        .backlog = clamped_share(all, 16, VXC_BACKLOG_BYTES_MIN, VXC_BACKLOG_BYTES_MAX),
+        .history = clamped_share(all, 16, VXC_EVENT_HISTORY_BYTES_MIN, VXC_EVENT_HISTORY_BYTES_MAX),
     };
 }

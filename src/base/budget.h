@@ -19,7 +19,7 @@ struct vxc_budget {
 };
 
 /* The values of limits.h, for a machine with ample memory. */
-extern const struct vxc_budget vxc_budget_usual;
+extern const struct vxc_budget vxc_budget_default;
 
 /* `memory` is the node's total in bytes. 0 = half of the process's limit, which leaves the rest to
  * LMDB's page cache. */

@@ -10,12 +10,12 @@ enum vxc_topic { VXC_TOPIC_ERROR, VXC_TOPIC_EVENT, VXC_TOPIC_EXIT };
 
 struct vxc_explanation {
     enum vxc_topic topic;
-    const char *name;   /* "EBUSY", "conn_cut"; for an exit status, the program */
-    int number;         /* error code or exit status; 0 for events */
-    const char *text;   /* an error's text or an event's level; otherwise "" */
-    const char *over;   /* event that reports the recovery; "" = none */
-    const char *means;  /* sentences, with commands and fields in backticks */
-    const char *remedy; /* "" = nothing to do */
+    const char *name;           /* "EBUSY", "conn_cut"; for an exit status, the program */
+    int number;                 /* error code or exit status; 0 for events */
+    const char *text;           /* an error's text or an event's level; otherwise "" */
+    const char *recovery_event; /* event that reports the recovery; "" = none */
+    const char *meaning;        /* sentences, with commands and fields in backticks */
+    const char *remedy;         /* "" = nothing to do */
 };
 
 extern const struct vxc_explanation vxc_catalogue[];

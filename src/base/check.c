@@ -15,11 +15,11 @@
 enum {
     STACK_DEPTH_MAX = 48,
     FATAL_EXIT_STATUS = 70,
-    DAMAGE_EXIT_STATUS = 6,
+    CORRUPTION_EXIT_STATUS = 6,
 };
 
 /* Needs a descriptor, but allocates no memory. */
-static void say_stack(void *const *stack, int depth)
+static void print_stack(void *const *stack, int depth)
 {
     char text[VXC_ASYNC_OUTPUT_SIZE_MAX];
     const int fd = memfd_create("vxc-stack", MFD_CLOEXEC);
@@ -35,7 +35,7 @@ static void say_stack(void *const *stack, int depth)
         size--; /* whole lines only; the innermost frames come first */
     }
     if (size > 0) {
-        vxc_async_output_last(text, (size_t)size);
+        vxc_async_output_write_fatal(text, (size_t)size);
     }
 }
 
@@ -49,54 +49,54 @@ _Noreturn void vxc_check_failed(const char *condition, const char *file, int lin
                         condition, file, line, function);
 
     if (size > 0) {
-        vxc_async_output_last(text, (size_t)size);
+        vxc_async_output_write_fatal(text, (size_t)size);
     }
-    say_stack(stack, depth);
+    print_stack(stack, depth);
     abort();
 }
 
 /* ---- fatal hooks ---- */
 
 /* Global, because a fatal error ends the whole process. */
-static pthread_mutex_t wishes_lock = PTHREAD_MUTEX_INITIALIZER;
-static struct vxc_last_wish *wishes;
+static pthread_mutex_t hooks_lock = PTHREAD_MUTEX_INITIALIZER;
+static struct vxc_fatal_hook *hooks;
 
-void vxc_last_wish_add(struct vxc_last_wish *wish)
+void vxc_fatal_hook_add(struct vxc_fatal_hook *hook)
 {
-    (void)pthread_mutex_lock(&wishes_lock);
-    wish->next = wishes;
-    wishes = wish;
-    (void)pthread_mutex_unlock(&wishes_lock);
+    (void)pthread_mutex_lock(&hooks_lock);
+    hook->next = hooks;
+    hooks = hook;
+    (void)pthread_mutex_unlock(&hooks_lock);
 }
 
-void vxc_last_wish_withdraw(struct vxc_last_wish *wish)
+void vxc_fatal_hook_remove(struct vxc_fatal_hook *hook)
 {
-    struct vxc_last_wish **at = &wishes;
+    struct vxc_fatal_hook **at = &hooks;
 
-    (void)pthread_mutex_lock(&wishes_lock);
-    while (*at != wish) {
+    (void)pthread_mutex_lock(&hooks_lock);
+    while (*at != hook) {
         at = &(*at)->next;
     }
-    *at = wish->next;
-    (void)pthread_mutex_unlock(&wishes_lock);
+    *at = hook->next;
+    (void)pthread_mutex_unlock(&hooks_lock);
 }
 
 /* Never unlocks, so a concurrent removal blocks until the process exits. */
-static void fulfil_wishes(void)
+static void run_hooks(void)
 {
-    (void)pthread_mutex_lock(&wishes_lock);
-    for (const struct vxc_last_wish *wish = wishes; wish != NULL; wish = wish->next) {
-        wish->run(wish->data);
+    (void)pthread_mutex_lock(&hooks_lock);
+    for (const struct vxc_fatal_hook *hook = hooks; hook != NULL; hook = hook->next) {
+        hook->run(hook->data);
     }
 }
 
 /* ---- fatal errors ---- */
 
 /* Skips atexit handlers: after a disk failure, only the fatal hooks may touch files. */
-static _Noreturn void end_process(int status, const char *format, va_list args)
+static _Noreturn void exit_process(int status, const char *format, va_list args)
     __attribute__((format(printf, 2, 0)));
 
-static _Noreturn void end_process(int status, const char *format, va_list args)
+static _Noreturn void exit_process(int status, const char *format, va_list args)
 {
     static const char intro[] = "vxc: fatal: ";
     char line[VXC_ASYNC_OUTPUT_SIZE_MAX]; /* fits paths and LMDB's message */
@@ -106,12 +106,12 @@ static _Noreturn void end_process(int status, const char *format, va_list args)
     memcpy(line, intro, size);
     written = vsnprintf(line + size, sizeof line - size - 1, format, args);
     if (written > 0) {
-        const size_t room = sizeof line - size - 2; /* the newline replaces the NUL */
-        size += (size_t)written < room ? (size_t)written : room;
+        const size_t capacity = sizeof line - size - 2; /* the newline replaces the NUL */
+        size += (size_t)written < capacity ? (size_t)written : capacity;
     }
     line[size++] = '\n';
-    vxc_async_output_last(line, size);
-    fulfil_wishes();
+    vxc_async_output_write_fatal(line, size);
+    run_hooks();
     _exit(status);
 }
 
@@ -120,7 +120,7 @@ _Noreturn void vxc_fatal(const char *format, ...)
     va_list args;
 
     va_start(args, format);
-    end_process(FATAL_EXIT_STATUS, format, args);
+    exit_process(FATAL_EXIT_STATUS, format, args);
 }
 
 _Noreturn void vxc_fatal_corruption(const char *format, ...)
@@ -128,5 +128,5 @@ _Noreturn void vxc_fatal_corruption(const char *format, ...)
     va_list args;
 
     va_start(args, format);
-    end_process(DAMAGE_EXIT_STATUS, format, args);
+    exit_process(CORRUPTION_EXIT_STATUS, format, args);
 }

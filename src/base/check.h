@@ -62,14 +62,14 @@ _Noreturn void vxc_fatal_corruption(const char *format, ...) __attribute__((form
 /* A cleanup, such as removing incomplete files, that vxc_fatal or vxc_fatal_corruption runs after
  * printing the message, while other threads still run. `run` may only make system calls, because
  * memory may be exhausted. */
-struct vxc_last_wish {
+struct vxc_fatal_hook {
     void (*run)(void *data);
     void *data;
-    struct vxc_last_wish *next; /* private */
+    struct vxc_fatal_hook *next; /* private */
 };
 
 /* The hook is borrowed until it is removed. Thread-safe. */
-void vxc_last_wish_add(struct vxc_last_wish *wish);
-void vxc_last_wish_withdraw(struct vxc_last_wish *wish);
+void vxc_fatal_hook_add(struct vxc_fatal_hook *hook);
+void vxc_fatal_hook_remove(struct vxc_fatal_hook *hook);
 
 #endif

@@ -28,7 +28,7 @@ int vxc_error_prefix(struct vxc_error *err, const char *format, ...)
 int vxc_error_from_errno(int errnum);
 
 /* Whether the error is a lack of disk space or memory, so that a retry may succeed. */
-static inline bool vxc_is_lack(int code)
+static inline bool vxc_is_resource_error(int code)
 {
     return code == VXC_ENOSPC || code == VXC_ENOMEM;
 }

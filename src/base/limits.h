@@ -52,12 +52,12 @@
 #define VXC_CLIENT_SEARCH_MS_MIN 10u
 #define VXC_CLIENT_SEARCH_MS_MAX 100u
 /* After this many ms without a primary, the retry delay is multiplied by the factor. */
-#define VXC_CLIENT_SEARCH_EAGER_MS   5000u
-#define VXC_CLIENT_SEARCH_LAZY_TIMES 5u
+#define VXC_CLIENT_SEARCH_EAGER_MS        5000u
+#define VXC_CLIENT_SEARCH_SLOWDOWN_FACTOR 5u
 /* Connect timeout in ms: without another address to try, and with one. The latter doubles per
  * failure, up to the former. */
-#define VXC_CLIENT_CONNECT_MS_ALONE 3000u
-#define VXC_CLIENT_CONNECT_MS       300u
+#define VXC_CLIENT_CONNECT_MS_MAX 3000u
+#define VXC_CLIENT_CONNECT_MS     300u
 /* ms for a DNS lookup before another address is tried; doubles per failure. A recursive query takes
  * a few hundred. */
 #define VXC_CLIENT_LOOKUP_MS 500u
@@ -72,16 +72,16 @@
 #define VXC_CLIENT_LOOKUP_SHARED_MS 3000u
 /* ms for which the result of an abandoned DNS lookup is cached; a client retries within that
  * time */
-#define VXC_CLIENT_LOOKUP_KEPT_MS 10000u
+#define VXC_CLIENT_LOOKUP_CACHE_MS 10000u
 /* ms for the response to a hello before another address is tried; doubles per failure, for slow
  * links */
 #define VXC_CLIENT_HELLO_MS 500u
 /* ms of silence, with a request in flight, until the server is pinged; and ms after the ping until
  * another address is tried. The latter doubles each time the same node times out. */
-#define VXC_CLIENT_ASK_MS     500u
-#define VXC_CLIENT_SILENCE_MS 2000u
+#define VXC_CLIENT_PING_AFTER_MS 500u
+#define VXC_CLIENT_SILENCE_MS    2000u
 /* Upper limit in ms of the silence timeout (three ping intervals) if there is no other address. */
-#define VXC_CLIENT_SILENCE_MS_ALONE 20000u
+#define VXC_CLIENT_SILENCE_MS_MAX 20000u
 /* ms that a client waits on a deposed primary for the outcome of requests that cannot be retried
  * elsewhere; a reachable node responds immediately */
 #define VXC_CLIENT_LEAVE_MS 300u
@@ -103,11 +103,11 @@
 #define VXC_CLIENT_PARKED_MAX 8u
 /* Connections that a client keeps while it searches for the primary: seven members and a load
  * balancer. */
-#define VXC_CLIENT_KEPT_MAX 8u
+#define VXC_CLIENT_POOLED_MAX 8u
 /* Maximum age in ms of a pooled connection. Reconnecting through a load balancer may reach another
  * node, so there the age limit starts at an election timeout. */
-#define VXC_CLIENT_KEPT_MS_MIN 500u
-#define VXC_CLIENT_KEPT_MS_MAX 30000u
+#define VXC_CLIENT_POOLED_MS_MIN 500u
+#define VXC_CLIENT_POOLED_MS_MAX 30000u
 /* ms without a pong until a client tests the path to the primary with a TCP connection, and the
  * timeout of that test: more than a WAN round trip and a retransmission. */
 #define VXC_CLIENT_PATH_CHECK_MS 500u
@@ -156,12 +156,12 @@
 #define VXC_CLIENT_BUSY_RETRY_MS_MAX 250u
 /* ms without a driver until the keepalive thread takes over: longer than the usual gap between
  * calls, which then need no thread switch, and far below the grace period */
-#define VXC_CLIENT_KEEP_AFTER_MS 200u
+#define VXC_CLIENT_KEEPALIVE_AFTER_MS 200u
 /* bytes of notices buffered while the keepalive thread drives: a few thousand typical events */
 #define VXC_CLIENT_HELD_BYTES_MAX (4u << 20)
 /* ms that freeing a client waits for the server to confirm that the open session keeps its full
  * lease */
-#define VXC_CLIENT_FAREWELL_MS 2000u
+#define VXC_CLIENT_SHUTDOWN_MS 2000u
 /* ms between requests for the member list */
 #define VXC_CLIENT_MEMBERS_MS 30000u
 /* clusters whose highest epoch a client remembers; its cluster changes only with a restore */
@@ -176,7 +176,7 @@
  * failover, of which the server needs about 1,100 ms. The first doubles after
  * VXC_CLIENT_SEARCH_EAGER_MS. */
 #define VXC_CLIENT_PROBE_HELLO_MS 100u
-#define VXC_CLIENT_PROBE_TURN_MS  20u
+#define VXC_CLIENT_PROBE_POLL_MS  20u
 /* ms for a probe's connect, and for its hello: five round trips to a distant site. It doubles per
  * failure, up to VXC_CLIENT_CONNECT_MS_MAX. */
 #define VXC_CLIENT_PROBE_CONNECT_MS 1000u
@@ -222,7 +222,7 @@
 #define VXC_LOG_RECENT_MS 10000u
 
 /* ---- health: problems that are logged when they begin and end ---- */
-#define VXC_HEALTH_LOOK_MS 1000u /* ms between checks of the disk and the members */
+#define VXC_HEALTH_CHECK_MS 1000u /* ms between checks of the disk and the members */
 /* microseconds from which a flush is slow: 100 typical flushes, or an election timeout */
 #define VXC_HEALTH_FLUSH_SLOW_US 500000u
 /* ms for which a problem such as a full disk must be gone, so that flapping is logged once */
@@ -255,7 +255,7 @@
 /* ---- the state ---- */
 #define VXC_ROW_KEY_SIZE_MAX  511u /* bytes; LMDB's own limit */
 #define VXC_ROW_KEY_PLAIN_MAX 440u /* bytes of a user key that a row key stores unhashed */
-#define VXC_CLEAN_BYTES_USUAL                                                                      \
+#define VXC_CLEAN_BYTES_DEFAULT                                                                    \
     (256ull * VXC_MIB) /* bytes of clean rows that an offline tool caches */
 /* bytes of dirty and frozen rows, which a crash must replay; writes are throttled from half of
  * it */
@@ -281,9 +281,9 @@
 #define VXC_LMDB_MAP_SIZE           (1ull << 40) /* bytes of address space, not of disk */
 /* Bytes of page buffers that LMDB may retain after a commit. More is released once no commit has
  * needed it for this many ms; any sooner, the next commit would allocate it again. */
-#define VXC_STORE_KEPT_BYTES   (32ull * VXC_MIB)
-#define VXC_STORE_KEPT_MS      5000u
-#define VXC_LMDB_DATABASES_MAX 16u /* named databases, never one per map */
+#define VXC_STORE_RETAINED_BYTES (32ull * VXC_MIB)
+#define VXC_STORE_RETAINED_MS    5000u
+#define VXC_LMDB_DATABASES_MAX   16u /* named databases, never one per map */
 /* ms until a failed compaction is retried. It doubles with each failure, because an attempt may
  * copy the whole state. */
 #define VXC_COMPACT_RETRY_MS_MIN 60000u
@@ -296,22 +296,22 @@
 /* ---- duty cycles of background work (duty_cycle.h) ---- */
 /* The pause of a snapshot's thread at full load, as a multiple of its CPU time, so that it uses a
  * quarter of a core. The maximum is short because a cancellation waits for the pause. */
-#define VXC_SNAPSHOT_THROTTLE_PAUSE_TIMES  3u
+#define VXC_SNAPSHOT_THROTTLE_PAUSE_FACTOR 3u
 #define VXC_SNAPSHOT_THROTTLE_PAUSE_NS_MAX 100000000u
 /* The pause after a step that frees part of a deleted file, as a multiple of its duration, so that
  * the log has the disk most of the time. The maximum is short because a stopping node waits. */
-#define VXC_DISK_RELEASE_PAUSE_TIMES  3u
+#define VXC_DISK_RELEASE_PAUSE_FACTOR 3u
 #define VXC_DISK_RELEASE_PAUSE_NS_MAX 100000000u
 /* The pause after a compaction of scattered free pages, as a multiple of its duration. Commits wait
  * for such a compaction, and some workloads fragment the file again immediately. */
-#define VXC_HOLES_PAUSE_TIMES  50u
+#define VXC_HOLES_PAUSE_FACTOR 50u
 #define VXC_HOLES_PAUSE_MS_MIN 60000u
 /* The pause after trimming the heap, as a multiple of its duration, so that trimming takes at most
  * a fifth of the event loop's time. */
-#define VXC_TRIM_PAUSE_TIMES 4u
+#define VXC_TRIM_PAUSE_FACTOR 4u
 /* The pause after a checkpoint of reclaimed rows, as a multiple of its duration, so that the
  * slowest disk sets the pace. The maximum keeps one stalled commit from delaying reclamation. */
-#define VXC_RECLAIM_PAUSE_TIMES  1u
+#define VXC_RECLAIM_PAUSE_FACTOR 1u
 #define VXC_RECLAIM_PAUSE_MS_MAX 1000u
 
 /* ---- disk space ---- */
@@ -390,15 +390,16 @@
 #define VXC_FAILOVER_TOKEN_JUMP (1ull << 40)
 /* Election timeouts for which the active site must be silent before a failover: it would have
  * elected a new primary by then. */
-#define VXC_FAILOVER_SILENCE_TIMES 2u
+#define VXC_FAILOVER_SILENCE_FACTOR 2u
 /* ms between polls in a failover; adds to it at most twice */
 #define VXC_FAILOVER_POLL_MS 25u
 /* Bytes per message when a failover copies the log: 5 Mbit/s carries them within the default
  * election timeout. */
 #define VXC_FAILOVER_COPY_BYTES (256u * VXC_KIB)
 /* election timeouts without progress until that log copy fails */
-#define VXC_FAILOVER_COPY_TIMES   3u
-#define VXC_FAILOVER_APPLY_MS_MAX 60000u /* ms that a failover request waits for a slow apply */
+#define VXC_FAILOVER_COPY_STALL_FACTOR 3u
+/* ms that a failover request waits for a slow apply */
+#define VXC_FAILOVER_APPLY_MS_MAX 60000u
 /* ms between lag requests from another site; adds to the lag */
 #define VXC_LAG_INTERVAL_MS 20u
 #define VXC_LAG_RESULTS_MAX 64u /* unapplied lag samples; then every other one is dropped */
@@ -407,8 +408,8 @@
 /* A higher token means a corrupt state: the clock needs 140,000 years to get there. */
 #define VXC_FENCING_TOKEN_MAX (1ull << 62)
 /* sibling directories searched for tokens of earlier restores, at a restore and a first start */
-#define VXC_NEIGHBOURS_MAX   4096u
-#define VXC_STATE_SYNCS_KEPT 1024u /* ids of state syncs remembered to detect duplicates */
+#define VXC_SIBLING_DIRECTORIES_MAX 4096u
+#define VXC_STATE_SYNC_IDS_MAX      1024u /* ids of state syncs remembered to detect duplicates */
 
 /* ---- users ---- */
 #define VXC_USERS_MAX          10000u         /* users; startup reads all their rows */
@@ -472,15 +473,15 @@
 #define VXC_BACKLOG_PRODUCER_BYTES (64u * VXC_KIB)
 /* multiple of the budget at which the slowest watcher is disconnected; requests that were in flight
  * when throttling began fit below it */
-#define VXC_BACKLOG_HARD_TIMES 4u
+#define VXC_BACKLOG_HARD_FACTOR 4u
 /* Multiple of the budget up to which events keep old values. One small command can remove many
  * large entries; this stays below the hard limit so that only the watchers of old values are
  * affected. */
-#define VXC_BACKLOG_OLD_VALUE_TIMES 2u
+#define VXC_BACKLOG_OLD_VALUE_FACTOR 2u
 /* ms that a watcher may throttle producers without reading anything: a long garbage collection */
 #define VXC_BACKLOG_STALL_MS 2000u
 /* ms that a reading watcher may throttle producers; longer is a sustained overload, not a burst */
-#define VXC_BACKLOG_PATIENCE_MS 30000u
+#define VXC_BACKLOG_THROTTLE_MS_MAX 30000u
 /* A watcher gets a resync if its call has waited CALL_WAIT_MS (half the default call timeout,
  * leaving time to retry) behind events that need over DRAIN_MS_MAX (twice that timeout) to send. */
 #define VXC_BACKLOG_CALL_WAIT_MS 1500u
@@ -515,13 +516,13 @@
  * state. */
 #define VXC_TLS_JOBS_MAX 64u
 /* plaintext members remembered during a migration to TLS: a whole cluster */
-#define VXC_TLS_CLEAR_ADDRESSES_MAX 16u
+#define VXC_TLS_PLAINTEXT_ADDRESSES_MAX 16u
 /* ms between checks for changed TLS files */
-#define VXC_TLS_LOOK_MS 60000u
+#define VXC_TLS_RELOAD_MS 60000u
 /* ms that a client waits for a handshake before it tries other nodes. A thousand clients take a
  * second or two after a failover. It doubles whenever the connection is abandoned. */
-#define VXC_TLS_PATIENCE_MS_MIN 2000u
-#define VXC_TLS_PATIENCE_MS_MAX 8000u
+#define VXC_TLS_HANDSHAKE_MS_MIN 2000u
+#define VXC_TLS_HANDSHAKE_MS_MAX 8000u
 
 /* default timeout of vxc_node_call() in ms, the same as a client's */
 #define VXC_NODE_CALL_MS 5000u
@@ -539,8 +540,8 @@
 /* ---- commands that run under a lock (vxc lock run) ---- */
 #define VXC_LOCK_KILL_MS 5000u /* ms from SIGTERM to SIGKILL once the lock or command is gone */
 /* ms from SIGTERM to SIGKILL when vxc is asked to exit; allows for cleanup */
-#define VXC_LOCK_PATIENCE_MS 10000u
-#define VXC_LOCK_QUIT_MS     2000u /* ms to leave a lock's queue after Ctrl-C */
+#define VXC_LOCK_KILL_AFTER_MS_DEFAULT 10000u
+#define VXC_LOCK_QUIT_MS               2000u /* ms to leave a lock's queue after Ctrl-C */
 
 /* ---- connections between nodes ---- */
 /* bytes: the largest entry, the frame header and the fields of an append */
@@ -551,11 +552,11 @@
 #define VXC_PEER_OUTBOUND_BYTES_MAX (2u * VXC_MIB)
 /* Round trip in microseconds from which a link uses BBR: above any LAN, and where packet loss
  * starts to cost throughput. */
-#define VXC_PEER_FAR_US 5000u
+#define VXC_PEER_WAN_RTT_US 5000u
 /* Election timeouts, and minimum ms, without a TCP acknowledgment or a completed connect before a
  * peer is redialed. That detects a healed network sooner than TCP's exponential backoff. */
-#define VXC_PEER_PATIENCE_TIMES  2u
-#define VXC_PEER_PATIENCE_MS_MIN 1000u
+#define VXC_PEER_ACK_TIMEOUT_FACTOR 2u
+#define VXC_PEER_ACK_TIMEOUT_MS_MIN 1000u
 /* ms until a peer is redialed whose machine responds but that reads nothing; longer than the
  * acknowledgment timeout, because a slow link looks the same */
 #define VXC_PEER_SILENCE_MS 3000u
@@ -568,12 +569,12 @@
 /* ms that a cluster conflict persists: longer than dialing all addresses of a peer */
 #define VXC_PEER_CONFLICT_MS 10000u
 /* ms that a new single node with a secret waits for peers of an existing cluster */
-#define VXC_ALONE_WAIT_MS 1000u
+#define VXC_PROBATION_WAIT_MS 1000u
 /* age in seconds up to which a new single node exits if such a peer contacts it */
-#define VXC_ALONE_S              3600u
-#define VXC_PEER_SECRET_SIZE_MIN 16u   /* bytes; a shorter secret can be guessed */
-#define VXC_PEER_SECRET_SIZE_MAX 4096u /* bytes */
-#define VXC_PEER_SECRET_LOOK_MS  1000u /* ms between checks for a changed secret file */
+#define VXC_PROBATION_S           3600u
+#define VXC_PEER_SECRET_SIZE_MIN  16u   /* bytes; a shorter secret can be guessed */
+#define VXC_PEER_SECRET_SIZE_MAX  4096u /* bytes */
+#define VXC_PEER_SECRET_RELOAD_MS 1000u /* ms between checks for a changed secret file */
 /* Bytes of a frame before the peer is authenticated; the largest has under 2 KiB. */
 #define VXC_PEER_HANDSHAKE_FRAME_SIZE_MAX (64u * VXC_KIB)
 
@@ -640,7 +641,7 @@
 #define VXC_REMOTE_OUTBOUND_BYTES_MAX VXC_PEER_FRAME_SIZE_TARGET
 /* ms without acknowledgment before the connection of a remote standby is replaced: several
  * retransmissions on a congested link. No election depends on it. */
-#define VXC_REMOTE_PATIENCE_MS 5000u
+#define VXC_REMOTE_ACK_TIMEOUT_MS 5000u
 /* bytes of --log-retention; the index of that much log takes 400 MiB of memory */
 #define VXC_LOG_RETENTION_MAX (1ull << 40)
 /* ms between snapshots for a remote standby whose transfers keep failing. It doubles with each
@@ -670,8 +671,8 @@
 /* ---- a disk that hangs ---- */
 /* Election timeouts, and minimum ms, after which a log write counts as hung. A working disk needs a
  * quarter of that at worst, and clients wait no longer for a new primary. */
-#define VXC_DISK_PATIENCE_TIMES  2u
-#define VXC_DISK_PATIENCE_MS_MIN 2000u
+#define VXC_DISK_TIMEOUT_FACTOR 2u
+#define VXC_DISK_TIMEOUT_MS_MIN 2000u
 /* ms counted per turn at most, so that a paused process does not blame the disk */
 #define VXC_DISK_WATCH_STEP_MS_MAX 1000u
 /* Minimum ms without progress after which a commit counts as hung. Longer than for the log, because
@@ -681,7 +682,7 @@
 #define VXC_STATE_WATCH_MS 2000u
 /* Multiples of the hang limit without a hang, after which a disk has recovered. The next hanging
  * write takes one of them to be detected. */
-#define VXC_DISK_RECOVERY_TIMES 2u
+#define VXC_DISK_RECOVERY_FACTOR 2u
 /* While writes queue, a log is slow at this fraction of the usual delay, which admission caps. */
 #define VXC_THROTTLED_LOG_DIVISOR 8u
 /* ms of fast entries after which a stage drops its peak delay: less than a primary needs to find
@@ -700,9 +701,9 @@
 #define VXC_HANDOVER_HEADROOM_MIN (32ull * VXC_MIB)
 /* ms until a handover is repeated when the primary may not be at fault. The hold-off doubles,
  * unless there was no handover for VXC_HANDOVER_QUIET_FACTOR times as long. */
-#define VXC_HANDOVER_HOLD_MS_MIN 15000u
-#define VXC_HANDOVER_HOLD_MS_MAX 600000u
-#define VXC_HANDOVER_QUIET_TIMES 8u
+#define VXC_HANDOVER_HOLD_MS_MIN  15000u
+#define VXC_HANDOVER_HOLD_MS_MAX  600000u
+#define VXC_HANDOVER_QUIET_FACTOR 8u
 /* Factor by which the election timeout grows while elections fail. With the default timeout, that
  * covers a candidate and a voter whose disks each take 2 s, the time after which a disk hangs. */
 #define VXC_ELECTION_EXTENSION_MAX 8u

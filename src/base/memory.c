@@ -89,11 +89,11 @@ void *vxc_aligned_malloc(size_t alignment, size_t size)
 
 void vxc_aligned_free(void *memory)
 {
-    void *given;
+    void *original;
 
     if (memory != NULL) {
-        memcpy(&given, (uint8_t *)memory - sizeof(void *), sizeof(void *));
-        vxc_free(given);
+        memcpy(&original, (uint8_t *)memory - sizeof(void *), sizeof(void *));
+        vxc_free(original);
     }
 }
 
@@ -134,9 +134,9 @@ char *vxc_format(const char *format, ...)
     return text;
 }
 
-void vxc_need_memory(bool there, const char *what)
+void vxc_need_memory(bool is_allocated, const char *what)
 {
-    if (!there) {
+    if (!is_allocated) {
         vxc_fatal("out of memory for %s; give the node more memory and restart it", what);
     }
 }

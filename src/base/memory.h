@@ -31,7 +31,7 @@ char *vxc_format(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
 /* For allocations whose failure cannot be handled: unless `is_allocated`, calls vxc_fatal() with
  * "out of memory for WHAT". */
-void vxc_need_memory(bool there, const char *what);
+void vxc_need_memory(bool is_allocated, const char *what);
 
 /* Returns the free pages of the C library's heap to the system. */
 void vxc_memory_trim(void);

@@ -147,20 +147,20 @@ static inline const char *vxc_op_name(uint16_t op)
 }
 
 /* Whether the operation has any of `effects`. */
-static inline bool vxc_op_does(uint16_t op, unsigned effects)
+static inline bool vxc_op_has_effect(uint16_t op, unsigned effects)
 {
     return (vxc_op_info(op)->effect & effects) != 0;
 }
 
 static inline bool vxc_op_is_query(uint16_t op)
 {
-    return vxc_op_does(op, VXC_EFFECTS_READ);
+    return vxc_op_has_effect(op, VXC_EFFECTS_READ);
 }
 
 /* Whether the operation stores a map entry. The command's field `a` is then the TTL. */
 static inline bool vxc_op_stores_entry(uint16_t op)
 {
-    return vxc_op_info(op)->object == VXC_OBJECT_MAP && vxc_op_does(op, VXC_EFFECTS_STORE);
+    return vxc_op_info(op)->object == VXC_OBJECT_MAP && vxc_op_has_effect(op, VXC_EFFECTS_STORE);
 }
 
 /* Whether the operation works on maps, sets, multimaps or counters. */

@@ -1,7 +1,7 @@
 /* Blocking convenience functions for common map, set, counter and lock operations. */
 #include "client/client_internal.h"
 
-static struct vxc_request about(int operation, const char *name)
+static struct vxc_request request_for(int operation, const char *name)
 {
     struct vxc_request request = vxc_request(operation);
 
@@ -9,7 +9,7 @@ static struct vxc_request about(int operation, const char *name)
     return request;
 }
 
-static int refuse(struct vxc_client *client, const char *text)
+static int fail_invalid(struct vxc_client *client, const char *text)
 {
     (void)pthread_mutex_lock(&client->lock);
     (void)vxc_error_set(&client->error, VXC_EINVAL, "%s", text);
@@ -17,8 +17,8 @@ static int refuse(struct vxc_client *client, const char *text)
     return VXC_EINVAL;
 }
 
-static int ask(struct vxc_client *client, const struct vxc_request *request,
-               struct vxc_reply *reply)
+static int call_checked(struct vxc_client *client, const struct vxc_request *request,
+                        struct vxc_reply *reply)
 {
     struct vxc_reply empty = {.code = VXC_EINVAL,
                               .message = "the client and the object name must not be NULL"};
@@ -29,15 +29,15 @@ static int ask(struct vxc_client *client, const struct vxc_request *request,
     if (reply != NULL) {
         *reply = empty;
     }
-    return client == NULL ? VXC_EINVAL : refuse(client, "the object name must not be NULL");
+    return client == NULL ? VXC_EINVAL : fail_invalid(client, "the object name must not be NULL");
 }
 
 /* `found` and `number` may be NULL, and are written only on success. */
-static int ask_for(struct vxc_client *client, const struct vxc_request *request, bool *found,
-                   int64_t *number)
+static int call_for_result(struct vxc_client *client, const struct vxc_request *request,
+                           bool *found, int64_t *number)
 {
     struct vxc_reply reply;
-    const int rv = ask(client, request, &reply);
+    const int rv = call_checked(client, request, &reply);
 
     if (rv == 0 && found != NULL) {
         *found = reply.found;
@@ -60,24 +60,24 @@ int vxc_map_put(struct vxc_client *client, const char *map, struct vxc_bytes key
 int vxc_map_put_for(struct vxc_client *client, const char *map, struct vxc_bytes key,
                     struct vxc_bytes value, uint64_t ttl_ms)
 {
-    struct vxc_request put = about(VXC_CALL_MAP_PUT, map);
+    struct vxc_request put = request_for(VXC_CALL_MAP_PUT, map);
 
     put.key = key;
     put.value = value;
     put.ttl_ms = ttl_ms;
-    return ask(client, &put, NULL);
+    return call_checked(client, &put, NULL);
 }
 
 int vxc_map_put_if_absent(struct vxc_client *client, const char *map, struct vxc_bytes key,
                           struct vxc_bytes value, bool *stored)
 {
-    struct vxc_request put = about(VXC_CALL_MAP_PUT_IF_ABSENT, map);
+    struct vxc_request put = request_for(VXC_CALL_MAP_PUT_IF_ABSENT, map);
     bool found = false;
     int rv;
 
     put.key = key;
     put.value = value;
-    rv = ask_for(client, &put, &found, NULL);
+    rv = call_for_result(client, &put, &found, NULL);
     if (rv == 0 && stored != NULL) {
         *stored = !found;
     }
@@ -87,97 +87,97 @@ int vxc_map_put_if_absent(struct vxc_client *client, const char *map, struct vxc
 int vxc_map_replace(struct vxc_client *client, const char *map, struct vxc_bytes key,
                     struct vxc_bytes expected, struct vxc_bytes value, bool *replaced)
 {
-    struct vxc_request replace = about(VXC_CALL_MAP_REPLACE_IF, map);
+    struct vxc_request replace = request_for(VXC_CALL_MAP_REPLACE_IF, map);
 
     replace.key = key;
     replace.expected = expected;
     replace.value = value;
-    return ask_for(client, &replace, replaced, NULL);
+    return call_for_result(client, &replace, replaced, NULL);
 }
 
 int vxc_map_get(struct vxc_client *client, const char *map, struct vxc_bytes key,
                 struct vxc_reply *reply)
 {
-    struct vxc_request get = about(VXC_CALL_MAP_GET, map);
+    struct vxc_request get = request_for(VXC_CALL_MAP_GET, map);
 
     get.key = key;
-    return ask(client, &get, reply);
+    return call_checked(client, &get, reply);
 }
 
 int vxc_map_remove(struct vxc_client *client, const char *map, struct vxc_bytes key, bool *removed)
 {
-    struct vxc_request remove = about(VXC_CALL_MAP_REMOVE, map);
+    struct vxc_request remove = request_for(VXC_CALL_MAP_REMOVE, map);
 
     remove.key = key;
     remove.flags = removed == NULL ? 0 : VXC_REQUEST_WANT_OLD; /* needed to set `found` */
-    return ask_for(client, &remove, removed, NULL);
+    return call_for_result(client, &remove, removed, NULL);
 }
 
 int vxc_map_size(struct vxc_client *client, const char *map, int64_t *size)
 {
-    const struct vxc_request ask_size = about(VXC_CALL_MAP_SIZE, map);
+    const struct vxc_request request = request_for(VXC_CALL_MAP_SIZE, map);
 
-    return ask_for(client, &ask_size, NULL, size);
+    return call_for_result(client, &request, NULL, size);
 }
 
 /* ---- sets ---- */
 
-static int ask_set(struct vxc_client *client, int operation, const char *set,
-                   struct vxc_bytes value, bool *found)
+static int call_set(struct vxc_client *client, int operation, const char *set,
+                    struct vxc_bytes value, bool *found)
 {
-    struct vxc_request request = about(operation, set);
+    struct vxc_request request = request_for(operation, set);
 
     request.value = value;
-    return ask_for(client, &request, found, NULL);
+    return call_for_result(client, &request, found, NULL);
 }
 
 int vxc_set_add(struct vxc_client *client, const char *set, struct vxc_bytes value, bool *added)
 {
-    return ask_set(client, VXC_CALL_SET_ADD, set, value, added);
+    return call_set(client, VXC_CALL_SET_ADD, set, value, added);
 }
 
 int vxc_set_remove(struct vxc_client *client, const char *set, struct vxc_bytes value,
                    bool *removed)
 {
-    return ask_set(client, VXC_CALL_SET_REMOVE, set, value, removed);
+    return call_set(client, VXC_CALL_SET_REMOVE, set, value, removed);
 }
 
 int vxc_set_contains(struct vxc_client *client, const char *set, struct vxc_bytes value,
                      bool *contained)
 {
-    return ask_set(client, VXC_CALL_SET_CONTAINS, set, value, contained);
+    return call_set(client, VXC_CALL_SET_CONTAINS, set, value, contained);
 }
 
 /* ---- counters ---- */
 
 int vxc_counter_get(struct vxc_client *client, const char *counter, int64_t *value)
 {
-    const struct vxc_request get = about(VXC_CALL_COUNTER_GET, counter);
+    const struct vxc_request get = request_for(VXC_CALL_COUNTER_GET, counter);
 
-    return ask_for(client, &get, NULL, value);
+    return call_for_result(client, &get, NULL, value);
 }
 
 int vxc_counter_add(struct vxc_client *client, const char *counter, int64_t delta, int64_t *value)
 {
-    struct vxc_request add = about(VXC_CALL_COUNTER_ADD, counter);
+    struct vxc_request add = request_for(VXC_CALL_COUNTER_ADD, counter);
 
     add.number = delta;
-    return ask_for(client, &add, NULL, value);
+    return call_for_result(client, &add, NULL, value);
 }
 
 int vxc_counter_replace(struct vxc_client *client, const char *counter, int64_t expected,
                         int64_t value, bool *replaced)
 {
-    struct vxc_request replace = about(VXC_CALL_COUNTER_COMPARE_AND_SET, counter);
+    struct vxc_request replace = request_for(VXC_CALL_COUNTER_COMPARE_AND_SET, counter);
 
     replace.expected_number = expected;
     replace.number = value;
-    return ask_for(client, &replace, replaced, NULL);
+    return call_for_result(client, &replace, replaced, NULL);
 }
 
 /* ---- locks ---- */
 
-static int fail(struct vxc_client *client, int code, const char *lock, const char *text)
+static int fail_lock(struct vxc_client *client, int code, const char *lock, const char *text)
 {
     (void)pthread_mutex_lock(&client->lock);
     (void)vxc_error_set(&client->error, code, "lock %s: %s", lock, text);
@@ -187,16 +187,16 @@ static int fail(struct vxc_client *client, int code, const char *lock, const cha
 
 int vxc_lock(struct vxc_client *client, const char *lock, int64_t wait_ms, uint64_t *token)
 {
-    struct vxc_request acquire = about(VXC_CALL_LOCK_ACQUIRE, lock);
+    struct vxc_request acquire = request_for(VXC_CALL_LOCK_ACQUIRE, lock);
     struct vxc_reply reply = {.message = ""};
-    int rv = client == NULL || lock == NULL ? 0 : vxc_client_need_session(client);
+    int rv = client == NULL || lock == NULL ? 0 : vxc_client_ensure_session(client);
 
     acquire.number = wait_ms < 0 ? -1 : wait_ms;
     if (rv == 0) {
-        rv = ask(client, &acquire, &reply);
+        rv = call_checked(client, &acquire, &reply);
     }
     if (rv == 0 && !reply.found) {
-        rv = fail(client, VXC_ETIMEOUT, lock, "the lock is held by another session");
+        rv = fail_lock(client, VXC_ETIMEOUT, lock, "the lock is held by another session");
     } else if (rv == 0 && token != NULL) {
         *token = reply.token;
     }
@@ -211,7 +211,8 @@ bool vxc_lock_is_held(struct vxc_client *client, const char *lock)
     if (client != NULL && lock != NULL) {
         (void)pthread_mutex_lock(&client->lock);
         vxc_parking_check(client);
-        held = vxc_core_holds(client->core, vxc_slice_of_string(lock), vxc_client_now_ms(client));
+        held =
+            vxc_core_holds_lock(client->core, vxc_slice_of_string(lock), vxc_client_now_ms(client));
         (void)pthread_mutex_unlock(&client->lock);
     }
     return held;
@@ -219,9 +220,10 @@ bool vxc_lock_is_held(struct vxc_client *client, const char *lock)
 
 int vxc_unlock(struct vxc_client *client, const char *lock)
 {
-    const struct vxc_request release = about(VXC_CALL_LOCK_RELEASE, lock);
+    const struct vxc_request release = request_for(VXC_CALL_LOCK_RELEASE, lock);
     bool found = false;
-    const int rv = ask_for(client, &release, &found, NULL);
+    const int rv = call_for_result(client, &release, &found, NULL);
 
-    return rv == 0 && !found ? fail(client, VXC_ENOTHELD, lock, vxc_strerror(VXC_ENOTHELD)) : rv;
+    return rv == 0 && !found ? fail_lock(client, VXC_ENOTHELD, lock, vxc_strerror(VXC_ENOTHELD))
+                             : rv;
 }

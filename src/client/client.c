@@ -17,7 +17,7 @@
 #define TIMEOUT_MS_MAX     ((uint64_t)INT64_MAX / 2) /* keeps deadlines from overflowing */
 
 /* Why this thread's last attempt to create a client failed. */
-static _Thread_local struct vxc_error birth;
+static _Thread_local struct vxc_error create_error;
 
 static void lock(struct vxc_client *client)
 {
@@ -30,7 +30,7 @@ static void unlock(struct vxc_client *client)
 }
 
 /* Sends output for which no thread waits. The lock is held. */
-static void send_unasked(struct vxc_client *client)
+static void send_in_background(struct vxc_client *client)
 {
     if (client->driving) {
         vxc_driver_send(client);
@@ -50,7 +50,7 @@ struct vxc_client_options vxc_client_options(void)
 
 static void on_call_reply(void *data, const struct vxc_reply *reply);
 
-static void note_ready(struct vxc_client *client)
+static void wake_ready_waiters(struct vxc_client *client)
 {
     struct waiter *waiter;
 
@@ -58,7 +58,7 @@ static void note_ready(struct vxc_client *client)
     TAILQ_FOREACH(waiter, &client->waiters, link)
     {
         if (waiter->for_ready) {
-            vxc_driver_done(waiter);
+            vxc_waiter_complete(waiter);
         }
     }
     unlock(client);
@@ -70,7 +70,7 @@ static void on_notice(void *data, const struct vxc_notice *notice)
     struct vxc_client *client = data;
 
     if (notice->type == VXC_NOTICE_CONNECTED) {
-        note_ready(client);
+        wake_ready_waiters(client);
     }
     if (client->on_notice != NULL) {
         client->on_notice(client->data, notice);
@@ -131,12 +131,12 @@ static int create_core(struct vxc_client *client, const struct vxc_client_option
         .process = vxc_self_describe(client->host),
         .data = client,
         .on_notice = on_notice,
-        .at_once = on_call_reply,
-        .leave = vxc_driver_leave,
-        .enter = vxc_driver_enter,
+        .on_blocking_reply = on_call_reply,
+        .before_callback = vxc_driver_before_callback,
+        .after_callback = vxc_driver_after_callback,
         .on_members = vxc_socket_on_members,
         .router = &client->router,
-        .is_scout = client->is_scout};
+        .is_probe = client->is_probe};
     int rv;
 
     client->clock->random(client->clock->data, &core.random_seed, sizeof core.random_seed);
@@ -145,19 +145,19 @@ static int create_core(struct vxc_client *client, const struct vxc_client_option
     return rv != 0 ? rv : vxc_core_create(&core, &client->core);
 }
 
-static int inherit_credentials(struct vxc_client *scout, const struct vxc_client *parent)
+static int inherit_credentials(struct vxc_client *probe, const struct vxc_client *parent)
 {
-    int rv = vxc_client_tls_set(scout, parent->tls.dir, parent->tls.name);
+    int rv = vxc_client_tls_set(probe, parent->tls.dir, parent->tls.name);
 
-    rv = rv != 0 ? rv : vxc_identity_set(scout, parent->token_path);
-    return rv != 0 ? rv : vxc_core_set_token(scout->core, vxc_core_token(parent->core));
+    rv = rv != 0 ? rv : vxc_identity_set_token_file(probe, parent->token_path);
+    return rv != 0 ? rv : vxc_core_set_token(probe->core, vxc_core_token(parent->core));
 }
 
 static int load_credentials(struct vxc_client *client)
 {
-    const int rv = vxc_client_tls_set_environment(client);
+    const int rv = vxc_client_tls_set_from_environment(client);
 
-    return rv != 0 ? rv : vxc_identity_set_environment(client);
+    return rv != 0 ? rv : vxc_identity_set_from_environment(client);
 }
 
 /* `parent` is NULL except for a probe. */
@@ -171,7 +171,7 @@ static int create(const struct vxc_client_options *options, const struct vxc_cli
         return vxc_error_set(err, VXC_ENOMEM, "%s", vxc_strerror(VXC_ENOMEM));
     }
     client->fd = -1;
-    client->is_scout = parent != NULL;
+    client->is_probe = parent != NULL;
     client->clock = vxc_clock_system();
     client->timeout_ms = options->timeout_ms;
     client->data = options->data;
@@ -209,14 +209,14 @@ int vxc_client_create(const struct vxc_client_options *given, struct vxc_client 
     struct vxc_client_options options;
     int rv;
 
-    birth = (struct vxc_error){0};
+    create_error = (struct vxc_error){0};
     *out = NULL;
-    rv = check_options(given, &options, &birth);
-    return rv != 0 ? rv : create(&options, NULL, out, &birth);
+    rv = check_options(given, &options, &create_error);
+    return rv != 0 ? rv : create(&options, NULL, out, &create_error);
 }
 
 int vxc_client_create_probe(const struct vxc_client *client, const struct vxc_endpoint *endpoint,
-                            struct vxc_client **scout)
+                            struct vxc_client **probe)
 {
     struct vxc_client_options options = vxc_client_options();
     char text[VXC_ENDPOINT_TEXT_SIZE];
@@ -225,10 +225,10 @@ int vxc_client_create_probe(const struct vxc_client *client, const struct vxc_en
 
     vxc_endpoint_format(endpoint, text);
     options.endpoints = text;
-    rv = create(&options, client, scout, &err);
+    rv = create(&options, client, probe, &err);
     if (rv == 0) {
-        (*scout)->router.fixed = (*scout)->router.is_scout = true;
-        vxc_router_pin(&(*scout)->router, client->router.cluster_id);
+        (*probe)->router.fixed = (*probe)->router.is_probe = true;
+        vxc_router_pin(&(*probe)->router, client->router.cluster_id);
     }
     return rv;
 }
@@ -243,7 +243,7 @@ int vxc_connect(const char *endpoints, struct vxc_client **out)
     if (rv == 0) {
         rv = vxc_client_connect(*out, NULL);
         if (rv != 0) {
-            (void)vxc_error_set(&birth, rv, "%s", vxc_client_message(*out));
+            (void)vxc_error_set(&create_error, rv, "%s", vxc_client_message(*out));
             vxc_client_free(*out);
             *out = NULL;
         }
@@ -292,7 +292,7 @@ bool vxc_client_found_other_cluster(struct vxc_client *client)
 void vxc_client_heed_refusals(struct vxc_client *client)
 {
     lock(client);
-    client->heeds_refusals = true;
+    client->fails_on_refusals = true;
     unlock(client);
 }
 
@@ -301,7 +301,7 @@ int vxc_client_use_token(struct vxc_client *client, const char *file)
     int rv;
 
     lock(client);
-    rv = vxc_identity_set(client, file);
+    rv = vxc_identity_set_token_file(client, file);
     unlock(client);
     return rv;
 }
@@ -320,28 +320,28 @@ void vxc_client_close_grace(struct vxc_client *client, uint32_t grace_ms)
 {
     lock(client);
     vxc_core_set_close_grace(client->core, grace_ms);
-    send_unasked(client);
+    send_in_background(client);
     unlock(client);
 }
 
 static bool has_final_requests(const struct vxc_core *core)
 {
-    return vxc_core_is_telling_grace(core) || vxc_core_is_canceling(core);
+    return vxc_core_is_updating_grace(core) || vxc_core_is_canceling(core);
 }
 
 /* Cancels pending acquires and lets an open session keep its full lease, then waits briefly for the
  * server. The grace period is only for clients that vanish. */
-static void say_farewell(struct vxc_client *client)
+static void send_final_requests(struct vxc_client *client)
 {
-    const uint64_t end_ms = vxc_client_now_ms(client) + VXC_CLIENT_FAREWELL_MS;
+    const uint64_t end_ms = vxc_client_now_ms(client) + VXC_CLIENT_SHUTDOWN_MS;
     bool waits;
 
     if (client->core == NULL) {
         return; /* creation failed */
     }
     lock(client);
-    vxc_core_give_up_acquires(client->core);
-    vxc_core_keep_session(client->core);
+    vxc_core_cancel_acquires(client->core);
+    vxc_core_keep_full_lease(client->core);
     waits = has_final_requests(client->core);
     unlock(client);
     while (waits && vxc_client_now_ms(client) < end_ms) {
@@ -363,9 +363,9 @@ void vxc_client_free(struct vxc_client *client)
     }
     vxc_check(vxc_client_stop(client) == 0); /* fails inside a callback */
     lock(client);
-    vxc_keepalive_end(client);
+    vxc_keepalive_stop(client);
     unlock(client);
-    say_farewell(client);
+    send_final_requests(client);
     lock(client);
     vxc_check(!client->driving);
     client->driving = true; /* the cancellation callbacks below need a driver */
@@ -376,7 +376,7 @@ void vxc_client_free(struct vxc_client *client)
     unlock(client);
     vxc_socket_close(client);
     vxc_parking_close(client);
-    vxc_kept_close(client);
+    vxc_search_pool_close(client);
     vxc_client_tls_free(client);
     vxc_free(client->token_path);
     vxc_driver_deinit(client);
@@ -389,7 +389,7 @@ void vxc_client_abandon(struct vxc_client *client)
     /* Skip the lock: a thread that exists only in the parent may hold it. */
     vxc_socket_close(client); /* the parent's connection stays open */
     vxc_parking_close(client);
-    vxc_kept_close(client);
+    vxc_search_pool_close(client);
     vxc_probes_abandon(client);
     (void)close(client->wake_fd);
     vxc_client_tls_free(client);
@@ -431,7 +431,7 @@ static int submit(struct vxc_client *client, const struct vxc_request *request, 
                                    err.text[0] != '\0' ? err.text : vxc_strerror(rv));
 }
 
-static void on_nothing(void *data, const struct vxc_reply *reply)
+static void ignore_reply(void *data, const struct vxc_reply *reply)
 {
     (void)data;
     (void)reply;
@@ -443,8 +443,9 @@ int vxc_client_submit(struct vxc_client *client, const struct vxc_request *reque
     int rv;
 
     lock(client);
-    rv = request == NULL ? vxc_error_set(&client->error, VXC_EINVAL, "the request must not be NULL")
-                         : submit(client, request, data, on_reply == NULL ? on_nothing : on_reply);
+    rv = request == NULL
+             ? vxc_error_set(&client->error, VXC_EINVAL, "the request must not be NULL")
+             : submit(client, request, data, on_reply == NULL ? ignore_reply : on_reply);
     if (rv == 0) {
         vxc_driver_wake(client); /* the driver sends submitted requests in a batch */
     }
@@ -473,7 +474,7 @@ struct call {
 static void call_done(struct vxc_client *client, struct waiter *waiter)
 {
     lock(client);
-    vxc_driver_done(waiter);
+    vxc_waiter_complete(waiter);
     unlock(client);
 }
 
@@ -486,7 +487,7 @@ static void on_call_reply(void *data, const struct vxc_reply *reply)
 }
 
 /* Sets client->error to explain why no server was reached, or why one refused the client. */
-static void note_unreached(struct vxc_client *client)
+static void set_unreachable_error(struct vxc_client *client)
 {
     if (client->refusal.code != 0) {
         client->error = client->refusal;
@@ -494,13 +495,13 @@ static void note_unreached(struct vxc_client *client)
     client->error.code = VXC_ECLOSED;
     if (client->error.text[0] == '\0') {
         (void)vxc_error_set(&client->error, VXC_ECLOSED, "%s: %s", client->endpoint_text,
-                            vxc_socket_waits_for(client));
+                            vxc_socket_describe_wait(client));
     }
 }
 
 /* Records a failed reply in client->error. If no server was reached, reports that instead of a
  * timeout, except for a sequenced write, which may have reached one earlier. */
-static void explain(struct vxc_client *client, struct vxc_reply *reply)
+static void explain_failure(struct vxc_client *client, struct vxc_reply *reply)
 {
     if (reply->code == 0) {
         return;
@@ -508,7 +509,7 @@ static void explain(struct vxc_client *client, struct vxc_reply *reply)
     if (reply->code == VXC_ETIMEOUT && reply->sequence == 0 &&
         (client->refusal.code != 0 ||
          (!client->reached && (client->error.text[0] != '\0' || client->looking_up)))) {
-        note_unreached(client);
+        set_unreachable_error(client);
         vxc_reply_fail(reply, client->error.code, client->error.text);
     } else if (reply->message[0] == '\0') {
         reply->message = vxc_strerror(reply->code);
@@ -531,7 +532,7 @@ static void call(struct vxc_client *client, const struct vxc_request *request,
                  struct vxc_reply *reply)
 {
     struct call call = {.client = client, .reply = reply};
-    struct vxc_request lending;
+    struct vxc_request borrowing;
     int rv = refuse_in_callback(client);
 
     if (rv == 0 && request == NULL) {
@@ -539,9 +540,9 @@ static void call(struct vxc_client *client, const struct vxc_request *request,
     }
     if (rv == 0) {
         call.operation = request->operation;
-        lending = *request;
-        lending.flags |= VXC_REQUEST_BORROW;
-        rv = submit(client, &lending, &call, on_call_reply);
+        borrowing = *request;
+        borrowing.flags |= VXC_REQUEST_BORROW;
+        rv = submit(client, &borrowing, &call, on_call_reply);
     }
     if (rv != 0) {
         vxc_reply_fail(reply, rv, client->error.text);
@@ -551,7 +552,7 @@ static void call(struct vxc_client *client, const struct vxc_request *request,
     vxc_waiter_init(&call.waiter);
     vxc_driver_wait(client, &call.waiter, UINT64_MAX);
     vxc_waiter_deinit(&call.waiter);
-    explain(client, reply);
+    explain_failure(client, reply);
 }
 
 int vxc_client_call(struct vxc_client *client, const struct vxc_request *request,
@@ -591,9 +592,9 @@ static void on_session_done(void *data, int code, const char *text)
 
 /* Sets client->error after a deadline: VXC_ENOTPRIMARY, VXC_ECLOSED if no server was reached, or
  * VXC_ETIMEOUT. */
-static int no_answer(struct vxc_client *client)
+static int set_timeout_error(struct vxc_client *client)
 {
-    const char *trouble = vxc_core_trouble(client->core);
+    const char *reason = vxc_core_disconnect_reason(client->core);
 
     if (vxc_core_explain_wait(client->core, &client->error)) {
         return VXC_ENOTPRIMARY;
@@ -604,19 +605,19 @@ static int no_answer(struct vxc_client *client)
                              client->endpoint_text);
     }
     if (!client->reached || client->refusal.code != 0) {
-        note_unreached(client);
+        set_unreachable_error(client);
         return VXC_ECLOSED;
     }
-    return trouble[0] != '\0'
+    return reason[0] != '\0'
                ? vxc_error_set(&client->error, VXC_ETIMEOUT, "timed out waiting for a response: %s",
-                               trouble)
+                               reason)
                : vxc_error_set(&client->error, VXC_ETIMEOUT, "%s: timed out waiting for a response",
                                client->endpoint_text);
 }
 
 /* The lock is held. */
-static int want_session(struct vxc_client *client, uint64_t session, struct vxc_slice secret,
-                        uint64_t first_sequence, uint32_t timeout_ms, struct vxc_slice name)
+static int establish_session(struct vxc_client *client, uint64_t session, struct vxc_slice secret,
+                             uint64_t first_sequence, uint32_t timeout_ms, struct vxc_slice name)
 {
     struct session_call call = {.client = client};
     int rv = refuse_in_callback(client);
@@ -624,23 +625,23 @@ static int want_session(struct vxc_client *client, uint64_t session, struct vxc_
     if (rv != 0) {
         return rv;
     }
-    rv = vxc_keepalive_begin(client);
+    rv = vxc_keepalive_start(client);
     if (rv != 0) {
         return rv;
     }
-    vxc_keepalive_recall(client);
-    vxc_driver_quiet(client);
+    vxc_keepalive_preempt(client);
+    vxc_driver_await_callback_return(client);
     vxc_waiter_init(&call.waiter);
-    rv = vxc_core_want_session(client->core, session, secret, first_sequence, timeout_ms, name,
-                               &call, on_session_done);
+    rv = vxc_core_establish_session(client->core, session, secret, first_sequence, timeout_ms, name,
+                                    &call, on_session_done);
     if (rv == 0) {
         vxc_driver_send(client);
         vxc_driver_wait(client, &call.waiter, vxc_client_now_ms(client) + client->timeout_ms);
-        vxc_driver_quiet(client); /* a callback may still be using `call` */
+        vxc_driver_await_callback_return(client); /* a callback may still be using `call` */
         if (call.waiter.done) {
             rv = vxc_error_set(&client->error, call.code, "%s", call.text);
         } else {
-            rv = no_answer(client);
+            rv = set_timeout_error(client);
             vxc_core_forget_session(client->core);
         }
     } else {
@@ -655,7 +656,7 @@ int vxc_client_session_open(struct vxc_client *client, uint32_t timeout_ms, stru
     int rv;
 
     lock(client);
-    rv = want_session(client, 0, vxc_slice(NULL, 0), 1, timeout_ms, vxc_slice_of(name));
+    rv = establish_session(client, 0, vxc_slice(NULL, 0), 1, timeout_ms, vxc_slice_of(name));
     unlock(client);
     return rv;
 }
@@ -671,9 +672,9 @@ int vxc_client_session_resume(struct vxc_client *client, const struct vxc_sessio
             &client->error, VXC_EINVAL,
             "cannot resume the session: the handle needs a session id and a next sequence number");
     } else {
-        rv =
-            want_session(client, handle->session, vxc_slice(handle->secret, handle->secret_size),
-                         handle->next_sequence, VXC_SESSION_TIMEOUT_MS_DEFAULT, vxc_slice(NULL, 0));
+        rv = establish_session(
+            client, handle->session, vxc_slice(handle->secret, handle->secret_size),
+            handle->next_sequence, VXC_SESSION_TIMEOUT_MS_DEFAULT, vxc_slice(NULL, 0));
     }
     unlock(client);
     return rv;
@@ -696,14 +697,14 @@ static int await_ready(struct vxc_client *client)
             client->error = client->denial.reason;
             rv = VXC_EDENIED;
         } else if (!waiter.done && vxc_core_state(client->core) != VXC_CORE_READY) {
-            rv = no_answer(client);
+            rv = set_timeout_error(client);
         }
     }
     vxc_waiter_deinit(&waiter);
     return rv;
 }
 
-int vxc_client_need_session(struct vxc_client *client)
+int vxc_client_ensure_session(struct vxc_client *client)
 {
     int rv = 0;
 
@@ -713,8 +714,8 @@ int vxc_client_need_session(struct vxc_client *client)
                            "the session and its locks were lost; open a new session (%s)",
                            vxc_core_lost_reason(client->core));
     } else if (vxc_core_session(client->core, NULL) == 0) {
-        rv = want_session(client, 0, vxc_slice(NULL, 0), 1, VXC_SESSION_TIMEOUT_MS_DEFAULT,
-                          vxc_slice(NULL, 0));
+        rv = establish_session(client, 0, vxc_slice(NULL, 0), 1, VXC_SESSION_TIMEOUT_MS_DEFAULT,
+                               vxc_slice(NULL, 0));
     }
     if (rv == VXC_EEXISTS) { /* another thread is opening the session */
         rv = await_ready(client);
@@ -737,7 +738,7 @@ static int close_session(struct vxc_client *client)
     if (rv == 0) {
         vxc_driver_send(client);
         vxc_driver_wait(client, &call.waiter, UINT64_MAX);
-        explain(client, &reply);
+        explain_failure(client, &reply);
         rv = reply.code;
         vxc_reply_free(&reply);
     }
@@ -755,7 +756,7 @@ int vxc_client_session_close(struct vxc_client *client)
         if (vxc_core_session(client->core, NULL) != 0) {
             rv = close_session(client);
         }
-        vxc_driver_quiet(client);
+        vxc_driver_await_callback_return(client);
         vxc_core_forget_session(client->core);
         vxc_parking_turn(client);
         vxc_driver_wake(client);
@@ -775,8 +776,8 @@ void vxc_client_session_handle(struct vxc_client *client, struct vxc_session_han
         handle->next_sequence = vxc_core_sequence(client->core);
         handle->secret_size = secret.size;
         memcpy(handle->secret, secret.data, secret.size);
-        vxc_core_keep_session(client->core); /* another client may resume it */
-        send_unasked(client);
+        vxc_core_keep_full_lease(client->core); /* another client may resume it */
+        send_in_background(client);
     }
     unlock(client);
 }
@@ -846,7 +847,7 @@ static enum vxc_failure_cause denial_cause(const struct vxc_client *client)
     if (client->denial.until_ms != 0 || !vxc_core_is_authenticated(client->core)) {
         return VXC_FAILURE_CREDENTIALS;
     }
-    return denied != NULL && denied->right == VXC_LEVEL_BIT(VXC_LEVEL_OPERATOR)
+    return denied != NULL && denied->permission == VXC_LEVEL_BIT(VXC_LEVEL_OPERATOR)
                ? VXC_FAILURE_OPERATOR
                : VXC_FAILURE_NAMESPACE;
 }
@@ -882,13 +883,13 @@ enum vxc_failure_cause vxc_client_failure_cause(struct vxc_client *client, int c
 
 int64_t vxc_client_silence_ms(struct vxc_client *client)
 {
-    uint64_t heard_ms, now_ms;
+    uint64_t contact_ms, now_ms;
 
     lock(client);
-    heard_ms = vxc_core_heard_ms(client->core);
+    contact_ms = vxc_core_last_contact_ms(client->core);
     now_ms = vxc_client_now_ms(client);
     unlock(client);
-    return heard_ms == 0 ? -1 : (int64_t)(now_ms - heard_ms);
+    return contact_ms == 0 ? -1 : (int64_t)(now_ms - contact_ms);
 }
 
 const char *vxc_client_endpoint(struct vxc_client *client)
@@ -906,7 +907,7 @@ const char *vxc_client_message(struct vxc_client *client)
     static _Thread_local char text[VXC_ERROR_TEXT_MAX];
 
     if (client == NULL) {
-        return birth.text;
+        return create_error.text;
     }
     lock(client);
     (void)snprintf(text, sizeof text, "%s", client->error.text);

@@ -38,23 +38,24 @@ TAILQ_HEAD(waiter_list, waiter);
 struct vxc_keepalive {
     _Atomic pid_t pid; /* the process that runs the thread; 0 = not started */
     pthread_t thread;
-    pthread_cond_t changed; /* wakes the thread */
-    pthread_cond_t gone;    /* signaled when the thread stops driving */
-    bool waits;             /* the thread sleeps until the driver role is released */
-    bool drives;
-    bool recalled; /* another thread wants the driver role */
-    bool ends;
+    pthread_cond_t changed;       /* wakes the thread */
+    pthread_cond_t role_released; /* signaled when the thread stops driving */
+    bool awaits_role;             /* the thread sleeps until the driver role is released */
+    bool is_driving;
+    bool is_preempted; /* another thread wants the driver role */
+    bool stopping;
 };
 
 /* Parallel connections that search for the primary (connection/probe.c). */
 struct vxc_probes {
     bool active;
     bool following; /* the current attempt goes to a node that a probe found */
-    uint64_t turn_ms;
+    uint64_t next_turn_ms;
     size_t count;
-    struct vxc_client *list[VXC_ROUTER_PLACES_MAX]; /* owned; used only by this client's driver */
+    struct vxc_client
+        *list[VXC_ROUTER_ENDPOINTS_MAX]; /* owned; used only by this client's driver */
     /* time of each probe's last hello reply; 0 = none */
-    uint64_t reported_ms[VXC_ROUTER_PLACES_MAX];
+    uint64_t reported_ms[VXC_ROUTER_ENDPOINTS_MAX];
 };
 
 /* Abandoned connections that stay open (parking.c). */
@@ -65,7 +66,7 @@ struct vxc_parking {
 };
 
 /* An idle connection, kept for the next attempt at its address (connection/search_pool.c). */
-struct vxc_kept_connection {
+struct vxc_pooled_connection {
     struct vxc_endpoint endpoint;
     union vxc_address address;
     int fd;                        /* owned */
@@ -76,9 +77,9 @@ struct vxc_kept_connection {
     uint64_t credentials_stamp;
 };
 
-struct vxc_kept {
+struct vxc_search_pool {
     size_t count;
-    struct vxc_kept_connection list[VXC_CLIENT_KEPT_MAX];
+    struct vxc_pooled_connection list[VXC_CLIENT_POOLED_MAX];
 };
 
 /* The test of the network path to a silent primary (path_check.c). */
@@ -87,7 +88,7 @@ struct vxc_path_check {
     struct vxc_endpoint witness;
     struct vxc_lookup lookup;   /* while RESOLVING: the witness's host name */
     int primary_fd, witness_fd; /* while CONNECTING; owned; -1 = connect failed */
-    uint64_t silent_ms;         /* start of the silence that was tested last */
+    uint64_t silent_since_ms;   /* start of the silence that was tested last */
     uint64_t due_ms;            /* time of the next step, or earliest start of the next test */
     uint64_t tested_id;         /* the node that was tested last; a pause applies only to it */
 };
@@ -110,32 +111,32 @@ struct vxc_client {
     bool in_callback; /* the driver runs a callback, without the lock */
     bool asleep;      /* the driver is in poll(), without the lock */
     uint64_t asleep_until_ms;
-    bool woken;           /* wake_fd was written during this sleep */
-    int wake_fd;          /* an eventfd that interrupts the driver's poll() */
-    pthread_cond_t quiet; /* signaled when a callback returns */
+    bool woken;                       /* wake_fd was written during this sleep */
+    int wake_fd;                      /* an eventfd that interrupts the driver's poll() */
+    pthread_cond_t callback_returned; /* signaled when a callback returns */
     pthread_cond_t role_free;
     struct waiter_list waiters;
     bool started; /* the library's thread runs, and is or will be the driver */
     bool stopping;
     pthread_t thread;
-    bool self_driven;   /* the application's event loop drives; never reset */
-    uint64_t driven_ms; /* when a thread last stopped driving */
-    struct vxc_keepalive keeper;
+    bool has_external_loop;  /* the application's event loop drives; never reset */
+    uint64_t last_driven_ms; /* when a thread last stopped driving */
+    struct vxc_keepalive keepalive;
 
     /* the connection */
     int fd; /* -1 = none */
     bool connecting;
     uint64_t connect_due_ms; /* deadline of the current attempt, or start of the next */
-    bool names_are_silent;   /* the last DNS lookup timed out */
+    bool lookup_timed_out;   /* the last DNS lookup timed out */
     bool looking_up;         /* `lookup` is in progress */
     struct vxc_lookup lookup;
     struct vxc_addresses addresses; /* resolved addresses of the current endpoint */
     size_t addresses_left;          /* addresses not tried yet */
-    size_t address_at;              /* index of the next address to try */
+    size_t next_address;            /* index of the next address to try */
     union vxc_address address;      /* remote address of the connection */
     uint64_t opened_ms;             /* when the connection was opened */
-    uint64_t kept_bytes;            /* bytes sent on the connection before it was pooled */
-    uint64_t looked_ms;             /* when the connection was last seen open */
+    uint64_t pooled_sent_bytes;     /* bytes sent on the connection before it was pooled */
+    uint64_t seen_open_ms;          /* when the connection was last seen open */
     bool reached;
     bool found_other_cluster; /* a pinned client reached a node of another cluster */
     /* The last configuration error, such as a TLS mismatch or a token that must not be sent. It is
@@ -143,12 +144,12 @@ struct vxc_client {
     struct vxc_error refusal;
     enum vxc_failure_cause refusal_cause;
     enum vxc_failure_cause disconnect_cause; /* of the last connection or attempt */
-    bool heeds_refusals; /* until first ready: fail calls once all servers have refused */
+    bool fails_on_refusals; /* until first ready: fail calls once all servers have refused */
     char endpoint_text[VXC_ENDPOINT_TEXT_SIZE];
     uint8_t *read_buffer;
-    struct vxc_probes scouts;
+    struct vxc_probes probes;
     struct vxc_parking parking;
-    struct vxc_kept kept;
+    struct vxc_search_pool search_pool;
     struct vxc_path_check path_check;
 
     struct {
@@ -156,17 +157,17 @@ struct vxc_client {
         char *name; /* required name in a node's certificate */
         struct vxc_tls_context *context;
         struct vxc_tls_stream *stream;
-        bool shaking;          /* TCP is connected, and the TLS handshake is in progress */
-        unsigned slow;         /* handshakes abandoned since a connection was ready */
-        uint8_t *read_buffer;  /* VXC_CLIENT_READ_SIZE bytes for encrypted input */
-        struct vxc_buffer out; /* encrypted output */
-        size_t sent;           /* bytes of `out` already sent */
+        bool in_handshake;           /* TCP is connected, and the TLS handshake is in progress */
+        unsigned handshake_timeouts; /* handshakes abandoned since a connection was ready */
+        uint8_t *read_buffer;        /* VXC_CLIENT_READ_SIZE bytes for encrypted input */
+        struct vxc_buffer out;       /* encrypted output */
+        size_t sent;                 /* bytes of `out` already sent */
     } tls;
 
     char host[VXC_SELF_HOST_SIZE];
     char *token_path;           /* absolute; NULL = no token */
     bool token_is_piped;        /* the token came from a pipe, and cannot be reread */
-    bool is_scout;              /* a probe, which uses its parent client's token */
+    bool is_probe;              /* a probe, which uses its parent client's token */
     uint64_t credentials_stamp; /* hash of the credential files' metadata at the last attempt */
 
     /* failed authentication (auth/denial.c) */
@@ -188,8 +189,8 @@ static inline uint64_t vxc_client_now_ms(const struct vxc_client *client)
 /* ---- auth/identity.c; the lock is held ---- */
 
 uint64_t vxc_identity_process_id(const struct vxc_clock *clock);
-int vxc_identity_set(struct vxc_client *client, const char *file); /* VXC_ENOMEM */
-int vxc_identity_set_environment(struct vxc_client *client);
+int vxc_identity_set_token_file(struct vxc_client *client, const char *file); /* VXC_ENOMEM */
+int vxc_identity_set_from_environment(struct vxc_client *client);
 /* Loads the token into the core before a connection attempt. VXC_EINVAL, VXC_ENOMEM. */
 int vxc_identity_load(struct vxc_client *client, struct vxc_error *err);
 /* Call it before the hello. VXC_EDENIED: the token must not be sent on this connection. */
@@ -203,7 +204,7 @@ bool vxc_identity_has_changed(const struct vxc_client *client);
  * unless the credential files have changed since they were loaded. */
 void vxc_denial_begin(struct vxc_client *client, const char *reason);
 /* Call it in each turn while disconnected. During the backoff, fails calls and returns true. */
-bool vxc_denial_holds(struct vxc_client *client);
+bool vxc_denial_turn(struct vxc_client *client);
 /* When to call vxc_denial_turn() next. Valid only during the backoff. */
 uint64_t vxc_denial_due_ms(const struct vxc_client *client);
 /* Call it after input on a ready connection. Reconnects if a request was denied and the credential
@@ -214,11 +215,11 @@ void vxc_denial_on_input(struct vxc_client *client);
 
 /* Opens a session with the default timeout if there is none, and waits for it. VXC_ESESSION: an
  * earlier session was lost. */
-int vxc_client_need_session(struct vxc_client *client);
+int vxc_client_ensure_session(struct vxc_client *client);
 /* Creates a probe for this endpoint with the cluster id and credentials of `client`, whose lock is
  * held. */
 int vxc_client_create_probe(const struct vxc_client *client, const struct vxc_endpoint *endpoint,
-                            struct vxc_client **scout);
+                            struct vxc_client **probe);
 
 /* ---- connection/probe.c; the lock is held ---- */
 
@@ -248,10 +249,10 @@ void vxc_parking_close(struct vxc_client *client); /* does not notify the core *
 
 /* Call it before the connection is dropped with this code. Returns true if the pool took over
  * client->fd and the TLS stream. */
-bool vxc_kept_add(struct vxc_client *client, int why);
+bool vxc_search_pool_add(struct vxc_client *client, int why);
 /* Makes a pooled connection to client->address the current one. Returns false if there is none. */
-bool vxc_kept_take(struct vxc_client *client);
-void vxc_kept_close(struct vxc_client *client);
+bool vxc_search_pool_take(struct vxc_client *client);
+void vxc_search_pool_close(struct vxc_client *client);
 
 /* ---- connection/path_check.c; the lock is held ---- */
 
@@ -277,7 +278,7 @@ short vxc_socket_events(const struct vxc_client *client);
 void vxc_socket_close(struct vxc_client *client);
 /* Describes the step of the connection attempt that is in progress, for an error message; "" if
  * none. */
-const char *vxc_socket_waits_for(const struct vxc_client *client);
+const char *vxc_socket_describe_wait(const struct vxc_client *client);
 /* When the next turn is due even without input; UINT64_MAX = never. */
 uint64_t vxc_socket_due_ms(const struct vxc_client *client);
 
@@ -286,7 +287,7 @@ uint64_t vxc_socket_due_ms(const struct vxc_client *client);
 /* Loads the TLS directory for future connections; NULL or "" = plaintext. On VXC_EINVAL or
  * VXC_ENOMEM, client->error has the reason. */
 int vxc_client_tls_set(struct vxc_client *client, const char *dir, const char *name);
-int vxc_client_tls_set_environment(struct vxc_client *client);
+int vxc_client_tls_set_from_environment(struct vxc_client *client);
 void vxc_client_tls_free(struct vxc_client *client);
 
 /* Creates the TLS stream for the socket. VXC_ENOMEM. */
@@ -298,8 +299,8 @@ void vxc_client_tls_close(struct vxc_client *client);
 
 /* Decrypts from *in into client->read_buffer. An empty *plaintext means that *in is consumed.
  * VXC_ECLOSED, VXC_EPROTO, VXC_ENOMEM. */
-int vxc_client_tls_open(struct vxc_client *client, struct vxc_slice *in, struct vxc_slice *opened,
-                        struct vxc_error *err);
+int vxc_client_tls_decrypt(struct vxc_client *client, struct vxc_slice *in,
+                           struct vxc_slice *plaintext, struct vxc_error *err);
 /* Encrypts and sends the core's output. VXC_EBUSY: the socket is full. VXC_ECLOSED: see errno. */
 int vxc_client_tls_write(struct vxc_client *client);
 /* Whether encrypted bytes wait to be sent. */
@@ -310,13 +311,13 @@ bool vxc_client_tls_has_output(const struct vxc_client *client);
 int vxc_driver_init(struct vxc_client *client); /* VXC_EIO, VXC_ENOMEM */
 void vxc_driver_deinit(struct vxc_client *client);
 /* The core's hooks around a callback, which release and reacquire the lock. */
-void vxc_driver_leave(void *client);
-void vxc_driver_enter(void *client);
+void vxc_driver_before_callback(void *client);
+void vxc_driver_after_callback(void *client);
 
 /* Whether the calling thread is inside a callback of this client. */
 bool vxc_driver_within_callback(const struct vxc_client *client);
 /* Waits until no callback runs. Required before changing anything but the request list. */
-void vxc_driver_quiet(struct vxc_client *client);
+void vxc_driver_await_callback_return(struct vxc_client *client);
 /* Wakes the driver if it is sleeping. */
 void vxc_driver_wake(struct vxc_client *client);
 /* If the driver sleeps, writes the output from the calling thread, and wakes the driver only if
@@ -325,7 +326,7 @@ void vxc_driver_send(struct vxc_client *client);
 
 /* Takes the driver role, which must be free. Releasing it wakes a waiting thread. */
 void vxc_driver_take_role(struct vxc_client *client);
-void vxc_driver_give_role(struct vxc_client *client);
+void vxc_driver_release_role(struct vxc_client *client);
 /* Blocks the driver until input arrives, a timer is due, or another thread wakes it. */
 void vxc_driver_sleep(struct vxc_client *client, uint64_t deadline_ms);
 
@@ -334,19 +335,19 @@ void vxc_waiter_deinit(struct waiter *waiter);
 /* Waits until the waiter is done or the deadline (UINT64_MAX = none) passes. Drives the client if
  * no other thread does. */
 void vxc_driver_wait(struct vxc_client *client, struct waiter *waiter, uint64_t deadline_ms);
-void vxc_driver_done(struct waiter *waiter);
+void vxc_waiter_complete(struct waiter *waiter);
 
 /* ---- keepalive.c; the lock is held, except for init and deinit ---- */
 
 void vxc_keepalive_init(struct vxc_client *client);
 void vxc_keepalive_deinit(struct vxc_client *client);
 /* Starts the keepalive thread, unless it exists or the application's loop drives. VXC_ENOMEM. */
-int vxc_keepalive_begin(struct vxc_client *client);
-void vxc_keepalive_look(struct vxc_client *client);
+int vxc_keepalive_start(struct vxc_client *client);
+void vxc_keepalive_on_role_released(struct vxc_client *client);
 /* Makes the keepalive thread release the driver role. Releases the lock while it waits. */
-void vxc_keepalive_recall(struct vxc_client *client);
+void vxc_keepalive_preempt(struct vxc_client *client);
 /* Keeps the keepalive thread from driving, because the application's event loop does. */
-void vxc_keepalive_dismiss(struct vxc_client *client);
-void vxc_keepalive_end(struct vxc_client *client);
+void vxc_keepalive_disable(struct vxc_client *client);
+void vxc_keepalive_stop(struct vxc_client *client);
 
 #endif

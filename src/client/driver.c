@@ -25,7 +25,7 @@ int vxc_driver_init(struct vxc_client *client)
         return vxc_error_set(&client->error, VXC_EIO, "eventfd: %s", strerror(errno));
     }
     vxc_check(pthread_mutex_init(&client->lock, NULL) == 0);
-    (void)pthread_cond_init(&client->quiet, NULL);
+    (void)pthread_cond_init(&client->callback_returned, NULL);
     (void)pthread_cond_init(&client->role_free, NULL);
     TAILQ_INIT(&client->waiters);
     vxc_keepalive_init(client);
@@ -36,7 +36,7 @@ void vxc_driver_deinit(struct vxc_client *client)
 {
     vxc_keepalive_deinit(client);
     (void)pthread_cond_destroy(&client->role_free);
-    (void)pthread_cond_destroy(&client->quiet);
+    (void)pthread_cond_destroy(&client->callback_returned);
     (void)pthread_mutex_destroy(&client->lock);
     (void)close(client->wake_fd);
 }
@@ -52,7 +52,7 @@ void vxc_waiter_deinit(struct waiter *waiter)
     (void)pthread_cond_destroy(&waiter->changed);
 }
 
-void vxc_driver_done(struct waiter *waiter)
+void vxc_waiter_complete(struct waiter *waiter)
 {
     waiter->done = true;
     (void)pthread_cond_signal(&waiter->changed);
@@ -60,7 +60,7 @@ void vxc_driver_done(struct waiter *waiter)
 
 /* ---- callbacks ---- */
 
-void vxc_driver_leave(void *data)
+void vxc_driver_before_callback(void *data)
 {
     struct vxc_client *client = data;
 
@@ -68,13 +68,13 @@ void vxc_driver_leave(void *data)
     (void)pthread_mutex_unlock(&client->lock);
 }
 
-void vxc_driver_enter(void *data)
+void vxc_driver_after_callback(void *data)
 {
     struct vxc_client *client = data;
 
     (void)pthread_mutex_lock(&client->lock);
     client->in_callback = false;
-    (void)pthread_cond_broadcast(&client->quiet);
+    (void)pthread_cond_broadcast(&client->callback_returned);
 }
 
 bool vxc_driver_within_callback(const struct vxc_client *client)
@@ -82,10 +82,10 @@ bool vxc_driver_within_callback(const struct vxc_client *client)
     return client->in_callback && pthread_equal(client->driver, pthread_self());
 }
 
-void vxc_driver_quiet(struct vxc_client *client)
+void vxc_driver_await_callback_return(struct vxc_client *client)
 {
     while (client->in_callback) {
-        (void)pthread_cond_wait(&client->quiet, &client->lock);
+        (void)pthread_cond_wait(&client->callback_returned, &client->lock);
     }
 }
 
@@ -110,7 +110,7 @@ void vxc_driver_send(struct vxc_client *client)
     }
 }
 
-static int64_t until(uint64_t deadline_ms, uint64_t now_ms)
+static int64_t poll_timeout_ms(uint64_t deadline_ms, uint64_t now_ms)
 {
     if (deadline_ms == UINT64_MAX || deadline_ms - now_ms > POLL_MS_MAX) {
         return deadline_ms <= now_ms ? 0 : POLL_MS_MAX;
@@ -129,7 +129,7 @@ void vxc_driver_sleep(struct vxc_client *client, uint64_t deadline_ms)
     client->asleep = true;
     client->asleep_until_ms = deadline_ms;
     (void)pthread_mutex_unlock(&client->lock);
-    (void)poll(pollers, 2, (int)until(deadline_ms, vxc_client_now_ms(client)));
+    (void)poll(pollers, 2, (int)poll_timeout_ms(deadline_ms, vxc_client_now_ms(client)));
     (void)pthread_mutex_lock(&client->lock);
     client->asleep = false;
     if (client->woken) {
@@ -162,32 +162,32 @@ static void offer_role(struct vxc_client *client)
     }
 }
 
-void vxc_driver_give_role(struct vxc_client *client)
+void vxc_driver_release_role(struct vxc_client *client)
 {
     client->driving = false;
-    vxc_keepalive_look(client);
+    vxc_keepalive_on_role_released(client);
     offer_role(client);
 }
 
 /* Runs a turn. If no callback ran, sleeps and runs another. Returns the number of callbacks. */
 static int drive(struct vxc_client *client, uint64_t deadline_ms)
 {
-    const uint64_t told = vxc_core_told(client->core);
+    const uint64_t count_before = vxc_core_callback_count(client->core);
 
-    vxc_core_release(client->core);
+    vxc_core_run_held_callbacks(client->core);
     vxc_socket_turn(client);
-    if (vxc_core_told(client->core) == told) {
+    if (vxc_core_callback_count(client->core) == count_before) {
         vxc_driver_sleep(client, deadline_ms);
         vxc_socket_turn(client);
     }
-    return (int)(vxc_core_told(client->core) - told);
+    return (int)(vxc_core_callback_count(client->core) - count_before);
 }
 
 void vxc_driver_wait(struct vxc_client *client, struct waiter *waiter, uint64_t deadline_ms)
 {
     TAILQ_INSERT_TAIL(&client->waiters, waiter, link);
     while (!waiter->done && vxc_client_now_ms(client) < deadline_ms) {
-        vxc_keepalive_recall(client); /* releases the lock, so the waiter may complete */
+        vxc_keepalive_preempt(client); /* releases the lock, so the waiter may complete */
         if (waiter->done) {
             break;
         }
@@ -199,7 +199,7 @@ void vxc_driver_wait(struct vxc_client *client, struct waiter *waiter, uint64_t 
         while (!waiter->done && !client->started && vxc_client_now_ms(client) < deadline_ms) {
             (void)drive(client, deadline_ms);
         }
-        vxc_driver_give_role(client);
+        vxc_driver_release_role(client);
     }
     TAILQ_REMOVE(&client->waiters, waiter, link);
     if (!client->driving) {
@@ -209,7 +209,7 @@ void vxc_driver_wait(struct vxc_client *client, struct waiter *waiter, uint64_t 
 
 /* ---- the library's thread ---- */
 
-static void *run(void *data)
+static void *driver_main(void *data)
 {
     struct vxc_client *client = data;
 
@@ -224,7 +224,7 @@ static void *run(void *data)
             (void)drive(client, UINT64_MAX);
         }
         client->driving = false;
-        vxc_keepalive_look(client);
+        vxc_keepalive_on_role_released(client);
     }
     (void)pthread_mutex_unlock(&client->lock);
     return NULL;
@@ -232,7 +232,7 @@ static void *run(void *data)
 
 static int create_thread(struct vxc_client *client)
 {
-    const int rv = vxc_thread_create(&client->thread, run, client);
+    const int rv = vxc_thread_create(&client->thread, driver_main, client);
 
     return rv == 0 ? 0
                    : vxc_error_set(&client->error, VXC_ENOMEM, "cannot start the client thread: %s",
@@ -252,7 +252,7 @@ int vxc_client_start(struct vxc_client *client)
         rv = create_thread(client);
         client->started = rv == 0;
         vxc_driver_wake(client); /* the current driver yields to the new thread */
-        vxc_keepalive_recall(client);
+        vxc_keepalive_preempt(client);
     }
     (void)pthread_mutex_unlock(&client->lock);
     return rv;
@@ -275,7 +275,7 @@ int vxc_client_stop(struct vxc_client *client)
         vxc_check(pthread_join(client->thread, NULL) == 0);
         (void)pthread_mutex_lock(&client->lock);
         client->started = client->stopping = false;
-        vxc_keepalive_look(client);
+        vxc_keepalive_on_role_released(client);
         if (!client->driving) {
             offer_role(client);
         }
@@ -288,22 +288,22 @@ int vxc_client_stop(struct vxc_client *client)
 
 int vxc_client_dispatch(struct vxc_client *client)
 {
-    int told = 0;
+    int callbacks = 0;
 
     (void)pthread_mutex_lock(&client->lock);
-    vxc_keepalive_dismiss(client);
+    vxc_keepalive_disable(client);
     if (client->started || vxc_driver_within_callback(client)) {
-        told = VXC_EINVAL;
+        callbacks = VXC_EINVAL;
     } else if (!client->driving) {
-        const uint64_t before = vxc_core_told(client->core);
+        const uint64_t before = vxc_core_callback_count(client->core);
         vxc_driver_take_role(client);
-        vxc_core_release(client->core);
+        vxc_core_run_held_callbacks(client->core);
         vxc_socket_turn(client);
-        told = (int)(vxc_core_told(client->core) - before);
-        vxc_driver_give_role(client);
+        callbacks = (int)(vxc_core_callback_count(client->core) - before);
+        vxc_driver_release_role(client);
     }
     (void)pthread_mutex_unlock(&client->lock);
-    return told;
+    return callbacks;
 }
 
 /* Returns true if the driver role became free before the deadline. */
@@ -311,7 +311,7 @@ static bool await_role(struct vxc_client *client, uint64_t deadline_ms)
 {
     struct waiter waiter;
 
-    vxc_keepalive_recall(client);
+    vxc_keepalive_preempt(client);
     if (!client->driving) {
         return !client->started;
     }
@@ -319,7 +319,7 @@ static bool await_role(struct vxc_client *client, uint64_t deadline_ms)
     TAILQ_INSERT_TAIL(&client->waiters, &waiter, link);
     while (client->driving && vxc_client_now_ms(client) < deadline_ms) {
         (void)vxc_thread_wait(&waiter.changed, &client->lock, deadline_ms);
-        vxc_keepalive_recall(client);
+        vxc_keepalive_preempt(client);
     }
     TAILQ_REMOVE(&client->waiters, &waiter, link);
     vxc_waiter_deinit(&waiter);
@@ -328,21 +328,21 @@ static bool await_role(struct vxc_client *client, uint64_t deadline_ms)
 
 int vxc_client_wait(struct vxc_client *client, int64_t timeout_ms)
 {
-    int told = 0;
+    int callbacks = 0;
     uint64_t deadline_ms;
 
     (void)pthread_mutex_lock(&client->lock);
     deadline_ms = vxc_client_now_ms(client) +
                   (uint64_t)(timeout_ms < 0 || timeout_ms > POLL_MS_MAX ? POLL_MS_MAX : timeout_ms);
     if (client->started || vxc_driver_within_callback(client)) {
-        told = VXC_EINVAL;
+        callbacks = VXC_EINVAL;
     } else if (await_role(client, deadline_ms)) {
         vxc_driver_take_role(client);
-        told = drive(client, deadline_ms);
-        vxc_driver_give_role(client);
+        callbacks = drive(client, deadline_ms);
+        vxc_driver_release_role(client);
     }
     (void)pthread_mutex_unlock(&client->lock);
-    return told;
+    return callbacks;
 }
 
 int vxc_client_fd(struct vxc_client *client)
@@ -350,7 +350,7 @@ int vxc_client_fd(struct vxc_client *client)
     int fd;
 
     (void)pthread_mutex_lock(&client->lock);
-    vxc_keepalive_dismiss(client);
+    vxc_keepalive_disable(client);
     fd = vxc_socket_fd(client);
     (void)pthread_mutex_unlock(&client->lock);
     return fd;
@@ -361,7 +361,7 @@ short vxc_client_poll_events(struct vxc_client *client)
     short events;
 
     (void)pthread_mutex_lock(&client->lock);
-    vxc_keepalive_dismiss(client);
+    vxc_keepalive_disable(client);
     events = vxc_socket_events(client);
     (void)pthread_mutex_unlock(&client->lock);
     return events;
@@ -373,11 +373,11 @@ int64_t vxc_client_timeout_ms(struct vxc_client *client)
     int64_t timeout_ms;
 
     (void)pthread_mutex_lock(&client->lock);
-    vxc_keepalive_dismiss(client);
+    vxc_keepalive_disable(client);
     due_ms = vxc_socket_due_ms(client);
-    timeout_ms = vxc_core_has_held(client->core) ? 0
-                 : due_ms == UINT64_MAX          ? -1
-                                                 : until(due_ms, vxc_client_now_ms(client));
+    timeout_ms = vxc_core_has_held_callbacks(client->core) ? 0
+                 : due_ms == UINT64_MAX                    ? -1
+                                        : poll_timeout_ms(due_ms, vxc_client_now_ms(client));
     (void)pthread_mutex_unlock(&client->lock);
     return timeout_ms;
 }

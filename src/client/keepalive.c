@@ -1,10 +1,10 @@
 /* The keepalive thread, which renews the session while the application does not drive the client.
  *
  * It starts with the first session, unless the application's event loop drives the client, and
- * exits with the client. When no thread has driven for VXC_CLIENT_KEEP_AFTER_MS (less for a short
- * lease), it takes the driver role and reads, pings and reconnects. It yields immediately to any
- * other thread. It runs no application callbacks: they are held (core/held.c) until the application
- * drives again.
+ * exits with the client. When no thread has driven for VXC_CLIENT_KEEPALIVE_AFTER_MS (less for a
+ * short lease), it takes the driver role and reads, pings and reconnects. It yields immediately to
+ * any other thread. It runs no application callbacks: they are held (core/held.c) until the
+ * application drives again.
  *
  * Another client may resume a session whose handle was exported, which closes this client's
  * connection. The thread then does not reconnect, or the two clients would take the session from
@@ -24,53 +24,53 @@
 /* Whether there is a session that neither the library's thread nor an external loop renews. */
 static bool is_needed(const struct vxc_client *client)
 {
-    return !client->started && !client->self_driven && vxc_core_lease_ms(client->core) != 0;
+    return !client->started && !client->has_external_loop && vxc_core_lease_ms(client->core) != 0;
 }
 
-static uint64_t begin_ms(const struct vxc_client *client)
+static uint64_t takeover_ms(const struct vxc_client *client)
 {
     const uint64_t tenth_ms = vxc_core_lease_ms(client->core) / 10;
 
-    return client->driven_ms +
-           (tenth_ms < VXC_CLIENT_KEEP_AFTER_MS ? tenth_ms : VXC_CLIENT_KEEP_AFTER_MS);
+    return client->last_driven_ms +
+           (tenth_ms < VXC_CLIENT_KEEPALIVE_AFTER_MS ? tenth_ms : VXC_CLIENT_KEEPALIVE_AFTER_MS);
 }
 
 static void drive(struct vxc_client *client)
 {
-    struct vxc_keepalive *keeper = &client->keeper;
+    struct vxc_keepalive *keepalive = &client->keepalive;
 
     vxc_driver_take_role(client);
-    vxc_core_hold(client->core, true);
-    keeper->drives = true;
-    while (!keeper->recalled && !keeper->ends && is_needed(client)) {
+    vxc_core_hold_callbacks(client->core, true);
+    keepalive->is_driving = true;
+    while (!keepalive->is_preempted && !keepalive->stopping && is_needed(client)) {
         vxc_socket_turn(client);
-        if (!keeper->recalled && !keeper->ends) {
+        if (!keepalive->is_preempted && !keepalive->stopping) {
             vxc_driver_sleep(client, UINT64_MAX);
         }
     }
-    keeper->drives = keeper->recalled = false;
-    vxc_core_hold(client->core, false);
-    vxc_driver_give_role(client);
-    (void)pthread_cond_broadcast(&keeper->gone);
+    keepalive->is_driving = keepalive->is_preempted = false;
+    vxc_core_hold_callbacks(client->core, false);
+    vxc_driver_release_role(client);
+    (void)pthread_cond_broadcast(&keepalive->role_released);
 }
 
-static void *run(void *data)
+static void *keepalive_main(void *data)
 {
     struct vxc_client *client = data;
-    struct vxc_keepalive *keeper = &client->keeper;
+    struct vxc_keepalive *keepalive = &client->keepalive;
 
     (void)pthread_setname_np(pthread_self(), "vxc-keeper");
     (void)pthread_mutex_lock(&client->lock);
-    while (!keeper->ends) {
+    while (!keepalive->stopping) {
         if (client->driving || !is_needed(client)) {
-            keeper->waits = true;
-            (void)pthread_cond_wait(&keeper->changed, &client->lock);
-        } else if (vxc_client_now_ms(client) < begin_ms(client)) {
-            (void)vxc_thread_wait(&keeper->changed, &client->lock, begin_ms(client));
+            keepalive->awaits_role = true;
+            (void)pthread_cond_wait(&keepalive->changed, &client->lock);
+        } else if (vxc_client_now_ms(client) < takeover_ms(client)) {
+            (void)vxc_thread_wait(&keepalive->changed, &client->lock, takeover_ms(client));
         } else {
             drive(client);
         }
-        keeper->waits = false;
+        keepalive->awaits_role = false;
     }
     (void)pthread_mutex_unlock(&client->lock);
     return NULL;
@@ -79,34 +79,34 @@ static void *run(void *data)
 /* ---- calls from other threads; the lock is held ---- */
 
 /* Whether this is a forked child, which inherited the client but not the thread. */
-static bool is_orphaned(const struct vxc_client *client)
+static bool is_forked_child(const struct vxc_client *client)
 {
-    return client->keeper.pid != 0 && client->keeper.pid != getpid();
+    return client->keepalive.pid != 0 && client->keepalive.pid != getpid();
 }
 
-static void forget(struct vxc_client *client)
+static void reset_after_fork(struct vxc_client *client)
 {
-    if (client->keeper.drives) {
+    if (client->keepalive.is_driving) {
         client->driving = client->asleep = client->woken = false;
-        vxc_core_hold(client->core, false);
+        vxc_core_hold_callbacks(client->core, false);
     }
     vxc_keepalive_init(client); /* the inherited condition variables may have stale waiters */
 }
 
 void vxc_keepalive_init(struct vxc_client *client)
 {
-    client->keeper = (struct vxc_keepalive){.pid = 0};
-    (void)pthread_cond_init(&client->keeper.changed, NULL);
-    (void)pthread_cond_init(&client->keeper.gone, NULL);
+    client->keepalive = (struct vxc_keepalive){.pid = 0};
+    (void)pthread_cond_init(&client->keepalive.changed, NULL);
+    (void)pthread_cond_init(&client->keepalive.role_released, NULL);
 }
 
-int vxc_keepalive_begin(struct vxc_client *client)
+int vxc_keepalive_start(struct vxc_client *client)
 {
     int rv = 0;
 
-    if (client->keeper.pid == 0 && !client->self_driven) {
-        rv = vxc_thread_create(&client->keeper.thread, run, client);
-        client->keeper.pid = rv == 0 ? getpid() : 0;
+    if (client->keepalive.pid == 0 && !client->has_external_loop) {
+        rv = vxc_thread_create(&client->keepalive.thread, keepalive_main, client);
+        client->keepalive.pid = rv == 0 ? getpid() : 0;
     }
     return rv == 0 ? 0
                    : vxc_error_set(
@@ -116,54 +116,54 @@ int vxc_keepalive_begin(struct vxc_client *client)
                          strerror(rv));
 }
 
-void vxc_keepalive_look(struct vxc_client *client)
+void vxc_keepalive_on_role_released(struct vxc_client *client)
 {
-    client->driven_ms = vxc_client_now_ms(client);
-    if (client->keeper.waits && is_needed(client)) {
-        client->keeper.waits = false; /* avoids repeated signals */
-        (void)pthread_cond_signal(&client->keeper.changed);
+    client->last_driven_ms = vxc_client_now_ms(client);
+    if (client->keepalive.awaits_role && is_needed(client)) {
+        client->keepalive.awaits_role = false; /* avoids repeated signals */
+        (void)pthread_cond_signal(&client->keepalive.changed);
     }
 }
 
-void vxc_keepalive_recall(struct vxc_client *client)
+void vxc_keepalive_preempt(struct vxc_client *client)
 {
-    if (is_orphaned(client)) {
-        forget(client);
-        (void)vxc_keepalive_begin(client); /* on failure, only the application renews the session */
+    if (is_forked_child(client)) {
+        reset_after_fork(client);
+        (void)vxc_keepalive_start(client); /* on failure, only the application renews the session */
     }
-    while (client->keeper.drives) {
-        client->keeper.recalled = true;
+    while (client->keepalive.is_driving) {
+        client->keepalive.is_preempted = true;
         vxc_driver_wake(client);
-        (void)pthread_cond_wait(&client->keeper.gone, &client->lock);
+        (void)pthread_cond_wait(&client->keepalive.role_released, &client->lock);
     }
 }
 
-void vxc_keepalive_dismiss(struct vxc_client *client)
+void vxc_keepalive_disable(struct vxc_client *client)
 {
-    if (!client->started && !client->self_driven) {
-        client->self_driven = true;
-        vxc_keepalive_recall(client);
+    if (!client->started && !client->has_external_loop) {
+        client->has_external_loop = true;
+        vxc_keepalive_preempt(client);
     }
 }
 
-void vxc_keepalive_end(struct vxc_client *client)
+void vxc_keepalive_stop(struct vxc_client *client)
 {
-    if (is_orphaned(client)) {
-        forget(client);
+    if (is_forked_child(client)) {
+        reset_after_fork(client);
     }
-    if (client->keeper.pid != 0) {
-        client->keeper.ends = true;
-        vxc_keepalive_recall(client);
-        (void)pthread_cond_signal(&client->keeper.changed);
+    if (client->keepalive.pid != 0) {
+        client->keepalive.stopping = true;
+        vxc_keepalive_preempt(client);
+        (void)pthread_cond_signal(&client->keepalive.changed);
         (void)pthread_mutex_unlock(&client->lock);
-        vxc_check(pthread_join(client->keeper.thread, NULL) == 0);
+        vxc_check(pthread_join(client->keepalive.thread, NULL) == 0);
         (void)pthread_mutex_lock(&client->lock);
-        client->keeper.pid = 0;
+        client->keepalive.pid = 0;
     }
 }
 
 void vxc_keepalive_deinit(struct vxc_client *client)
 {
-    (void)pthread_cond_destroy(&client->keeper.changed);
-    (void)pthread_cond_destroy(&client->keeper.gone);
+    (void)pthread_cond_destroy(&client->keepalive.changed);
+    (void)pthread_cond_destroy(&client->keepalive.role_released);
 }

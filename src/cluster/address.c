@@ -15,14 +15,15 @@ void vxc_address_copy(char to[VXC_ADDRESS_TEXT_MAX], struct vxc_slice from)
     to[size] = '\0';
 }
 
-bool vxc_address_outlives(const char *a, const char *b)
+bool vxc_address_prefers_name(const char *a, const char *b)
 {
     struct vxc_endpoint name;
-    struct vxc_endpoint number;
+    struct vxc_endpoint numeric;
 
     return vxc_endpoint_parse(a, strlen(a), &name) == 0 &&
-           vxc_endpoint_parse(b, strlen(b), &number) == 0 && strcmp(name.port, number.port) == 0 &&
-           !vxc_host_is_numeric(name.host) && vxc_host_is_numeric(number.host);
+           vxc_endpoint_parse(b, strlen(b), &numeric) == 0 &&
+           strcmp(name.port, numeric.port) == 0 && !vxc_host_is_numeric(name.host) &&
+           vxc_host_is_numeric(numeric.host);
 }
 
 const char *vxc_host_unmapped(const char *host)

@@ -5,7 +5,7 @@
 #include "base/minmax.h"
 #include "cluster/cluster_internal.h"
 
-enum { LOOK_MS = 100 }; /* how often the configuration and member table are read */
+enum { REFRESH_INTERVAL_MS = 100 }; /* how often the configuration and member table are read */
 
 /* ---- helpers ---- */
 
@@ -29,7 +29,7 @@ bool vxc_cluster_read_member(const struct vxc_cluster *c, uint64_t id, struct vx
 uint32_t vxc_cluster_members(const struct vxc_cluster *c,
                              struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX])
 {
-    const struct vxc_configuration *logged = &c->stand_in.members;
+    const struct vxc_configuration *logged = &c->log_summary.members;
 
     if (vxc_cluster_has_replica(c)) {
         return vxc_replica_members(c->replica, members);
@@ -37,7 +37,7 @@ uint32_t vxc_cluster_members(const struct vxc_cluster *c,
     for (uint32_t i = 0; i < logged->count; i++) {
         members[i] = (struct vxc_replica_member){.id = logged->members[i].id,
                                                  .role = logged->members[i].role,
-                                                 .heard_ms = UINT64_MAX,
+                                                 .since_contact_ms = UINT64_MAX,
                                                  .lag_ms = UINT64_MAX};
     }
     return logged->count;
@@ -63,69 +63,71 @@ bool vxc_cluster_has_member(const struct vxc_cluster *c, uint64_t id)
     return false;
 }
 
-static void look_at_self(struct vxc_cluster *c)
+static void check_self_removed(struct vxc_cluster *c)
 {
     struct vxc_member_view member;
 
-    if (vxc_cluster_read_member(c, c->node_id, &member) && member.gone) {
-        vxc_cluster_take_refusal(
+    if (vxc_cluster_read_member(c, c->node_id, &member) && member.is_removed) {
+        vxc_cluster_set_refused(
             c, VXC_EFOREIGN, "the cluster",
             "this node was removed and its id cannot be reused: start it with an empty --data, a "
             "new --node-id and --join, then run vxc member add");
     }
 }
 
-void vxc_cluster_look_at_secrets(struct vxc_cluster *c)
+void vxc_cluster_reload_secrets(struct vxc_cluster *c)
 {
     static const char *const names[] = {"", ".other"};
 
-    for (enum vxc_secret_of i = 0; i < VXC_SECRET_COUNT; i++) {
+    for (enum vxc_secret_slot i = 0; i < VXC_SECRET_COUNT; i++) {
         struct vxc_error err = {0};
         bool changed;
 
-        if (vxc_secrets_look(&c->secrets, i, &changed, &err) != 0) {
+        if (vxc_secrets_reload(&c->secrets, i, &changed, &err) != 0) {
             vxc_logger_event(c->logger, VXC_LOGGED_SECRET_NOT_CHANGED, "reason=\"%s\"", err.text);
         } else if (changed) {
             vxc_logger_event(c->logger, VXC_LOGGED_SECRET_CHANGED, "file=\"%s%s\" known=%s",
                              c->secrets.path, names[i],
-                             c->secrets.of[i].bytes.size > 0 ? "yes" : "no");
+                             c->secrets.slots[i].bytes.size > 0 ? "yes" : "no");
         }
     }
 }
 
 /* ---- the turn ---- */
 
-static void end_late_handshakes(struct vxc_cluster *c, uint64_t now_ms)
+static void expire_handshakes(struct vxc_cluster *c, uint64_t now_ms)
 {
     for (struct link *link = c->links; link != NULL; link = link->next) {
         if (link->state != LINK_CLOSING && now_ms >= link->deadline_ms) {
-            vxc_link_log_unproved(link, VXC_ETIMEOUT);
-            vxc_link_end(link, VXC_ETIMEOUT, "the peer handshake timed out", false);
+            vxc_link_log_incomplete_handshake(link, VXC_ETIMEOUT);
+            vxc_link_close(link, VXC_ETIMEOUT, "the peer handshake timed out", false);
         }
     }
 }
 
-static uint64_t turn_of_peer(struct vxc_cluster *c, struct peer *peer, uint64_t now_ms)
+static uint64_t service_peer(struct vxc_cluster *c, struct peer *peer, uint64_t now_ms)
 {
-    const bool is_known = vxc_peer_next_address(peer)[0] != '\0';
+    const bool has_address = vxc_peer_next_address(peer)[0] != '\0';
 
     if (peer->in != NULL && vxc_cluster_has_replica(c)) {
         vxc_link_send_urgent(peer->in);
     }
-    if (peer->out == NULL && now_ms >= peer->dial_ms && is_known) {
+    if (peer->out == NULL && now_ms >= peer->dial_ms && has_address) {
         vxc_peer_dial(c, peer);
     }
     if (peer->out == NULL) {
-        return !is_known ? LOOK_MS : peer->dial_ms <= now_ms ? 1 : peer->dial_ms - now_ms;
+        return !has_address              ? REFRESH_INTERVAL_MS
+               : peer->dial_ms <= now_ms ? 1
+                                         : peer->dial_ms - now_ms;
     }
-    if (peer->out->state == LINK_OPEN && peer->out->told != c->moves) {
-        vxc_link_tell_members(peer->out);
+    if (peer->out->state == LINK_OPEN && peer->out->sent_address_version != c->address_version) {
+        vxc_link_send_members(peer->out);
     }
     if (peer->out->state == LINK_OPEN && vxc_cluster_has_replica(c)) {
         vxc_link_pump(peer->out);
     }
     if (peer->out != NULL && peer->out->state == LINK_OPEN) {
-        vxc_link_watch(peer->out, now_ms);
+        vxc_link_check_progress(peer->out, now_ms);
     }
     return VXC_PEER_SILENCE_MS / 4;
 }
@@ -135,31 +137,31 @@ uint64_t vxc_cluster_turn(struct vxc_cluster *c)
     uint64_t now_ms = vxc_cluster_now_ms(c);
     uint64_t wait_ms = UINT64_MAX;
 
-    end_late_handshakes(c, now_ms);
-    if (now_ms >= c->secrets_ms) {
-        c->secrets_ms = now_ms + VXC_PEER_SECRET_LOOK_MS;
-        vxc_cluster_look_at_secrets(c);
+    expire_handshakes(c, now_ms);
+    if (now_ms >= c->secrets_due_ms) {
+        c->secrets_due_ms = now_ms + VXC_PEER_SECRET_RELOAD_MS;
+        vxc_cluster_reload_secrets(c);
     }
     vxc_cluster_share_id(c);
-    if (now_ms >= c->look_ms) {
-        c->look_ms = now_ms + LOOK_MS;
+    if (now_ms >= c->refresh_due_ms) {
+        c->refresh_due_ms = now_ms + REFRESH_INTERVAL_MS;
         vxc_cluster_clear_conflicts(c, 0);
         vxc_cluster_refresh_peers(c);
-        look_at_self(c);
+        check_self_removed(c);
         vxc_cluster_refresh_addresses(c);
-        vxc_cluster_keep_places(c);
+        vxc_cluster_report_addresses(c);
         vxc_cluster_classify_links(c);
-        wait_ms = vxc_cluster_announce_sites(c, now_ms) ? 0 : wait_ms;
+        wait_ms = vxc_cluster_record_sites(c, now_ms) ? 0 : wait_ms;
     }
     for (int i = 0; i < PEERS_MAX; i++) {
         if (c->peers[i].used) {
-            wait_ms = vxc_min_u64(wait_ms, turn_of_peer(c, &c->peers[i], now_ms));
+            wait_ms = vxc_min_u64(wait_ms, service_peer(c, &c->peers[i], now_ms));
         }
     }
     if (c->links != NULL) {
         wait_ms = vxc_min_u64(wait_ms, VXC_PEER_HANDSHAKE_MS / 4);
     }
-    return vxc_cluster_announce(c, now_ms) ? 0 : wait_ms;
+    return vxc_cluster_record_members(c, now_ms) ? 0 : wait_ms;
 }
 
 int vxc_cluster_send(struct vxc_cluster *c, uint64_t id, const struct vxc_message *message)
@@ -173,7 +175,7 @@ int vxc_cluster_send(struct vxc_cluster *c, uint64_t id, const struct vxc_messag
     if (peer == NULL || peer->out == NULL || peer->out->state != LINK_OPEN) {
         return VXC_ECLOSED;
     }
-    if (vxc_link_room(peer->out) == 0) {
+    if (vxc_link_send_space(peer->out) == 0) {
         return VXC_EBUSY;
     }
     return vxc_link_send(peer->out, message, VXC_FRAME_EVENT);
@@ -181,7 +183,8 @@ int vxc_cluster_send(struct vxc_cluster *c, uint64_t id, const struct vxc_messag
 
 bool vxc_cluster_is_full(struct vxc_cluster *c, uint64_t id)
 {
-    return vxc_cluster_is_connected(c, id) && vxc_link_room(vxc_cluster_peer(c, id)->out) == 0;
+    return vxc_cluster_is_connected(c, id) &&
+           vxc_link_send_space(vxc_cluster_peer(c, id)->out) == 0;
 }
 
 const char *vxc_cluster_address(const struct vxc_cluster *c, uint64_t id)
@@ -234,10 +237,10 @@ uint32_t vxc_cluster_connected(const struct vxc_cluster *c,
 
 void vxc_cluster_count(const struct vxc_cluster *c, uint64_t *members, uint64_t *connected)
 {
-    struct vxc_replica_member now[VXC_CONFIGURATION_MEMBERS_MAX];
+    struct vxc_replica_member current[VXC_CONFIGURATION_MEMBERS_MAX];
     uint64_t ids[VXC_CONFIGURATION_MEMBERS_MAX];
 
-    *members = vxc_cluster_members(c, now);
+    *members = vxc_cluster_members(c, current);
     *connected = vxc_cluster_connected(c, ids);
 }
 
@@ -245,7 +248,7 @@ uint32_t vxc_cluster_expect_of(struct vxc_cluster *c, uint64_t id)
 {
     const struct peer *peer = id == c->node_id ? &c->self : vxc_cluster_peer(c, id);
 
-    return peer != NULL ? peer->said.expect : 0;
+    return peer != NULL ? peer->identity.expect : 0;
 }
 
 uint8_t vxc_cluster_version(const struct vxc_cluster *c)
@@ -270,7 +273,7 @@ const struct vxc_error *vxc_cluster_refused(const struct vxc_cluster *c)
 
 /* ---- creation and teardown ---- */
 
-static void take_spec(struct vxc_cluster *c, const struct vxc_cluster_spec *spec)
+static void apply_spec(struct vxc_cluster *c, const struct vxc_cluster_spec *spec)
 {
     if (spec == NULL) {
         return;
@@ -281,7 +284,7 @@ static void take_spec(struct vxc_cluster *c, const struct vxc_cluster_spec *spec
             struct peer *peer = vxc_peer_create(c, 0);
 
             vxc_check(peer != NULL); /* PEERS_MAX allows for every --join address */
-            vxc_peer_place(peer, PLACE_GIVEN, spec->members[i].address);
+            vxc_peer_set_address(peer, ADDRESS_SEED, spec->members[i].address);
         }
     }
 }
@@ -291,17 +294,17 @@ int vxc_cluster_create(const struct vxc_cluster_options *options, struct vxc_clu
 {
     struct vxc_cluster *c = vxc_calloc(1, sizeof *c);
 
-    if (c == NULL || vxc_buffer_append(&c->secrets.of[VXC_SECRET_OWN].bytes, options->secret.data,
-                                       options->secret.size) != 0) {
+    if (c == NULL || vxc_buffer_append(&c->secrets.slots[VXC_SECRET_OWN].bytes,
+                                       options->secret.data, options->secret.size) != 0) {
         vxc_free(c);
         return vxc_error_set(err, VXC_ENOMEM, "out of memory");
     }
     c->node_id = options->node_id;
     c->incarnation = options->incarnation;
-    c->life = options->life;
-    c->patience_ms = VXC_PEER_PATIENCE_TIMES * options->election_timeout_ms;
-    if (c->patience_ms < VXC_PEER_PATIENCE_MS_MIN) {
-        c->patience_ms = VXC_PEER_PATIENCE_MS_MIN;
+    c->run_id = options->run_id;
+    c->ack_timeout_ms = VXC_PEER_ACK_TIMEOUT_FACTOR * options->election_timeout_ms;
+    if (c->ack_timeout_ms < VXC_PEER_ACK_TIMEOUT_MS_MIN) {
+        c->ack_timeout_ms = VXC_PEER_ACK_TIMEOUT_MS_MIN;
     }
     c->secrets.path = options->secret.size > 0 ? options->secret_file : NULL;
     c->refuses_anonymous = options->refuses_anonymous;
@@ -310,29 +313,29 @@ int vxc_cluster_create(const struct vxc_cluster_options *options, struct vxc_clu
     c->clock = options->clock;
     c->logger = options->logger;
     c->data = options->data;
-    c->on_image_message = options->on_image_message;
-    c->on_places = options->on_places;
+    c->on_snapshot_message = options->on_snapshot_message;
+    c->on_addresses_changed = options->on_addresses_changed;
     c->read_founders = options->read_founders;
     c->cluster_id = options->cluster_id;
     c->is_pinned = options->pinned_id != NULL;
     if (c->is_pinned) {
         memcpy(c->pinned_id, options->pinned_id, sizeof c->pinned_id);
     }
-    if (options->kept != NULL) {
-        c->kept = *options->kept;
+    if (options->cached_addresses != NULL) {
+        c->cached_addresses = *options->cached_addresses;
     }
     vxc_address_copy(c->address, vxc_slice_of_string(options->address));
     c->address_is_guess = options->address_is_guess;
     c->self.used = true;
     c->self.id = c->node_id;
-    c->self.said = (struct introduction){.id = c->node_id,
-                                         .incarnation = c->incarnation,
-                                         .life = c->life,
-                                         .expect = options->expect};
+    c->self.identity = (struct peer_identity){.id = c->node_id,
+                                              .incarnation = c->incarnation,
+                                              .run_id = c->run_id,
+                                              .expect = options->expect};
     c->created_ms = vxc_cluster_now_ms(c);
-    vxc_site_copy(c->self.said.site,
+    vxc_site_copy(c->self.identity.site,
                   vxc_slice_of_string(options->site != NULL ? options->site : ""));
-    take_spec(c, options->spec);
+    apply_spec(c, options->spec);
     *out = c;
     return 0;
 }
@@ -344,7 +347,7 @@ void vxc_cluster_free(struct vxc_cluster *c)
     }
     c->replica = NULL; /* do not notify it of the disconnects */
     for (struct link *link = c->links; link != NULL; link = link->next) {
-        vxc_link_end(link, VXC_ECLOSED, "the node is shutting down", false);
+        vxc_link_close(link, VXC_ECLOSED, "the node is shutting down", false);
         link->cluster = NULL; /* on_close frees the link later */
     }
     vxc_secrets_free(&c->secrets);
@@ -358,14 +361,14 @@ void vxc_cluster_set_alone(struct vxc_cluster *c, uint64_t until_ms)
     c->alone_until_ms = until_ms;
 }
 
-void vxc_cluster_set_stand_in(struct vxc_cluster *c, uint64_t last_index,
-                              const struct vxc_configuration *members)
+void vxc_cluster_clear_replica(struct vxc_cluster *c, uint64_t last_index,
+                               const struct vxc_configuration *members)
 {
     c->replica = NULL;
     c->fsm = NULL;
-    c->stand_in.last_index = last_index;
-    c->stand_in.members = *members;
-    c->look_ms = 0;
+    c->log_summary.last_index = last_index;
+    c->log_summary.members = *members;
+    c->refresh_due_ms = 0;
 }
 
 void vxc_cluster_set_replica(struct vxc_cluster *c, struct vxc_replica *replica,
@@ -373,11 +376,11 @@ void vxc_cluster_set_replica(struct vxc_cluster *c, struct vxc_replica *replica,
 {
     c->replica = replica;
     c->fsm = fsm;
-    c->look_ms = 0;
+    c->refresh_due_ms = 0;
     for (int i = 0; i < PEERS_MAX; i++) {
         /* The new replica does not know what the previous one sent. */
         if (c->peers[i].used && c->peers[i].out != NULL && c->peers[i].out->state == LINK_OPEN) {
-            vxc_replica_disconnected(replica, c->peers[i].id);
+            vxc_replica_on_disconnect(replica, c->peers[i].id);
         }
     }
 }

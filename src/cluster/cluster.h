@@ -53,7 +53,9 @@ struct vxc_cluster;
 struct vxc_message;
 
 /* "ID=host:port," for every member, plus the NUL */
-enum { VXC_PLACES_TEXT_MAX = VXC_CONFIGURATION_MEMBERS_MAX * (VXC_ADDRESS_TEXT_MAX + 12) };
+enum {
+    VXC_MEMBER_ADDRESSES_TEXT_MAX = VXC_CONFIGURATION_MEMBERS_MAX * (VXC_ADDRESS_TEXT_MAX + 12)
+};
 
 enum {
     VXC_CLUSTER_ID_SIZE = 16,
@@ -114,7 +116,7 @@ const char *vxc_cluster_spec_address(const struct vxc_cluster_spec *spec, uint64
 struct vxc_cluster_options {
     uint64_t node_id;
     uint64_t incarnation; /* unique id of the data directory */
-    uint64_t life; /* the start count in the upper 32 bits, a random number in the lower 32 */
+    uint64_t run_id; /* the start count in the upper 32 bits, a random number in the lower 32 */
     uint32_t election_timeout_ms;
     const char *address;   /* where this node can be reached; "" = not known; copied */
     bool address_is_guess; /* the address that peers report takes precedence */
@@ -123,7 +125,7 @@ struct vxc_cluster_options {
     unsigned held_format;  /* the newest state format advertised to peers; 0 = no hold */
     const struct vxc_cluster_spec *spec; /* NULL = none; copied */
     /* saved by on_addresses_changed in an earlier run; NULL = none; copied */
-    const struct vxc_cluster_spec *kept;
+    const struct vxc_cluster_spec *cached_addresses;
     const uint8_t *pinned_id; /* --cluster-id; NULL = none; copied */
     struct vxc_slice secret;  /* size 0 = none; copied, and wiped when freed */
     const char *secret_file;  /* checked for changes; NULL = none; borrowed */
@@ -137,11 +139,11 @@ struct vxc_cluster_options {
     const uint8_t *(*cluster_id)(void *data);
     /* Receives snapshot transfer messages (kinds 320 to 323) from an authenticated peer. Slices are
      * borrowed during the call. */
-    void (*on_image_message)(void *data, uint64_t peer, const struct vxc_message *message);
+    void (*on_snapshot_message)(void *data, uint64_t peer, const struct vxc_message *message);
     /* May be NULL. Called when the other members' addresses change, so that they can be saved for
      * the next run, whose log may lack them. The text is in the format of
      * vxc_cluster_parse_initial(), and is borrowed during the call. */
-    void (*on_places)(void *data, const char *places);
+    void (*on_addresses_changed)(void *data, const char *addresses);
     /* May be NULL. Reads the configuration of entry 1; leaves it empty if that is not known. */
     void (*read_founders)(void *data, struct vxc_configuration *founders);
 };
@@ -157,8 +159,8 @@ void vxc_cluster_set_replica(struct vxc_cluster *cluster, struct vxc_replica *re
                              struct vxc_fsm *fsm);
 /* Continues without a replica. The node stays connected, so that it can fetch a snapshot. Its
  * handshakes use the given last index and newest configuration of its log, which are copied. */
-void vxc_cluster_set_stand_in(struct vxc_cluster *cluster, uint64_t last_index,
-                              const struct vxc_configuration *members);
+void vxc_cluster_clear_replica(struct vxc_cluster *cluster, uint64_t last_index,
+                               const struct vxc_configuration *members);
 
 /* Marks a node that recently started with an empty directory and no member list or --join. It is
  * either founding its own cluster, or is a member whose disk is missing. Until `until_ms` (0

@@ -30,13 +30,13 @@
 
 /* ---- a peer's addresses ---- */
 
-void vxc_peer_place(struct peer *peer, enum place_of which, const char *address)
+void vxc_peer_set_address(struct peer *peer, enum address_source which, const char *address)
 {
-    struct peer_place *place = &peer->places[which];
+    struct peer_address *slot = &peer->addresses[which];
 
-    if (strcmp(place->address, address) != 0) {
-        (void)snprintf(place->address, sizeof place->address, "%s", address);
-        place->failed_ms = 0;
+    if (strcmp(slot->address, address) != 0) {
+        (void)snprintf(slot->address, sizeof slot->address, "%s", address);
+        slot->failed_ms = 0;
         if (address[0] != '\0') { /* try a new address immediately */
             peer->delay_ms = 0;
             peer->dial_ms = 0;
@@ -44,93 +44,94 @@ void vxc_peer_place(struct peer *peer, enum place_of which, const char *address)
     }
 }
 
-static bool is_known(const struct peer *peer, const char *address)
+static bool has_address(const struct peer *peer, const char *address)
 {
-    for (int i = 0; i < PLACE_COUNT; i++) {
-        if (vxc_address_is_same(peer->places[i].address, address)) {
+    for (int i = 0; i < ADDRESS_SOURCE_COUNT; i++) {
+        if (vxc_address_is_same(peer->addresses[i].address, address)) {
             return true;
         }
     }
     return false;
 }
 
-static bool is_better(const struct peer_place *a, const struct peer_place *b)
+static bool is_better(const struct peer_address *a, const struct peer_address *b)
 {
     return a->failed_ms != b->failed_ms ? a->failed_ms < b->failed_ms
-                                        : vxc_address_outlives(a->address, b->address);
+                                        : vxc_address_prefers_name(a->address, b->address);
 }
 
 const char *vxc_peer_next_address(const struct peer *peer)
 {
-    const struct peer_place *best = NULL;
+    const struct peer_address *best = NULL;
 
-    for (int i = 0; i < PLACE_COUNT; i++) {
-        const struct peer_place *place = &peer->places[i];
+    for (int i = 0; i < ADDRESS_SOURCE_COUNT; i++) {
+        const struct peer_address *slot = &peer->addresses[i];
 
-        if (place->address[0] != '\0' && (best == NULL || is_better(place, best))) {
-            best = place;
+        if (slot->address[0] != '\0' && (best == NULL || is_better(slot, best))) {
+            best = slot;
         }
     }
     return best == NULL ? "" : best->address;
 }
 
-void vxc_peer_was_tried(struct peer *peer, int code, uint64_t now_ms)
+void vxc_peer_record_dial_result(struct peer *peer, int code, uint64_t now_ms)
 {
-    for (int i = 0; i < PLACE_COUNT; i++) {
-        struct peer_place *place = &peer->places[i];
+    for (int i = 0; i < ADDRESS_SOURCE_COUNT; i++) {
+        struct peer_address *slot = &peer->addresses[i];
 
-        if (place->address[0] != '\0' && vxc_address_is_same(place->address, peer->address)) {
-            place->failed_ms = code == 0 ? 0 : now_ms;
-            place->refused = code == VXC_ECLOSED;
+        if (slot->address[0] != '\0' && vxc_address_is_same(slot->address, peer->address)) {
+            slot->failed_ms = code == 0 ? 0 : now_ms;
+            slot->refused = code == VXC_ECLOSED;
         }
     }
 }
 
-bool vxc_peer_is_elsewhere(const struct peer *peer)
+bool vxc_peer_has_moved(const struct peer *peer)
 {
-    const char *said = peer->places[PLACE_SAID].address;
+    const char *advertised = peer->addresses[ADDRESS_ADVERTISED].address;
 
     /* An advertised address that has already failed is no reason to reconnect. */
-    return said[0] != '\0' && peer->places[PLACE_SAID].failed_ms == 0 &&
-           !vxc_address_is_same(said, peer->address) &&
-           !vxc_address_outlives(peer->address, said) &&
-           (vxc_address_is_loopback(peer->address) || !vxc_address_is_loopback(said));
+    return advertised[0] != '\0' && peer->addresses[ADDRESS_ADVERTISED].failed_ms == 0 &&
+           !vxc_address_is_same(advertised, peer->address) &&
+           !vxc_address_prefers_name(peer->address, advertised) &&
+           (vxc_address_is_loopback(peer->address) || !vxc_address_is_loopback(advertised));
 }
 
 /* Records the connection's source host with the advertised port. A peer that listens on all
  * interfaces, or is behind a port-preserving NAT, may not know its own address. */
-static void place_seen(struct peer *peer, const char *from)
+static void record_observed_address(struct peer *peer, const char *from)
 {
     struct vxc_endpoint source;
-    struct vxc_endpoint said;
+    struct vxc_endpoint advertised;
     char address[VXC_ADDRESS_TEXT_MAX];
     const char *host;
 
     if (vxc_endpoint_parse(from, strlen(from), &source) != 0 ||
-        vxc_endpoint_parse(peer->said.address, strlen(peer->said.address), &said) != 0) {
+        vxc_endpoint_parse(peer->identity.address, strlen(peer->identity.address), &advertised) !=
+            0) {
         return;
     }
     host = vxc_host_unmapped(source.host);
     (void)snprintf(address, sizeof address, strchr(host, ':') != NULL ? "[%s]:%s" : "%s:%s", host,
-                   said.port);
-    vxc_peer_place(peer, PLACE_SEEN, address);
+                   advertised.port);
+    vxc_peer_set_address(peer, ADDRESS_OBSERVED, address);
 }
 
-void vxc_peer_said(struct peer *peer, const char *from)
+void vxc_peer_record_hello_address(struct peer *peer, const char *from)
 {
-    vxc_peer_place(peer, PLACE_SAID, peer->said.address);
-    place_seen(peer, from);
+    vxc_peer_set_address(peer, ADDRESS_ADVERTISED, peer->identity.address);
+    record_observed_address(peer, from);
     if (peer->out != NULL && peer->out->state == LINK_OPEN) {
         return; /* an address already works */
     }
     /* The peer is up, so retry its advertised address and any host name that refused a
      * connection. */
-    peer->places[PLACE_SAID].failed_ms = 0;
-    for (int i = 0; i < PLACE_COUNT; i++) {
-        struct peer_place *place = &peer->places[i];
+    peer->addresses[ADDRESS_ADVERTISED].failed_ms = 0;
+    for (int i = 0; i < ADDRESS_SOURCE_COUNT; i++) {
+        struct peer_address *slot = &peer->addresses[i];
 
-        if (place->refused && vxc_address_outlives(place->address, peer->said.address)) {
-            place->failed_ms = 0;
+        if (slot->refused && vxc_address_prefers_name(slot->address, peer->identity.address)) {
+            slot->failed_ms = 0;
         }
     }
 }
@@ -143,8 +144,8 @@ static bool is_reached_at(const struct vxc_cluster *c, const char *address)
     for (int i = 0; i < PEERS_MAX; i++) {
         const struct peer *peer = &c->peers[i];
 
-        if (peer->used && peer->reaches_us[0] != '\0' &&
-            (address == NULL || vxc_address_is_same(peer->reaches_us, address))) {
+        if (peer->used && peer->our_address[0] != '\0' &&
+            (address == NULL || vxc_address_is_same(peer->our_address, address))) {
             return true;
         }
     }
@@ -152,62 +153,62 @@ static bool is_reached_at(const struct vxc_cluster *c, const char *address)
 }
 
 /* This node's address as reported by peers, preferably not loopback; "" if none. */
-static const char *best_told(const struct vxc_cluster *c)
+static const char *best_reported_address(const struct vxc_cluster *c)
 {
     const char *best = "";
 
     for (int i = 0; i < PEERS_MAX; i++) {
         const struct peer *peer = &c->peers[i];
 
-        if (peer->used && peer->reaches_us[0] != '\0' &&
+        if (peer->used && peer->our_address[0] != '\0' &&
             (best[0] == '\0' ||
-             (vxc_address_is_loopback(best) && !vxc_address_is_loopback(peer->reaches_us)))) {
-            best = peer->reaches_us;
+             (vxc_address_is_loopback(best) && !vxc_address_is_loopback(peer->our_address)))) {
+            best = peer->our_address;
         }
     }
     return best;
 }
 
 /* A host name by which a peer reaches this node, to replace the IP address `own`; NULL if none. */
-static const char *name_told(const struct vxc_cluster *c, const char *own)
+static const char *reported_host_name(const struct vxc_cluster *c, const char *own)
 {
     for (int i = 0; i < PEERS_MAX; i++) {
         const struct peer *peer = &c->peers[i];
 
-        if (peer->used && vxc_address_outlives(peer->reaches_us, own) &&
-            (!vxc_address_is_loopback(peer->reaches_us) || vxc_address_is_loopback(own))) {
-            return peer->reaches_us;
+        if (peer->used && vxc_address_prefers_name(peer->our_address, own) &&
+            (!vxc_address_is_loopback(peer->our_address) || vxc_address_is_loopback(own))) {
+            return peer->our_address;
         }
     }
     return NULL;
 }
 
-void vxc_cluster_find_self(struct vxc_cluster *c)
+void vxc_cluster_choose_own_address(struct vxc_cluster *c)
 {
-    const char *stored = c->self.places[PLACE_STORED].address;
+    const char *stored = c->self.addresses[ADDRESS_STORED].address;
     const char *own = c->address;
-    const char *told;
+    const char *reported;
 
     if (!c->address_is_guess) {
         /* Keep a stored host name while it still leads to this node, even if the IP address has
          * changed. */
-        if (vxc_address_outlives(stored, own) &&
+        if (vxc_address_prefers_name(stored, own) &&
             (!is_reached_at(c, NULL) || is_reached_at(c, stored))) {
             own = stored;
-        } else if ((told = name_told(c, own)) != NULL) {
-            own = told;
+        } else if ((reported = reported_host_name(c, own)) != NULL) {
+            own = reported;
         }
     } else {
         own = c->self.address[0] != '\0' ? c->self.address : own;
-        told = is_reached_at(c, own) ? own : best_told(c);
-        if (told[0] != '\0' &&
-            (own[0] == '\0' || vxc_address_is_loopback(own) || !vxc_address_is_loopback(told))) {
-            own = told;
+        reported = is_reached_at(c, own) ? own : best_reported_address(c);
+        if (reported[0] != '\0' && (own[0] == '\0' || vxc_address_is_loopback(own) ||
+                                    !vxc_address_is_loopback(reported))) {
+            own = reported;
         }
     }
     if (own != c->self.address && strcmp(c->self.address, own) != 0) {
         vxc_address_copy(c->self.address, vxc_slice_of_string(own));
-        c->self.announce_ms = 0;
+        c->self.record_due_ms = 0;
     }
 }
 
@@ -215,41 +216,41 @@ void vxc_cluster_find_self(struct vxc_cluster *c)
 
 /* If the member table has the peer's address, which may be a host name, saves the IP address
  * instead, for a start without DNS. */
-static const char *address_to_keep(struct vxc_cluster *c, uint64_t id)
+static const char *address_to_cache(struct vxc_cluster *c, uint64_t id)
 {
     const struct peer *peer = vxc_cluster_peer(c, id);
 
-    return peer != NULL && peer->places[PLACE_STORED].address[0] != '\0' &&
-                   peer->places[PLACE_KEPT].address[0] != '\0'
-               ? peer->places[PLACE_KEPT].address
+    return peer != NULL && peer->addresses[ADDRESS_STORED].address[0] != '\0' &&
+                   peer->addresses[ADDRESS_CACHED].address[0] != '\0'
+               ? peer->addresses[ADDRESS_CACHED].address
                : vxc_cluster_address(c, id);
 }
 
-void vxc_cluster_keep_places(struct vxc_cluster *c)
+void vxc_cluster_report_addresses(struct vxc_cluster *c)
 {
-    char text[sizeof c->places] = "";
+    char text[sizeof c->reported_addresses] = "";
     size_t size = 0;
 
     for (uint32_t i = 0; i < c->member_count; i++) {
         const uint64_t id = c->members[i].id;
-        const char *address = id == c->node_id ? "" : address_to_keep(c, id);
+        const char *address = id == c->node_id ? "" : address_to_cache(c, id);
 
         if (address[0] != '\0') {
             size += (size_t)snprintf(text + size, sizeof text - size, "%s%" PRIu64 "=%s",
                                      size > 0 ? "," : "", id, address);
         }
     }
-    if (size > 0 && strcmp(text, c->places) != 0) {
-        memcpy(c->places, text, size + 1);
-        if (c->on_places != NULL) {
-            c->on_places(c->data, text);
+    if (size > 0 && strcmp(text, c->reported_addresses) != 0) {
+        memcpy(c->reported_addresses, text, size + 1);
+        if (c->on_addresses_changed != NULL) {
+            c->on_addresses_changed(c->data, text);
         }
     }
 }
 
 /* ---- peer_members ---- */
 
-void vxc_link_take_members(struct link *link, struct vxc_slice payload)
+void vxc_link_on_members(struct link *link, struct vxc_slice payload)
 {
     struct vxc_cluster *c = link->cluster;
     struct vxc_message m;
@@ -259,7 +260,7 @@ void vxc_link_take_members(struct link *link, struct vxc_slice payload)
     if (vxc_message_decode(VXC_KIND_PEER_MEMBERS, payload, &m) != 0) {
         return;
     }
-    vxc_link_take_cluster_id(link, m.peer_members.cluster_id);
+    vxc_link_on_cluster_id(link, m.peer_members.cluster_id);
     while (link->state == LINK_OPEN && vxc_list_next_pair(&m.peer_members.members, &id, &address)) {
         char text[VXC_ADDRESS_TEXT_MAX];
         struct vxc_endpoint endpoint;
@@ -270,12 +271,12 @@ void vxc_link_take_members(struct link *link, struct vxc_slice payload)
             continue;
         }
         if (vxc_load_u64(id.data) == c->node_id) {
-            memcpy(link->peer->reaches_us, text, sizeof text);
+            memcpy(link->peer->our_address, text, sizeof text);
             continue;
         }
         peer = vxc_cluster_add_peer(c, vxc_load_u64(id.data));
-        if (peer != NULL && !is_known(peer, text)) {
-            vxc_peer_place(peer, PLACE_TOLD, text);
+        if (peer != NULL && !has_address(peer, text)) {
+            vxc_peer_set_address(peer, ADDRESS_RELAYED, text);
         }
     }
 }
@@ -296,7 +297,7 @@ static int put_member(struct vxc_message *m, struct vxc_buffer *raw, uint64_t id
     return rv;
 }
 
-void vxc_link_tell_members(struct link *link)
+void vxc_link_send_members(struct link *link)
 {
     struct vxc_cluster *c = link->cluster;
     struct vxc_message m = {.kind = VXC_KIND_PEER_MEMBERS};
@@ -314,6 +315,6 @@ void vxc_link_tell_members(struct link *link)
     if (rv == 0 && m.peer_members.members.count > 0) {
         (void)vxc_link_send(link, &m, VXC_FRAME_EVENT); /* the log also carries the addresses */
     }
-    link->told = c->moves;
+    link->sent_address_version = c->address_version;
     vxc_buffer_free(&raw);
 }

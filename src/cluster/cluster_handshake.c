@@ -23,25 +23,25 @@
 enum { VERSION_OF_TRIMMED_SECRETS = 4 };
 
 /* Whether the transcript has a TLS channel binding. */
-static bool is_bound(const struct link *link)
+static bool has_channel_binding(const struct link *link)
 {
-    static const uint8_t in_the_clear[VXC_BINDING_SIZE];
+    static const uint8_t no_binding[VXC_BINDING_SIZE];
 
-    return memcmp(link->transcript.binding, in_the_clear, sizeof in_the_clear) != 0;
+    return memcmp(link->transcript.binding, no_binding, sizeof no_binding) != 0;
 }
 
 /* Version 1 is refused over TLS: release 0.1.0 has no TLS, so such a peer could only be relaying a
  * plaintext handshake. */
 static uint8_t lowest_version(const struct link *link)
 {
-    return is_bound(link) && VXC_PEER_VERSION_MIN < 2 ? 2 : VXC_PEER_VERSION_MIN;
+    return has_channel_binding(link) && VXC_PEER_VERSION_MIN < 2 ? 2 : VXC_PEER_VERSION_MIN;
 }
 
 /* ---- proofs ---- */
 
-static struct vxc_slice secret_of(const struct link *link, enum vxc_secret_of which)
+static struct vxc_slice secret_of(const struct link *link, enum vxc_secret_slot which)
 {
-    const struct vxc_slice secret = vxc_buffer_slice(&link->cluster->secrets.of[which].bytes);
+    const struct vxc_slice secret = vxc_buffer_slice(&link->cluster->secrets.slots[which].bytes);
 
     return link->transcript.version >= VERSION_OF_TRIMMED_SECRETS ? vxc_secret_trim(secret)
                                                                   : secret;
@@ -59,8 +59,8 @@ static int check_proof(struct link *link, enum vxc_prover prover, const struct v
 {
     struct vxc_slice secrets[VXC_SECRET_COUNT];
 
-    vxc_cluster_look_at_secrets(link->cluster);
-    for (enum vxc_secret_of i = 0; i < VXC_SECRET_COUNT; i++) {
+    vxc_cluster_reload_secrets(link->cluster);
+    for (enum vxc_secret_slot i = 0; i < VXC_SECRET_COUNT; i++) {
         secrets[i] = secret_of(link, i);
     }
     return vxc_transcript_verify(&link->transcript, prover, secrets, frame, proof, &link->secret);
@@ -73,15 +73,15 @@ static void refuse(struct link *link, int code, const char *text)
     vxc_cluster_log_refusal(link->cluster, vxc_cluster_peer(link->cluster, link->other.id),
                             VXC_LOGGED_PEER_REFUSED, code, vxc_conn_address(link->conn), text);
     vxc_peer_send_error(link->conn, 0, code, text);
-    vxc_link_end(link, code, text, true);
+    vxc_link_close(link, code, text, true);
 }
 
 /* Logs the error and closes the link without sending a response. */
-static void give_up(struct link *link, int code, const char *text)
+static void abort_handshake(struct link *link, int code, const char *text)
 {
     vxc_cluster_log_refusal(link->cluster, link->peer, VXC_LOGGED_PEER_CONNECTION_ENDED, code,
                             vxc_conn_address(link->conn), text);
-    vxc_link_end(link, code, text, false);
+    vxc_link_close(link, code, text, false);
 }
 
 void vxc_peer_read_text(struct vxc_slice from, char *to, size_t size)
@@ -108,17 +108,17 @@ static void on_refused(struct link *link, const struct vxc_msg_error_reply *m)
                             vxc_conn_address(link->conn), text);
     /* Only a trusted peer's refusal can stop this node. */
     if (code == VXC_EFOREIGN && vxc_link_may_stop_node(link)) {
-        vxc_cluster_take_refusal(c, code, vxc_conn_address(link->conn), text);
+        vxc_cluster_set_refused(c, code, vxc_conn_address(link->conn), text);
     } else if (code == VXC_ECONFLICT && vxc_link_may_stop_node(link)) {
-        vxc_cluster_take_history_refusal(c, &link->other, text);
-    } else if (link->proved) {
-        vxc_cluster_take_founding_refusal(c, &link->other, code, text);
+        vxc_cluster_on_history_refusal(c, &link->other, text);
+    } else if (link->proof_accepted) {
+        vxc_cluster_on_founding_refusal(c, &link->other, code, text);
     } else if (code == VXC_EFOREIGN && link->state == LINK_HELLO && link->peer->id != 0 &&
                vxc_cluster_id(c).size != 0 && !vxc_cluster_has_secret(c)) {
         /* older releases refuse another cluster at its hello, before they prove a secret */
         vxc_cluster_report_conflict(c, link->peer->id, text);
     }
-    vxc_link_end(link, code, text, false);
+    vxc_link_close(link, code, text, false);
 }
 
 /* ---- hellos ---- */
@@ -130,18 +130,18 @@ static bool same_cluster(const struct vxc_cluster *c, struct vxc_slice id)
     return id.size == 0 || ours.size == 0 || vxc_slice_equal(id, ours);
 }
 
-void vxc_link_greet(struct link *link)
+void vxc_link_send_hello(struct link *link)
 {
     struct vxc_cluster *c = link->cluster;
     struct vxc_message m = {.kind = VXC_KIND_PEER_HELLO};
-    struct vxc_replica_status status = {.last_index = c->stand_in.last_index};
+    struct vxc_replica_status status = {.last_index = c->log_summary.last_index};
     struct vxc_buffer payload = {0};
     struct vxc_error err = {0};
     uint8_t nonce[NONCE_SIZE];
     int rv = vxc_link_check_trust(link, &err);
 
     if (rv != 0) {
-        give_up(link, rv, err.text);
+        abort_handshake(link, rv, err.text);
         return;
     }
     if (vxc_cluster_has_replica(c)) {
@@ -155,7 +155,7 @@ void vxc_link_greet(struct link *link)
     m.peer_hello.node_id = c->node_id;
     m.peer_hello.target_id = link->peer->id;
     m.peer_hello.incarnation = c->incarnation;
-    m.peer_hello.life = c->life;
+    m.peer_hello.life = c->run_id;
     m.peer_hello.last_index = status.last_index;
     m.peer_hello.address = vxc_slice_of_string(c->address_is_guess ? c->self.address : c->address);
     m.peer_hello.nonce = vxc_slice(nonce, sizeof nonce);
@@ -164,18 +164,18 @@ void vxc_link_greet(struct link *link)
     rv = rv != 0 ? rv : vxc_link_send(link, &m, VXC_FRAME_REQUEST);
     vxc_buffer_free(&payload);
     if (rv != 0) {
-        vxc_link_end(link, VXC_ENOMEM, "out of memory", false);
+        vxc_link_close(link, VXC_ENOMEM, "out of memory", false);
         return;
     }
     link->state = LINK_HELLO;
 }
 
-void vxc_peer_read_address(struct vxc_slice said, const char *from,
+void vxc_peer_read_address(struct vxc_slice advertised, const char *from,
                            char address[VXC_ADDRESS_TEXT_MAX])
 {
     struct vxc_endpoint endpoint;
 
-    vxc_peer_read_text(said, address, VXC_ADDRESS_TEXT_MAX);
+    vxc_peer_read_text(advertised, address, VXC_ADDRESS_TEXT_MAX);
     if (vxc_endpoint_parse(address, strlen(address), &endpoint) != 0 ||
         vxc_host_is_wildcard(endpoint.host) ||
         (vxc_host_is_loopback(endpoint.host) && !vxc_address_is_loopback(from))) {
@@ -184,23 +184,23 @@ void vxc_peer_read_address(struct vxc_slice said, const char *from,
 }
 
 /* Validates a hello, as far as possible before the proof, and stores the peer's identity. */
-static int take_hello(struct link *link, const struct vxc_msg_peer_hello *m, struct vxc_error *err)
+static int read_hello(struct link *link, const struct vxc_msg_peer_hello *m, struct vxc_error *err)
 {
     struct vxc_cluster *c = link->cluster;
-    struct introduction *who = &link->other;
+    struct peer_identity *identity = &link->other;
 
     if (m->node_id == 0 || m->incarnation == 0 || m->life == 0 || m->nonce.size != NONCE_SIZE ||
-        m->address.size >= sizeof who->address ||
+        m->address.size >= sizeof identity->address ||
         (m->cluster_id.size != 0 && m->cluster_id.size != VXC_CLUSTER_ID_SIZE)) {
         return vxc_error_set(err, VXC_EPROTO, "malformed peer hello");
     }
-    who->id = m->node_id;
-    who->incarnation = m->incarnation;
-    who->life = m->life;
-    who->last_index = m->last_index;
-    vxc_introduce_cluster(who, m->cluster_id);
-    who->of_cluster = m->cluster_id.size != 0 && same_cluster(c, m->cluster_id);
-    vxc_peer_read_address(m->address, vxc_conn_address(link->conn), who->address);
+    identity->id = m->node_id;
+    identity->incarnation = m->incarnation;
+    identity->run_id = m->life;
+    identity->last_index = m->last_index;
+    vxc_peer_identity_set_cluster_id(identity, m->cluster_id);
+    identity->cluster_id_matches = m->cluster_id.size != 0 && same_cluster(c, m->cluster_id);
+    vxc_peer_read_address(m->address, vxc_conn_address(link->conn), identity->address);
     if (m->version_min > vxc_cluster_version_max(c) || m->version_max < lowest_version(link) ||
         m->version_min > m->version_max) {
         return vxc_error_set(err, VXC_EVERSION,
@@ -210,9 +210,9 @@ static int take_hello(struct link *link, const struct vxc_msg_peer_hello *m, str
                              (unsigned long long)c->node_id, lowest_version(link),
                              vxc_cluster_version_max(c));
     }
-    who->version =
+    identity->version =
         m->version_max < vxc_cluster_version_max(c) ? m->version_max : vxc_cluster_version_max(c);
-    link->transcript.version = who->version;
+    link->transcript.version = identity->version;
     if (m->target_id != 0 && m->target_id != c->node_id) {
         return vxc_error_set(err, VXC_EADDRESS,
                              "the peer expected node %llu at this address, but this is node %llu: "
@@ -228,15 +228,16 @@ static int take_hello(struct link *link, const struct vxc_msg_peer_hello *m, str
                        !vxc_slice_equal(m->cluster_id, vxc_cluster_id(c));
     /* Another cluster that expects this node here is a conflict, but only once its proof confirms
      * it. */
-    return link->expects_us || same_cluster(c, m->cluster_id) ? 0
-                                                              : vxc_cluster_check_id(c, who, err);
+    return link->expects_us || same_cluster(c, m->cluster_id)
+               ? 0
+               : vxc_cluster_check_id(c, identity, err);
 }
 
 void vxc_link_on_hello(struct link *link, const struct vxc_frame *frame)
 {
     struct vxc_cluster *c = link->cluster;
     struct vxc_message m;
-    struct vxc_message answer = {.kind = VXC_KIND_PEER_CHALLENGE};
+    struct vxc_message challenge = {.kind = VXC_KIND_PEER_CHALLENGE};
     struct vxc_error err = {0};
     uint8_t nonce[NONCE_SIZE];
     uint8_t proof[VXC_PROOF_SIZE];
@@ -245,33 +246,34 @@ void vxc_link_on_hello(struct link *link, const struct vxc_frame *frame)
     if (rv == 0) {
         rv = vxc_message_decode(VXC_KIND_PEER_HELLO, frame->payload, &m);
         rv = rv != 0 ? vxc_error_set(&err, rv, "malformed peer hello")
-                     : take_hello(link, &m.peer_hello, &err);
+                     : read_hello(link, &m.peer_hello, &err);
     }
     if (rv != 0) {
         refuse(link, rv, err.text);
         return;
     }
     c->clock->random(c->clock->data, nonce, sizeof nonce);
-    answer.peer_challenge.version = link->other.version;
-    answer.peer_challenge.cluster_id = vxc_cluster_id(c);
-    link->sent_id = answer.peer_challenge.cluster_id.size != 0;
-    answer.peer_challenge.node_id = c->node_id;
-    answer.peer_challenge.incarnation = c->incarnation;
-    answer.peer_challenge.life = c->life;
-    answer.peer_challenge.nonce = vxc_slice(nonce, sizeof nonce);
-    vxc_cluster_look_at_secrets(c);
+    challenge.peer_challenge.version = link->other.version;
+    challenge.peer_challenge.cluster_id = vxc_cluster_id(c);
+    link->sent_id = challenge.peer_challenge.cluster_id.size != 0;
+    challenge.peer_challenge.node_id = c->node_id;
+    challenge.peer_challenge.incarnation = c->incarnation;
+    challenge.peer_challenge.life = c->run_id;
+    challenge.peer_challenge.nonce = vxc_slice(nonce, sizeof nonce);
+    vxc_cluster_reload_secrets(c);
     rv = vxc_transcript_add(&link->transcript, frame->kind, frame->payload);
-    rv = rv != 0 ? rv
-                 : prove(link, VXC_PROVER_ACCEPTOR, &answer, &answer.peer_challenge.proof, proof);
-    rv = rv != 0 ? rv : vxc_link_send(link, &answer, VXC_FRAME_RESPONSE);
+    rv = rv != 0
+             ? rv
+             : prove(link, VXC_PROVER_ACCEPTOR, &challenge, &challenge.peer_challenge.proof, proof);
+    rv = rv != 0 ? rv : vxc_link_send(link, &challenge, VXC_FRAME_RESPONSE);
     if (rv != 0) {
-        vxc_link_end(link, rv, "out of memory", false);
+        vxc_link_close(link, rv, "out of memory", false);
     }
 }
 
 /* ---- the dialer's side ---- */
 
-static int take_challenge(struct link *link, const struct vxc_msg_peer_challenge *m,
+static int read_challenge(struct link *link, const struct vxc_msg_peer_challenge *m,
                           struct vxc_error *err)
 {
     struct vxc_cluster *c = link->cluster;
@@ -292,31 +294,31 @@ static int take_challenge(struct link *link, const struct vxc_msg_peer_challenge
     }
     link->other.id = m->node_id;
     link->other.incarnation = m->incarnation;
-    link->other.life = m->life;
+    link->other.run_id = m->life;
     link->other.version = m->version;
-    vxc_introduce_cluster(&link->other, m->cluster_id);
+    vxc_peer_identity_set_cluster_id(&link->other, m->cluster_id);
     link->transcript.version = m->version;
     return 0;
 }
 
 /* Gives a --join address the id of the node that responded. Returns false if a peer with that id
  * already exists. */
-static bool name_peer(struct link *link)
+static bool assign_peer_id(struct link *link)
 {
     struct vxc_cluster *c = link->cluster;
     struct peer *peer = link->peer;
-    struct peer *named;
+    struct peer *existing;
 
     if (peer->id != 0) {
         return true;
     }
-    named = vxc_cluster_peer(c, link->other.id);
-    if (named == NULL) {
+    existing = vxc_cluster_peer(c, link->other.id);
+    if (existing == NULL) {
         peer->id = link->other.id;
         return true;
     }
-    if (named->places[PLACE_GIVEN].address[0] == '\0') {
-        vxc_peer_place(named, PLACE_GIVEN, peer->places[PLACE_GIVEN].address);
+    if (existing->addresses[ADDRESS_SEED].address[0] == '\0') {
+        vxc_peer_set_address(existing, ADDRESS_SEED, peer->addresses[ADDRESS_SEED].address);
     }
     return false;
 }
@@ -331,8 +333,8 @@ static int send_proof(struct link *link)
     int rv = founders->count == 0 ? 0 : vxc_configuration_encode(founders, &encoded);
 
     m.peer_proof.founders = vxc_buffer_slice(&encoded);
-    m.peer_proof.site = vxc_slice_of_string(link->cluster->self.said.site);
-    m.peer_proof.expect = link->cluster->self.said.expect;
+    m.peer_proof.site = vxc_slice_of_string(link->cluster->self.identity.site);
+    m.peer_proof.expect = link->cluster->self.identity.expect;
     m.peer_proof.knows_other_directory = vxc_cluster_has_lost_disk(link->cluster, &link->other);
     rv = rv != 0 ? rv : prove(link, VXC_PROVER_DIALER, &m, &m.peer_proof.proof, proof);
     rv = rv != 0 ? rv : vxc_link_send(link, &m, VXC_FRAME_REQUEST);
@@ -342,12 +344,12 @@ static int send_proof(struct link *link)
 
 /* Rejects the expected node because it has a different data directory. Our proof is still sent, so
  * that it learns that a cluster expects it (refuse_empty_start). */
-static void warn_off(struct link *link, const char *text)
+static void reject_wiped_peer(struct link *link, const char *text)
 {
     vxc_cluster_log_refusal(link->cluster, link->peer, VXC_LOGGED_PEER_CONNECTION_ENDED,
                             VXC_EFOREIGN, vxc_conn_address(link->conn), text);
     (void)send_proof(link); /* if this fails, the next attempt sends it */
-    vxc_link_end(link, VXC_EFOREIGN, text, true);
+    vxc_link_close(link, VXC_EFOREIGN, text, true);
 }
 
 /* The acceptor has proved the secret, and belongs to another cluster. If both have an id, our proof
@@ -359,7 +361,7 @@ static void on_other_cluster(struct link *link, const char *text)
     if (link->sent_id && send_proof(link) == 0) {
         link->state = LINK_PROOF;
     } else {
-        give_up(link, VXC_EFOREIGN, text);
+        abort_handshake(link, VXC_EFOREIGN, text);
     }
 }
 
@@ -371,7 +373,7 @@ static void on_challenge(struct link *link, const struct vxc_frame *frame)
     int rv = vxc_message_decode(VXC_KIND_PEER_CHALLENGE, frame->payload, &m);
 
     rv = rv != 0 ? vxc_error_set(&err, VXC_EPROTO, "malformed peer challenge")
-                 : take_challenge(link, &m.peer_challenge, &err);
+                 : read_challenge(link, &m.peer_challenge, &err);
     rv = rv != 0 ? rv : check_proof(link, VXC_PROVER_ACCEPTOR, frame, m.peer_challenge.proof);
     if (rv == 0 && vxc_cluster_check_id(c, &link->other, &err) != 0) {
         on_other_cluster(link, err.text);
@@ -384,24 +386,25 @@ static void on_challenge(struct link *link, const struct vxc_frame *frame)
             &err, rv, "node %llu has a different cluster secret than this node (--secret-file)",
             (unsigned long long)link->other.id);
     }
-    if (rv == 0 && (rv = vxc_cluster_admit(c, &link->other, false, &err)) == VXC_EFOREIGN &&
+    if (rv == 0 &&
+        (rv = vxc_cluster_check_membership(c, &link->other, false, &err)) == VXC_EFOREIGN &&
         !link->other.has_cluster_id && vxc_cluster_has_lost_disk(c, &link->other)) {
-        warn_off(link, err.text);
+        reject_wiped_peer(link, err.text);
         return;
     }
-    if (rv == 0 && !name_peer(link)) {
+    if (rv == 0 && !assign_peer_id(link)) {
         rv =
             vxc_error_set(&err, VXC_EEXISTS, "node %llu is already known under a different address",
                           (unsigned long long)link->other.id);
     }
     if (rv != 0) {
-        give_up(link, rv, err.code != 0 ? err.text : vxc_strerror(rv));
+        abort_handshake(link, rv, err.code != 0 ? err.text : vxc_strerror(rv));
         return;
     }
-    link->proved = true;
+    link->proof_accepted = true;
     rv = send_proof(link);
     if (rv != 0) {
-        vxc_link_end(link, rv, "out of memory", false);
+        vxc_link_close(link, rv, "out of memory", false);
         return;
     }
     link->state = LINK_PROOF;
@@ -411,17 +414,17 @@ static void on_challenge(struct link *link, const struct vxc_frame *frame)
 
 /* Stops this node, which has founded or is about to found its own cluster although an existing one
  * expects it here. Either its disk is missing, or the operator omitted --join. */
-static void end_alone(struct link *link)
+static void refuse_empty_start(struct link *link)
 {
     struct vxc_cluster *c = link->cluster;
     struct vxc_replica_status status = {0};
     char by[VXC_ADDRESS_TEXT_MAX];
-    char taken[64] = "";
+    char log_note[64] = "";
     char text[VXC_ERROR_TEXT_MAX];
 
     if (vxc_cluster_has_replica(c)) {
         vxc_replica_status(c->replica, &status);
-        (void)snprintf(taken, sizeof taken, " (its %llu log entries are kept)",
+        (void)snprintf(log_note, sizeof log_note, " (its %llu log entries are kept)",
                        (unsigned long long)status.last_index);
     }
     (void)snprintf(
@@ -429,27 +432,27 @@ static void end_alone(struct link *link)
         "node %llu is a member of an existing cluster but started with an empty data directory%s: "
         "check that its disk is mounted; if the disk is lost, remove the member and add it with a "
         "new --node-id; for a new member, use an empty --data and --join %.100s",
-        (unsigned long long)c->node_id, taken,
+        (unsigned long long)c->node_id, log_note,
         link->other.address[0] != '\0' ? link->other.address : "HOST:PORT");
     (void)snprintf(by, sizeof by, "node %llu at %s", (unsigned long long)link->other.id,
                    vxc_conn_address(link->conn));
-    vxc_cluster_take_refusal(c, VXC_EFOREIGN, by, text);
-    vxc_link_end(link, VXC_EBUSY, "this node is shutting down", false);
+    vxc_cluster_set_refused(c, VXC_EFOREIGN, by, text);
+    vxc_link_close(link, VXC_EBUSY, "this node is shutting down", false);
 }
 
 /* Checks the cluster id, history, membership and founders of an authenticated dialer. */
-static int admit_dialer(struct link *link, struct vxc_slice founders, struct vxc_error *err)
+static int check_dialer(struct link *link, struct vxc_slice founders, struct vxc_error *err)
 {
     struct vxc_cluster *c = link->cluster;
     int rv;
 
     if (vxc_cluster_check_id(c, &link->other, err) != 0) {
-        vxc_cluster_report_dialer(c, &link->other, err->text);
+        vxc_cluster_report_dialer_conflict(c, &link->other, err->text);
         /* If our challenge had no cluster id, VXC_EFOREIGN would stop the dialer. */
         return link->sent_id ? VXC_EFOREIGN : VXC_EADDRESS;
     }
     rv = vxc_cluster_check_history(c, &link->other, err);
-    rv = rv != 0 ? rv : vxc_cluster_admit(c, &link->other, true, err);
+    rv = rv != 0 ? rv : vxc_cluster_check_membership(c, &link->other, true, err);
     if (rv == 0 || rv == VXC_ENOTFOUND) {
         const int mismatch = vxc_cluster_check_founders(c, &link->other, founders, err);
 
@@ -474,16 +477,16 @@ static void on_proof(struct link *link, const struct vxc_frame *frame)
                             (unsigned long long)link->other.id, (unsigned long long)c->node_id);
     }
     if (rv == 0 && link->expects_us && !link->other.is_anonymous && vxc_cluster_is_alone(c)) {
-        end_alone(link);
+        refuse_empty_start(link);
         return;
     }
     if (rv == 0 && vxc_link_fence_dialer(link)) {
         return;
     }
-    rv = rv != 0 ? rv : admit_dialer(link, m.peer_proof.founders, &err);
+    rv = rv != 0 ? rv : check_dialer(link, m.peer_proof.founders, &err);
     if (rv == 0 && m.peer_proof.knows_other_directory && !link->other.is_anonymous &&
         vxc_cluster_founds_without(c, link->other.id)) {
-        end_alone(link);
+        refuse_empty_start(link);
         return;
     }
     if (rv == 0 && vxc_cluster_add_peer(c, link->other.id) == NULL) {
@@ -493,12 +496,12 @@ static void on_proof(struct link *link, const struct vxc_frame *frame)
         refuse(link, rv, err.code != 0 ? err.text : vxc_strerror(rv));
         return;
     }
-    link->proved = true;
+    link->proof_accepted = true;
     vxc_site_copy(link->other.site, m.peer_proof.site);
     link->other.expect = m.peer_proof.expect;
     rv = vxc_link_send(link, &welcome, VXC_FRAME_RESPONSE);
     if (rv != 0) {
-        vxc_link_end(link, rv, "out of memory", false);
+        vxc_link_close(link, rv, "out of memory", false);
         return;
     }
     vxc_link_opened(link);
@@ -513,15 +516,15 @@ void vxc_link_on_handshake(struct link *link, const struct vxc_frame *frame)
         on_refused(link, &m.error_reply);
     } else if (link->state == LINK_HELLO && frame->kind == VXC_KIND_PEER_CHALLENGE) {
         on_challenge(link, frame);
-    } else if (link->state == LINK_PROOF && link->outgoing && link->proved &&
+    } else if (link->state == LINK_PROOF && link->outgoing && link->proof_accepted &&
                frame->kind == VXC_KIND_PEER_WELCOME) {
         vxc_link_opened(link);
-    } else if (link->outgoing && link->proved && frame->kind == VXC_KIND_PEER_FENCE) {
-        vxc_link_take_fence(link, frame->payload);
-        vxc_link_end(link, VXC_EFOREIGN, "a failover has removed this node", false);
+    } else if (link->outgoing && link->proof_accepted && frame->kind == VXC_KIND_PEER_FENCE) {
+        vxc_link_on_fence(link, frame->payload);
+        vxc_link_close(link, VXC_EFOREIGN, "a failover has removed this node", false);
     } else if (link->state == LINK_PROOF && !link->outgoing && frame->kind == VXC_KIND_PEER_PROOF) {
         on_proof(link, frame);
     } else {
-        give_up(link, VXC_EPROTO, "unexpected message during the peer handshake");
+        abort_handshake(link, VXC_EPROTO, "unexpected message during the peer handshake");
     }
 }

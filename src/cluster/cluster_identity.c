@@ -18,7 +18,8 @@
 
 /* ---- conflicts ---- */
 
-static void report(struct vxc_cluster *c, uint64_t peer, bool blocks_election, const char *text)
+static void record_conflict(struct vxc_cluster *c, uint64_t peer, bool blocks_election,
+                            const char *text)
 {
     const uint64_t now_ms = vxc_cluster_now_ms(c);
     struct conflict *conflict = c->conflicts;
@@ -44,13 +45,13 @@ static void report(struct vxc_cluster *c, uint64_t peer, bool blocks_election, c
 
 void vxc_cluster_report_conflict(struct vxc_cluster *c, uint64_t peer, const char *text)
 {
-    report(c, peer, true, text);
+    record_conflict(c, peer, true, text);
 }
 
-void vxc_cluster_report_dialer(struct vxc_cluster *c, const struct introduction *who,
-                               const char *text)
+void vxc_cluster_report_dialer_conflict(struct vxc_cluster *c, const struct peer_identity *identity,
+                                        const char *text)
 {
-    report(c, who->id, !who->is_anonymous, text);
+    record_conflict(c, identity->id, !identity->is_anonymous, text);
 }
 
 static bool has_blocking_conflict(const struct vxc_cluster *c)
@@ -86,13 +87,13 @@ uint32_t vxc_cluster_conflicts(const struct vxc_cluster *c, const char **reason)
 
 /* ---- cluster ids ---- */
 
-static bool has_id(const struct vxc_cluster *c)
+static bool has_cluster_id(const struct vxc_cluster *c)
 {
     return vxc_cluster_id(c).size != 0;
 }
 
 /* The cluster id of a connected peer; NULL if none has one. */
-static const uint8_t *id_of_peers(const struct vxc_cluster *c)
+static const uint8_t *cluster_id_of_peers(const struct vxc_cluster *c)
 {
     for (const struct link *link = c->links; link != NULL; link = link->next) {
         if (link->state == LINK_OPEN && link->other.has_cluster_id) {
@@ -102,91 +103,92 @@ static const uint8_t *id_of_peers(const struct vxc_cluster *c)
     return NULL;
 }
 
-void vxc_introduce_cluster(struct introduction *who, struct vxc_slice id)
+void vxc_peer_identity_set_cluster_id(struct peer_identity *identity, struct vxc_slice id)
 {
-    who->has_cluster_id = id.size == VXC_CLUSTER_ID_SIZE;
-    if (who->has_cluster_id) {
-        memcpy(who->cluster_id, id.data, VXC_CLUSTER_ID_SIZE);
+    identity->has_cluster_id = id.size == VXC_CLUSTER_ID_SIZE;
+    if (identity->has_cluster_id) {
+        memcpy(identity->cluster_id, id.data, VXC_CLUSTER_ID_SIZE);
     }
 }
 
-int vxc_cluster_check_id(const struct vxc_cluster *c, const struct introduction *who,
+int vxc_cluster_check_id(const struct vxc_cluster *c, const struct peer_identity *identity,
                          struct vxc_error *err)
 {
     /* a node without an id must not take the logs of two clusters at once */
-    const uint8_t *expected = has_id(c)      ? vxc_cluster_id(c).data
-                              : c->is_pinned ? c->pinned_id
-                                             : id_of_peers(c);
+    const uint8_t *expected = has_cluster_id(c) ? vxc_cluster_id(c).data
+                              : c->is_pinned    ? c->pinned_id
+                                                : cluster_id_of_peers(c);
     char ours[VXC_CLUSTER_ID_TEXT_SIZE];
     char theirs[VXC_CLUSTER_ID_TEXT_SIZE];
 
-    if (!who->has_cluster_id || expected == NULL ||
-        memcmp(expected, who->cluster_id, VXC_CLUSTER_ID_SIZE) == 0) {
+    if (!identity->has_cluster_id || expected == NULL ||
+        memcmp(expected, identity->cluster_id, VXC_CLUSTER_ID_SIZE) == 0) {
         return 0;
     }
     vxc_cluster_id_text(expected, ours);
-    vxc_cluster_id_text(who->cluster_id, theirs);
+    vxc_cluster_id_text(identity->cluster_id, theirs);
     return vxc_error_set(err, VXC_EFOREIGN,
                          "node %" PRIu64 " belongs to a different cluster (%s) than node %" PRIu64
                          " (%s%s): check the addresses and data directories, and stop the nodes of "
                          "the wrong cluster (docs/operators/recovery.md, Split brain)",
-                         who->id, theirs, c->node_id,
-                         !has_id(c) && c->is_pinned ? "--cluster-id " : "", ours);
+                         identity->id, theirs, c->node_id,
+                         !has_cluster_id(c) && c->is_pinned ? "--cluster-id " : "", ours);
 }
 
-void vxc_link_take_cluster_id(struct link *link, struct vxc_slice id)
+void vxc_link_on_cluster_id(struct link *link, struct vxc_slice id)
 {
-    struct introduction who = link->other;
+    struct peer_identity identity = link->other;
     struct vxc_error err = {0};
 
     if (id.size == 0) {
         return;
     }
-    vxc_introduce_cluster(&who, id);
-    if (vxc_cluster_check_id(link->cluster, &who, &err) == 0) {
-        link->other = who;
+    vxc_peer_identity_set_cluster_id(&identity, id);
+    if (vxc_cluster_check_id(link->cluster, &identity, &err) == 0) {
+        link->other = identity;
         return;
     }
-    vxc_cluster_report_conflict(link->cluster, who.id, err.text);
-    vxc_link_end(link, VXC_EFOREIGN, err.text, false);
+    vxc_cluster_report_conflict(link->cluster, identity.id, err.text);
+    vxc_link_close(link, VXC_EFOREIGN, err.text, false);
 }
 
 void vxc_cluster_discovered(struct vxc_cluster *c, uint64_t node_id,
                             const uint8_t cluster_id[VXC_CLUSTER_ID_SIZE], const char *address)
 {
-    struct introduction who = {.id = node_id};
+    struct peer_identity identity = {.id = node_id};
     struct peer *peer = vxc_cluster_peer(c, node_id);
     struct vxc_error err = {0};
 
-    vxc_introduce_cluster(&who, vxc_slice(cluster_id, VXC_CLUSTER_ID_SIZE));
-    if (vxc_cluster_check_id(c, &who, &err) != 0) {
+    vxc_peer_identity_set_cluster_id(&identity, vxc_slice(cluster_id, VXC_CLUSTER_ID_SIZE));
+    if (vxc_cluster_check_id(c, &identity, &err) != 0) {
         (void)vxc_error_prefix(&err, "--discover leads to %.100s", address);
         vxc_cluster_report_conflict(c, node_id, err.text);
     } else if (peer != NULL && !vxc_cluster_is_connected(c, node_id)) {
-        vxc_peer_place(peer, PLACE_GIVEN, address);
+        vxc_peer_set_address(peer, ADDRESS_SEED, address);
     }
 }
 
 void vxc_cluster_share_id(struct vxc_cluster *c)
 {
-    if (c->id_shared || !has_id(c)) {
+    if (c->id_shared || !has_cluster_id(c)) {
         return;
     }
     c->id_shared = true;
-    c->moves++; /* peer_members carries the id */
+    c->address_version++; /* peer_members carries the id */
     for (struct link *link = c->links; link != NULL; link = link->next) {
         if (link->state == LINK_OPEN && link->other.has_cluster_id) {
-            vxc_link_take_cluster_id(link, vxc_slice(link->other.cluster_id, VXC_CLUSTER_ID_SIZE));
+            vxc_link_on_cluster_id(link, vxc_slice(link->other.cluster_id, VXC_CLUSTER_ID_SIZE));
         }
     }
 }
 
 /* ---- two restores of one snapshot ---- */
 
-int vxc_cluster_check_history(struct vxc_cluster *c, const struct introduction *who,
+int vxc_cluster_check_history(struct vxc_cluster *c, const struct peer_identity *identity,
                               struct vxc_error *err)
 {
-    if (!who->of_cluster || !vxc_cluster_has_lost_disk(c, who)) { /* a wiped node has no id */
+    if (!identity->cluster_id_matches ||
+        !vxc_cluster_has_lost_disk(c, identity)) { /* a wiped node has no id */
         return 0;
     }
     (void)vxc_error_set(
@@ -194,23 +196,23 @@ int vxc_cluster_check_history(struct vxc_cluster *c, const struct introduction *
         "node %" PRIu64 " was restored again, but node %" PRIu64
         " has an earlier data directory of the same cluster; keep the side with "
         "the data you want and stop the other (docs/operators/recovery.md, Split brain)",
-        who->id, c->node_id);
-    vxc_cluster_report_conflict(c, who->id, err->text);
+        identity->id, c->node_id);
+    vxc_cluster_report_conflict(c, identity->id, err->text);
     return VXC_ECONFLICT;
 }
 
 /* A node that a majority has recorded may hold acknowledged writes, so one peer cannot stop it. */
-void vxc_cluster_take_history_refusal(struct vxc_cluster *c, const struct introduction *who,
-                                      const char *text)
+void vxc_cluster_on_history_refusal(struct vxc_cluster *c, const struct peer_identity *identity,
+                                    const char *text)
 {
     struct vxc_member_view self;
     char by[32];
 
-    vxc_cluster_report_conflict(c, who->id, text);
+    vxc_cluster_report_conflict(c, identity->id, text);
     if (vxc_cluster_has_replica(c) &&
         (vxc_fsm_member(c->fsm, c->node_id, &self) != 0 || self.incarnation != c->incarnation)) {
-        (void)snprintf(by, sizeof by, "node %" PRIu64, who->id);
-        vxc_cluster_take_refusal(c, VXC_EFOREIGN, by, text);
+        (void)snprintf(by, sizeof by, "node %" PRIu64, identity->id);
+        vxc_cluster_set_refused(c, VXC_EFOREIGN, by, text);
     }
 }
 
@@ -227,7 +229,7 @@ const struct vxc_configuration *vxc_cluster_founders(struct vxc_cluster *c)
 /* Whether this node is a founder and its cluster has no id yet. */
 static bool is_founding(struct vxc_cluster *c)
 {
-    return !has_id(c) && vxc_configuration_find(vxc_cluster_founders(c), c->node_id) >= 0;
+    return !has_cluster_id(c) && vxc_configuration_find(vxc_cluster_founders(c), c->node_id) >= 0;
 }
 
 bool vxc_cluster_founds_without(struct vxc_cluster *c, uint64_t peer)
@@ -235,19 +237,19 @@ bool vxc_cluster_founds_without(struct vxc_cluster *c, uint64_t peer)
     return is_founding(c) && vxc_configuration_find(vxc_cluster_founders(c), peer) < 0;
 }
 
-static void take_founding_conflict(struct vxc_cluster *c, const struct introduction *who,
-                                   const char *text)
+static void on_founding_conflict(struct vxc_cluster *c, const struct peer_identity *identity,
+                                 const char *text)
 {
     char by[32];
 
-    vxc_cluster_report_conflict(c, who->id, text);
-    if (is_founding(c) && who->has_cluster_id) {
-        (void)snprintf(by, sizeof by, "node %" PRIu64, who->id);
-        vxc_cluster_take_refusal(c, VXC_EINVAL, by, text);
+    vxc_cluster_report_conflict(c, identity->id, text);
+    if (is_founding(c) && identity->has_cluster_id) {
+        (void)snprintf(by, sizeof by, "node %" PRIu64, identity->id);
+        vxc_cluster_set_refused(c, VXC_EINVAL, by, text);
     }
 }
 
-static void describe_mismatch(const struct vxc_cluster *c, const struct introduction *who,
+static void describe_mismatch(const struct vxc_cluster *c, const struct peer_identity *identity,
                               const struct vxc_configuration *theirs,
                               const struct vxc_configuration *ours, struct vxc_error *err)
 {
@@ -256,24 +258,25 @@ static void describe_mismatch(const struct vxc_cluster *c, const struct introduc
 
     vxc_member_ids_text(theirs, their_ids);
     vxc_member_ids_text(ours, our_ids);
-    if (!has_id(c) && !who->has_cluster_id) {
+    if (!has_cluster_id(c) && !identity->has_cluster_id) {
         (void)vxc_error_set(err, VXC_EINVAL,
                             "--initial-cluster differs: node %" PRIu64 " lists the members %s and "
                             "node %" PRIu64 " lists %s; no primary is elected until they agree: "
                             "restart the node whose list is wrong with the correct one",
-                            who->id, their_ids, c->node_id, our_ids);
+                            identity->id, their_ids, c->node_id, our_ids);
         return;
     }
-    (void)vxc_error_set(err, VXC_EINVAL,
-                        "--initial-cluster differs: node %" PRIu64
-                        " lists the members %s, but the cluster of node %" PRIu64
-                        " already exists with %s; restart a founding member with the cluster's "
-                        "list, or a new member with --join and vxc member add",
-                        has_id(c) ? who->id : c->node_id, has_id(c) ? their_ids : our_ids,
-                        has_id(c) ? c->node_id : who->id, has_id(c) ? our_ids : their_ids);
+    (void)vxc_error_set(
+        err, VXC_EINVAL,
+        "--initial-cluster differs: node %" PRIu64
+        " lists the members %s, but the cluster of node %" PRIu64
+        " already exists with %s; restart a founding member with the cluster's "
+        "list, or a new member with --join and vxc member add",
+        has_cluster_id(c) ? identity->id : c->node_id, has_cluster_id(c) ? their_ids : our_ids,
+        has_cluster_id(c) ? c->node_id : identity->id, has_cluster_id(c) ? our_ids : their_ids);
 }
 
-int vxc_cluster_check_founders(struct vxc_cluster *c, const struct introduction *who,
+int vxc_cluster_check_founders(struct vxc_cluster *c, const struct peer_identity *identity,
                                struct vxc_slice founders, struct vxc_error *err)
 {
     struct vxc_configuration ours = *vxc_cluster_founders(c);
@@ -285,13 +288,15 @@ int vxc_cluster_check_founders(struct vxc_cluster *c, const struct introduction 
     }
     if (vxc_configuration_decode(founders, &theirs) != 0) {
         return vxc_error_set(err, VXC_EPROTO,
-                             "node %" PRIu64 " sent an invalid list of founding members", who->id);
+                             "node %" PRIu64 " sent an invalid list of founding members",
+                             identity->id);
     }
-    peer_is_founding = !who->has_cluster_id && vxc_configuration_find(&theirs, who->id) >= 0;
+    peer_is_founding =
+        !identity->has_cluster_id && vxc_configuration_find(&theirs, identity->id) >= 0;
     /* Without entry 1 this node can only send a snapshot, which replaces the peer's log. A member
      * is therefore safe with any list, but any other founder is about to start a second cluster. */
     if (ours.count == 0 && peer_is_founding && vxc_cluster_knows_members(c) &&
-        !vxc_cluster_has_member(c, who->id)) {
+        !vxc_cluster_has_member(c, identity->id)) {
         for (; ours.count < c->member_count; ours.count++) {
             ours.members[ours.count].id = c->members[ours.count].id;
         }
@@ -300,23 +305,23 @@ int vxc_cluster_check_founders(struct vxc_cluster *c, const struct introduction 
         !(peer_is_founding || is_founding(c))) {
         return 0;
     }
-    describe_mismatch(c, who, &theirs, &ours, err);
-    if (who->is_anonymous) { /* a founder is checked when we dial it */
-        vxc_cluster_report_dialer(c, who, err->text);
+    describe_mismatch(c, identity, &theirs, &ours, err);
+    if (identity->is_anonymous) { /* a founder is checked when we dial it */
+        vxc_cluster_report_dialer_conflict(c, identity, err->text);
     } else {
-        take_founding_conflict(c, who, err->text);
+        on_founding_conflict(c, identity, err->text);
     }
     return VXC_EINVAL;
 }
 
-void vxc_cluster_take_founding_refusal(struct vxc_cluster *c, const struct introduction *who,
-                                       int code, const char *text)
+void vxc_cluster_on_founding_refusal(struct vxc_cluster *c, const struct peer_identity *identity,
+                                     int code, const char *text)
 {
     struct vxc_error err = {0};
     char ids[VXC_MEMBER_IDS_TEXT_SIZE];
 
     if (code == VXC_EINVAL) {
-        take_founding_conflict(c, who, text);
+        on_founding_conflict(c, identity, text);
     } else if (code == VXC_ENOTFOUND && is_founding(c)) { /* older releases do not compare lists */
         vxc_member_ids_text(&c->founders, ids);
         (void)vxc_error_set(&err, VXC_EINVAL,
@@ -324,8 +329,8 @@ void vxc_cluster_take_founding_refusal(struct vxc_cluster *c, const struct intro
                             " lists the members %s, but node %" PRIu64
                             " has a different list; restart founding members with the same "
                             "list, or a new member with --join and vxc member add",
-                            c->node_id, ids, who->id);
-        take_founding_conflict(c, who, err.text);
+                            c->node_id, ids, identity->id);
+        on_founding_conflict(c, identity, err.text);
     }
 }
 
@@ -337,11 +342,11 @@ bool vxc_link_blocks_election(const struct link *link, uint16_t kind)
     /* Wait briefly after the start: the founders may be the wiped first site of a cluster that is
      * about to dial them. */
     const bool is_listening =
-        vxc_cluster_has_secret(c) && vxc_cluster_now_ms(c) < c->created_ms + VXC_ALONE_WAIT_MS;
+        vxc_cluster_has_secret(c) && vxc_cluster_now_ms(c) < c->created_ms + VXC_PROBATION_WAIT_MS;
     const bool must_not_found = c->is_pinned || is_listening || has_blocking_conflict(c);
     struct vxc_replica_status status;
 
-    if ((kind != VXC_KIND_PEER_VOTE && kind != VXC_KIND_PEER_VOTE_RESULT) || has_id(c)) {
+    if ((kind != VXC_KIND_PEER_VOTE && kind != VXC_KIND_PEER_VOTE_RESULT) || has_cluster_id(c)) {
         return false;
     }
     if (kind == VXC_KIND_PEER_VOTE) {
@@ -349,5 +354,5 @@ bool vxc_link_blocks_election(const struct link *link, uint16_t kind)
     }
     /* Empty nodes must not outvote a member that has the data, such as the only restored one. */
     vxc_replica_status(c->replica, &status);
-    return must_not_found || (status.last_index <= 1 && id_of_peers(c) != NULL);
+    return must_not_found || (status.last_index <= 1 && cluster_id_of_peers(c) != NULL);
 }

@@ -54,11 +54,11 @@ enum {
 enum link_state { LINK_DIALING, LINK_HELLO, LINK_PROOF, LINK_OPEN, LINK_CLOSING };
 
 /* What a node reports about itself in the handshake. */
-struct introduction {
-    uint64_t id, incarnation, life;
-    uint8_t version;   /* negotiated peer protocol version */
-    bool of_cluster;   /* its hello has a cluster id, and ours is equal or unset */
-    bool is_anonymous; /* admitted on loopback with neither a secret nor a node certificate */
+struct peer_identity {
+    uint64_t id, incarnation, run_id;
+    uint8_t version;         /* negotiated peer protocol version */
+    bool cluster_id_matches; /* its hello has a cluster id, and ours is equal or unset */
+    bool is_anonymous;       /* admitted on loopback with neither a secret nor a node certificate */
     bool has_cluster_id;
     uint8_t cluster_id[VXC_CLUSTER_ID_SIZE];
     uint64_t last_index;                /* from the hello */
@@ -74,40 +74,40 @@ struct link {
     struct vxc_conn *conn;
     struct vxc_conn_hooks hooks; /* their `data` is this link */
     bool outgoing;
-    bool proved;    /* the other side has proved the secret */
-    bool is_remote; /* outgoing, to another site: appends are compressed */
+    bool proof_accepted; /* the other side has proved the secret */
+    bool is_remote;      /* outgoing, to another site: appends are compressed */
     /* remote, and one end is a standby, so no write or election waits for it */
     bool is_asynchronous;
     enum link_state state;
-    struct introduction other; /* from its hello if incoming, else its challenge */
+    struct peer_identity other; /* from its hello if incoming, else its challenge */
     struct vxc_transcript transcript;
-    enum vxc_secret_of secret; /* which of our secrets both sides know */
+    enum vxc_secret_slot secret; /* which of our secrets both sides know */
     /* incoming: the hello has our node id as its target, but a cluster id that is not ours */
     bool expects_us;
-    bool sent_id;         /* our hello or challenge had a cluster id */
-    uint64_t deadline_ms; /* handshake deadline */
-    uint64_t opened_ms;   /* when the handshake completed */
-    uint64_t watch_ms;    /* when progress is checked next */
-    uint64_t taken_bytes; /* bytes acknowledged, at the last check */
-    uint64_t taken_ms;    /* when acked_bytes last grew or nothing was queued */
-    uint64_t heard_ms;    /* incoming: when data last arrived */
-    uint64_t told;        /* outgoing: address_version at the last peer_members */
-    struct link *next;    /* in the cluster's `links` */
+    bool sent_id;                  /* our hello or challenge had a cluster id */
+    uint64_t deadline_ms;          /* handshake deadline */
+    uint64_t opened_ms;            /* when the handshake completed */
+    uint64_t progress_check_ms;    /* when progress is checked next */
+    uint64_t acked_bytes;          /* bytes acknowledged, at the last check */
+    uint64_t progress_ms;          /* when acked_bytes last grew or nothing was queued */
+    uint64_t received_ms;          /* incoming: when data last arrived */
+    uint64_t sent_address_version; /* outgoing: address_version at the last peer_members */
+    struct link *next;             /* in the cluster's `links` */
 };
 
 /* The sources of a peer's address, in order of preference (see cluster_address.c). */
-enum place_of {
-    PLACE_SAID,
-    PLACE_TOLD,
-    PLACE_LISTED,
-    PLACE_STORED,
-    PLACE_KEPT,
-    PLACE_GIVEN,
-    PLACE_SEEN,
-    PLACE_COUNT
+enum address_source {
+    ADDRESS_ADVERTISED,
+    ADDRESS_RELAYED,
+    ADDRESS_LISTED,
+    ADDRESS_STORED,
+    ADDRESS_CACHED,
+    ADDRESS_SEED,
+    ADDRESS_OBSERVED,
+    ADDRESS_SOURCE_COUNT
 };
 
-struct peer_place {
+struct peer_address {
     char address[VXC_ADDRESS_TEXT_MAX]; /* "" = none */
     uint64_t failed_ms; /* time of the last failed attempt; 0 = reachable or untried */
     bool refused;       /* connection refused: the peer may only have been down */
@@ -115,28 +115,29 @@ struct peer_place {
 
 /* Rate-limit state for logging refusals with one error code. Codes can alternate when a peer is
  * dialed at several addresses, so each has its own entry. */
-enum { REFUSALS = 8 };
-struct refusal {
+enum { REFUSAL_CODES_MAX = 8 };
+struct refusal_log {
     int code; /* 0 = none */
     uint64_t logged_ms;
-    uint64_t kept_back; /* log lines suppressed since logged_ms */
+    uint64_t suppressed; /* log lines suppressed since logged_ms */
 };
 
 /* Another node, or a --join address that has not responded yet. */
 struct peer {
     bool used;
     uint64_t id; /* 0 = a --join address that has not responded yet */
-    struct peer_place places[PLACE_COUNT];
-    char address[VXC_ADDRESS_TEXT_MAX];    /* the address last dialed; "" = none */
-    char found[VXC_ADDRESS_TEXT_MAX];      /* where it last responded; "" = never */
-    char reaches_us[VXC_ADDRESS_TEXT_MAX]; /* where it reaches this node; "" = not reported */
-    struct introduction said;              /* authenticated; incarnation 0 = no handshake yet */
+    struct peer_address addresses[ADDRESS_SOURCE_COUNT];
+    char address[VXC_ADDRESS_TEXT_MAX];         /* the address last dialed; "" = none */
+    char reached_address[VXC_ADDRESS_TEXT_MAX]; /* where it last responded; "" = never */
+    char our_address[VXC_ADDRESS_TEXT_MAX];     /* where it reaches this node; "" = not reported */
+    struct peer_identity identity; /* authenticated; incarnation 0 = no handshake yet */
     struct link *out, *in;
-    uint64_t secured_life; /* the peer's run_id when a plaintext link was last redialed for TLS */
-    uint64_t dial_ms;      /* when to dial next */
-    uint64_t delay_ms;     /* current redial backoff */
-    uint64_t announce_ms;  /* earliest time to update its row in the member table */
-    struct refusal refusals[REFUSALS];
+    uint64_t
+        tls_redial_run_id;  /* the peer's run_id when a plaintext link was last redialed for TLS */
+    uint64_t dial_ms;       /* when to dial next */
+    uint64_t delay_ms;      /* current redial backoff */
+    uint64_t record_due_ms; /* earliest time to update its row in the member table */
+    struct refusal_log refusals[REFUSAL_CODES_MAX];
 };
 
 /* A peer that belongs to another cluster or lists other founders. */
@@ -148,24 +149,25 @@ struct conflict {
 };
 
 struct vxc_cluster {
-    uint64_t node_id, incarnation, life;
-    uint32_t patience_ms;               /* TCP timeout for an unresponsive host */
+    uint64_t node_id, incarnation, run_id;
+    uint32_t ack_timeout_ms;            /* TCP timeout for an unresponsive host */
     char address[VXC_ADDRESS_TEXT_MAX]; /* this node's configured address; "" = unknown */
     bool address_is_guess;
     struct vxc_cluster_spec spec;
-    struct vxc_cluster_spec kept;     /* peer addresses saved by an earlier run */
-    char places[VXC_PLACES_TEXT_MAX]; /* as last passed to on_addresses_changed */
+    struct vxc_cluster_spec cached_addresses; /* peer addresses saved by an earlier run */
+    char reported_addresses
+        [VXC_MEMBER_ADDRESSES_TEXT_MAX]; /* as last passed to on_addresses_changed */
     struct vxc_secrets secrets;
     bool refuses_anonymous;
-    unsigned held_format; /* the newest state format advertised; 0 = no hold */
-    uint64_t secrets_ms;  /* when the secret files are checked next */
+    unsigned held_format;    /* the newest state format advertised; 0 = no hold */
+    uint64_t secrets_due_ms; /* when the secret files are checked next */
     struct vxc_listener *listener;
     const struct vxc_clock *clock;
     const struct vxc_logger *logger;
     void *data;
     const uint8_t *(*cluster_id)(void *data);
-    void (*on_image_message)(void *data, uint64_t peer, const struct vxc_message *message);
-    void (*on_places)(void *data, const char *places);
+    void (*on_snapshot_message)(void *data, uint64_t peer, const struct vxc_message *message);
+    void (*on_addresses_changed)(void *data, const char *addresses);
     void (*read_founders)(void *data, struct vxc_configuration *founders);
 
     bool is_pinned;
@@ -180,23 +182,24 @@ struct vxc_cluster {
     struct {
         uint64_t last_index;
         struct vxc_configuration members;
-    } stand_in; /* used while there is no replica */
+    } log_summary; /* used while there is no replica */
     struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX]; /* as of the last refresh */
     uint32_t member_count;
-    uint64_t look_ms; /* when the configuration and the member table are read next */
+    uint64_t refresh_due_ms; /* when the configuration and the member table are read next */
     struct peer peers[PEERS_MAX];
     uint64_t created_ms;
-    uint64_t alone_until_ms; /* see vxc_cluster_set_alone() */
-    struct peer self;        /* this node's own address and identity */
-    uint64_t moves;          /* incremented when peer_members must be sent again */
+    uint64_t alone_until_ms;  /* see vxc_cluster_set_alone() */
+    struct peer self;         /* this node's own address and identity */
+    uint64_t address_version; /* incremented when peer_members must be sent again */
     struct link *links;
     struct vxc_engine_entry entries[VXC_PEER_ENTRIES_MAX]; /* entries of the frame being decoded */
     struct vxc_buffer compressed, decompressed;            /* scratch space for appends */
     struct vxc_wan_stats wan;
-    struct refusal strangers[REFUSALS]; /* rate limits for logging refusals of unknown peers */
-    struct vxc_error refused;           /* why this node must stop; code 0 = not refused */
-    struct vxc_fence fence;             /* epoch 0 = none */
-    uint64_t sites_due_ms;              /* earliest time to propose a member's site */
+    struct refusal_log unknown_peer_refusals
+        [REFUSAL_CODES_MAX];  /* rate limits for logging refusals of unknown peers */
+    struct vxc_error refused; /* why this node must stop; code 0 = not refused */
+    struct vxc_fence fence;   /* epoch 0 = none */
+    uint64_t sites_due_ms;    /* earliest time to propose a member's site */
 };
 
 /* ---- cluster.c ---- */
@@ -221,7 +224,7 @@ bool vxc_cluster_has_member(const struct vxc_cluster *c, uint64_t id);
 bool vxc_cluster_read_member(const struct vxc_cluster *c, uint64_t id, struct vxc_member_view *row);
 
 /* Reloads the secret files if they have changed, and logs the change. */
-void vxc_cluster_look_at_secrets(struct vxc_cluster *c);
+void vxc_cluster_reload_secrets(struct vxc_cluster *c);
 
 /* ---- peer.c ---- */
 
@@ -232,7 +235,7 @@ struct peer *vxc_cluster_add_peer(struct vxc_cluster *c, uint64_t id);
 /* Creates a peer; id 0 is for a --join address. Returns NULL if the table is full. */
 struct peer *vxc_peer_create(struct vxc_cluster *c, uint64_t id);
 /* Schedules the next dial, with exponential backoff and jitter. */
-void vxc_peer_plan_dial(struct vxc_cluster *c, struct peer *peer);
+void vxc_peer_schedule_dial(struct vxc_cluster *c, struct peer *peer);
 /* Whether this node is in its own latest configuration. A joining node has no configuration yet, or
  * replays old ones. */
 bool vxc_cluster_knows_members(const struct vxc_cluster *c);
@@ -247,14 +250,14 @@ void vxc_cluster_refresh_addresses(struct vxc_cluster *c);
 /* Starts a connection to the peer, or schedules the next attempt. */
 void vxc_peer_dial(struct vxc_cluster *c, struct peer *peer);
 /* Closes the link and detaches it from its peer. With `flush`, buffered data is sent first. */
-void vxc_link_end(struct link *link, int code, const char *reason, bool flush);
+void vxc_link_close(struct link *link, int code, const char *reason, bool flush);
 /* Completes a successful handshake. */
 void vxc_link_opened(struct link *link);
 
 /* ---- link_traffic.c ---- */
 
 void vxc_link_on_frame(void *data, struct vxc_conn *conn, const struct vxc_frame *frame);
-void vxc_link_on_part(void *data, struct vxc_conn *conn);
+void vxc_link_on_partial_frame(void *data, struct vxc_conn *conn);
 /* Sends the replica's urgent message on an open incoming link, whose reverse direction has no
  * backlog. */
 void vxc_link_send_urgent(struct link *link);
@@ -262,54 +265,54 @@ void vxc_link_send_urgent(struct link *link);
 int vxc_link_send(struct link *link, const struct vxc_message *message, uint8_t flags);
 int vxc_peer_send(struct vxc_conn *conn, const struct vxc_message *message, uint8_t flags);
 /* How many more bytes fit below the link's send buffer limit. */
-size_t vxc_link_room(const struct link *link);
+size_t vxc_link_send_space(const struct link *link);
 /* Moves the replica's messages for the peer into the connection, until it is full. */
 void vxc_link_pump(struct link *link);
 /* Closes the link if the peer has stopped acknowledging sent data. */
-void vxc_link_watch(struct link *link, uint64_t now_ms);
+void vxc_link_check_progress(struct link *link, uint64_t now_ms);
 /* Called when the peer is reachable again. Redials immediately unless the outgoing link is
  * connected and not stalled. */
-void vxc_peer_hurry(struct peer *peer, int code);
+void vxc_peer_redial_if_stalled(struct peer *peer, int code);
 
 /* ---- address.c ---- */
 
 /* Whether `a` is a host name and `b` is a numeric address with the same port. The name is then
  * preferred, because it survives a change of IP address. */
-bool vxc_address_outlives(const char *a, const char *b);
+bool vxc_address_prefers_name(const char *a, const char *b);
 /* Strips the prefix from an IPv4-mapped address such as ::ffff:10.0.0.1. */
 const char *vxc_host_unmapped(const char *host);
 
 /* ---- cluster_address.c ---- */
 
 /* Sets the peer's address from one source; "" clears it. */
-void vxc_peer_place(struct peer *peer, enum place_of which, const char *address);
+void vxc_peer_set_address(struct peer *peer, enum address_source which, const char *address);
 /* Records the addresses from an authenticated hello; `from` is the connection's source address. */
-void vxc_peer_said(struct peer *peer, const char *from);
+void vxc_peer_record_hello_address(struct peer *peer, const char *from);
 /* The address to dial next; "" if none is known. */
 const char *vxc_peer_next_address(const struct peer *peer);
 /* Records the result of dialing peer->address; code 0 = success. */
-void vxc_peer_was_tried(struct peer *peer, int code, uint64_t now_ms);
+void vxc_peer_record_dial_result(struct peer *peer, int code, uint64_t now_ms);
 /* Whether the peer advertises a usable address other than the one that we dialed. */
-bool vxc_peer_is_elsewhere(const struct peer *peer);
+bool vxc_peer_has_moved(const struct peer *peer);
 
 /* Chooses the address that this node advertises, and stores it in self.address. */
-void vxc_cluster_find_self(struct vxc_cluster *c);
+void vxc_cluster_choose_own_address(struct vxc_cluster *c);
 /* Calls on_addresses_changed if the members' addresses have changed. */
-void vxc_cluster_keep_places(struct vxc_cluster *c);
+void vxc_cluster_report_addresses(struct vxc_cluster *c);
 /* Receive and send peer_members. Receiving may close the link. */
-void vxc_link_take_members(struct link *link, struct vxc_slice payload);
-void vxc_link_tell_members(struct link *link);
+void vxc_link_on_members(struct link *link, struct vxc_slice payload);
+void vxc_link_send_members(struct link *link);
 
 /* ---- cluster_handshake.c ---- */
 
-void vxc_link_greet(struct link *link); /* once an outgoing link has connected */
+void vxc_link_send_hello(struct link *link); /* once an outgoing link has connected */
 /* Handles a frame on a link that is not open yet. */
 void vxc_link_on_handshake(struct link *link, const struct vxc_frame *frame);
 /* Copies a peer's text, sanitized for a quoted log field. */
 void vxc_peer_read_text(struct vxc_slice from, char *to, size_t size);
 /* Copies the address that a peer advertised on a connection from `from`. Yields "" if it is
  * invalid, a wildcard, or another host's loopback address. */
-void vxc_peer_read_address(struct vxc_slice said, const char *from,
+void vxc_peer_read_address(struct vxc_slice advertised, const char *from,
                            char address[VXC_ADDRESS_TEXT_MAX]);
 /* Handles the peer_hello of an incoming link. */
 void vxc_link_on_hello(struct link *link, const struct vxc_frame *frame);
@@ -325,23 +328,23 @@ int vxc_conn_check_secretless(const struct vxc_conn *conn, bool outgoing, bool r
 /* Whether a refusal on this link is trusted enough to stop the node. */
 bool vxc_link_may_stop_node(const struct link *link);
 /* Logs an incoming link that closes before sending its proof. */
-void vxc_link_log_unproved(const struct link *link, int code);
+void vxc_link_log_incomplete_handshake(const struct link *link, int code);
 
 /* ---- cluster_members.c ---- */
 
 /* Checks whether an authenticated node may participate under the identity that it claims.
  * VXC_EFOREIGN is permanent; other errors are temporary. `err` has the cause and the remedy. The
  * last index is checked only for incoming links. */
-int vxc_cluster_admit(struct vxc_cluster *c, const struct introduction *who, bool incoming,
-                      struct vxc_error *err);
+int vxc_cluster_check_membership(struct vxc_cluster *c, const struct peer_identity *identity,
+                                 bool incoming, struct vxc_error *err);
 /* On the primary, proposes missing updates to the member table. Returns true if it proposed any. */
-bool vxc_cluster_announce(struct vxc_cluster *c, uint64_t now_ms);
+bool vxc_cluster_record_members(struct vxc_cluster *c, uint64_t now_ms);
 /* Whether the member table records a different data directory for this node id. */
-bool vxc_cluster_has_lost_disk(struct vxc_cluster *c, const struct introduction *who);
+bool vxc_cluster_has_lost_disk(struct vxc_cluster *c, const struct peer_identity *identity);
 /* Whether this node is a new single-node cluster, which an existing cluster may still stop. */
 bool vxc_cluster_is_alone(const struct vxc_cluster *c);
 /* Records that this node may not participate, which stops it. The first reason is kept. */
-void vxc_cluster_take_refusal(struct vxc_cluster *c, int code, const char *by, const char *text);
+void vxc_cluster_set_refused(struct vxc_cluster *c, int code, const char *by, const char *text);
 /* Logs at most one line per peer and code every VXC_PEER_REFUSAL_LOG_MS. `peer` is NULL if
  * unknown. */
 void vxc_cluster_log_refusal(struct vxc_cluster *c, struct peer *peer, enum vxc_logged event,
@@ -350,33 +353,33 @@ void vxc_cluster_log_refusal(struct vxc_cluster *c, struct peer *peer, enum vxc_
 /* ---- cluster_identity.c ---- */
 
 /* Stores the cluster id that a peer sent; an empty one means that it has none yet. */
-void vxc_introduce_cluster(struct introduction *who, struct vxc_slice id);
+void vxc_peer_identity_set_cluster_id(struct peer_identity *identity, struct vxc_slice id);
 /* VXC_EFOREIGN: the peer's cluster is not the one that this node has, is pinned to, or is already
  * connected to. */
-int vxc_cluster_check_id(const struct vxc_cluster *c, const struct introduction *who,
+int vxc_cluster_check_id(const struct vxc_cluster *c, const struct peer_identity *identity,
                          struct vxc_error *err);
 /* Handles a cluster id received on an open link. Closes the link if it is another cluster's. */
-void vxc_link_take_cluster_id(struct link *link, struct vxc_slice id);
+void vxc_link_on_cluster_id(struct link *link, struct vxc_slice id);
 /* Once this node has a cluster id, sends it on the open links and checks their ids against it. */
 void vxc_cluster_share_id(struct vxc_cluster *c);
 
 /* Reports a conflict and returns VXC_ECONFLICT if the peer has this cluster's id, but not the data
  * directory that the cluster has recorded for it. */
-int vxc_cluster_check_history(struct vxc_cluster *c, const struct introduction *who,
+int vxc_cluster_check_history(struct vxc_cluster *c, const struct peer_identity *identity,
                               struct vxc_error *err);
 /* Handles an authenticated peer's VXC_ECONFLICT refusal, from vxc_cluster_check_history(). */
-void vxc_cluster_take_history_refusal(struct vxc_cluster *c, const struct introduction *who,
-                                      const char *text);
+void vxc_cluster_on_history_refusal(struct vxc_cluster *c, const struct peer_identity *identity,
+                                    const char *text);
 
 /* The configuration of entry 1; count 0 = not known. */
 const struct vxc_configuration *vxc_cluster_founders(struct vxc_cluster *c);
 /* Compares the founders of an authenticated peer with ours. VXC_EINVAL: they differ, and the
  * conflict is reported; VXC_EPROTO. */
-int vxc_cluster_check_founders(struct vxc_cluster *c, const struct introduction *who,
+int vxc_cluster_check_founders(struct vxc_cluster *c, const struct peer_identity *identity,
                                struct vxc_slice founders, struct vxc_error *err);
 /* Handles an authenticated peer's refusal, and reports a conflict if the founders differ. */
-void vxc_cluster_take_founding_refusal(struct vxc_cluster *c, const struct introduction *who,
-                                       int code, const char *text);
+void vxc_cluster_on_founding_refusal(struct vxc_cluster *c, const struct peer_identity *identity,
+                                     int code, const char *text);
 /* Whether a message of this kind must be dropped because it could found a second cluster. */
 bool vxc_link_blocks_election(const struct link *link, uint16_t kind);
 /* Whether this node is about to found a cluster without the peer. It never dials that peer, so it
@@ -386,19 +389,19 @@ bool vxc_cluster_founds_without(struct vxc_cluster *c, uint64_t peer);
 /* Begins a conflict with the peer, or extends it for VXC_PEER_CONFLICT_MS. */
 void vxc_cluster_report_conflict(struct vxc_cluster *c, uint64_t peer, const char *text);
 /* Reports a conflict with a peer that dialed this node. An anonymous one blocks no election. */
-void vxc_cluster_report_dialer(struct vxc_cluster *c, const struct introduction *who,
-                               const char *text);
+void vxc_cluster_report_dialer_conflict(struct vxc_cluster *c, const struct peer_identity *identity,
+                                        const char *text);
 /* Clears expired conflicts, and any conflict with `accepted_peer` (0 = none). */
 void vxc_cluster_clear_conflicts(struct vxc_cluster *c, uint64_t accepted_peer);
 
 /* ---- cluster_site.c ---- */
 
 /* On the primary, proposes the sites that members claim. Returns true if it proposed any. */
-bool vxc_cluster_announce_sites(struct vxc_cluster *c, uint64_t now_ms);
+bool vxc_cluster_record_sites(struct vxc_cluster *c, uint64_t now_ms);
 /* If a failover has removed the authenticated dialer, sends peer_fence, closes the link and returns
  * true. */
 bool vxc_link_fence_dialer(struct link *link);
-void vxc_link_take_fence(struct link *link, struct vxc_slice payload);
+void vxc_link_on_fence(struct link *link, struct vxc_slice payload);
 /* Handles the epoch errors of vxc_replica_receive() and returns 0. Returns other codes
  * unchanged. */
 int vxc_link_on_other_epoch(struct link *link, int code);
@@ -408,12 +411,12 @@ int vxc_link_on_other_epoch(struct link *link, int code);
 /* Updates the open links after a change of sites or roles. */
 void vxc_cluster_classify_links(struct vxc_cluster *c);
 /* How long TCP waits for an acknowledgment on this link. */
-uint32_t vxc_link_patience_ms(const struct link *link);
+uint32_t vxc_link_ack_timeout_ms(const struct link *link);
 
 /* ---- cluster_message_site.c ---- */
 
 int vxc_site_message_encode(const struct vxc_peer_message *message, struct vxc_buffer *out);
-int vxc_site_message_take(const struct vxc_message *message, struct vxc_peer_message *out);
+int vxc_site_message_decode(const struct vxc_message *message, struct vxc_peer_message *out);
 
 /* ---- cluster_message.c ---- */
 

@@ -8,9 +8,9 @@
 
 #include <string.h>
 
-enum { ENTRY_HEAD_SIZE = 8 + 2 + 4 };
+enum { ENTRY_HEADER_SIZE = 8 + 2 + 4 };
 
-static_assert(VXC_FRAME_HEADER_SIZE + 4 * 8 + 4 + 4 + ENTRY_HEAD_SIZE + VXC_ENTRY_SIZE_MAX <=
+static_assert(VXC_FRAME_HEADER_SIZE + 4 * 8 + 4 + 4 + ENTRY_HEADER_SIZE + VXC_ENTRY_SIZE_MAX <=
                   VXC_PEER_FRAME_SIZE_MAX,
               "the largest entry fits a frame between nodes");
 
@@ -23,7 +23,7 @@ static int encode_append(uint16_t kind, const struct vxc_engine_message *m, stru
     size_t at;
 
     for (uint32_t i = 0; i < m->append.count; i++) {
-        size += ENTRY_HEAD_SIZE + m->append.entries[i].payload.size;
+        size += ENTRY_HEADER_SIZE + m->append.entries[i].payload.size;
     }
     if (size > VXC_PEER_FRAME_SIZE_MAX) {
         return VXC_ETOOBIG;
@@ -77,10 +77,10 @@ static void fill_engine(const struct vxc_engine_message *m, struct vxc_message *
     case VXC_ENGINE_SNAPSHOT:
         out->kind = VXC_KIND_PEER_IMAGE;
         out->peer_image.term = m->term;
-        out->peer_image.index = m->image.index;
-        out->peer_image.index_term = m->image.term;
-        out->peer_image.configuration_index = m->image.configuration_index;
-        out->peer_image.configuration = m->image.configuration;
+        out->peer_image.index = m->snapshot.index;
+        out->peer_image.index_term = m->snapshot.term;
+        out->peer_image.configuration_index = m->snapshot.configuration_index;
+        out->peer_image.configuration = m->snapshot.configuration;
         break;
     case VXC_ENGINE_TIMEOUT_NOW:
         out->kind = VXC_KIND_PEER_TIMEOUT_NOW;
@@ -193,29 +193,29 @@ static int decode_append(const struct vxc_msg_peer_append *m, struct vxc_engine_
     return 0;
 }
 
-static void take_image(const struct vxc_msg_peer_image *m, struct vxc_engine_message *out)
+static void decode_snapshot(const struct vxc_msg_peer_image *m, struct vxc_engine_message *out)
 {
     out->type = VXC_ENGINE_SNAPSHOT;
     out->term = m->term;
-    out->image.index = m->index;
-    out->image.term = m->index_term;
-    out->image.configuration_index = m->configuration_index;
-    out->image.configuration = m->configuration;
+    out->snapshot.index = m->index;
+    out->snapshot.term = m->index_term;
+    out->snapshot.configuration_index = m->configuration_index;
+    out->snapshot.configuration = m->configuration;
 }
 
 /* An unknown impairment, from a later release, counts as the most severe. */
-static enum vxc_impairment take_impairment(uint8_t number)
+static enum vxc_impairment decode_impairment(uint8_t number)
 {
     return number < VXC_IMPAIRMENT_COUNT ? (enum vxc_impairment)number : VXC_IMPAIRED_STOPPING;
 }
 
-static void take_report(const struct vxc_msg_peer_report *m, struct vxc_peer_message *out)
+static void decode_report(const struct vxc_msg_peer_report *m, struct vxc_peer_message *out)
 {
     out->type = VXC_PEER_REPORT;
     out->report = (struct vxc_peer_report){
         .term = m->term,
-        .impairment = take_impairment(m->impairment),
-        .resigned_for = take_impairment(m->resigned_for),
+        .impairment = decode_impairment(m->impairment),
+        .resigned_for = decode_impairment(m->resigned_for),
         .log_ms = m->log_ms,
         .apply_ms = m->apply_ms,
         .commit_ms = m->commit_ms,
@@ -305,12 +305,12 @@ int vxc_peer_message_decode(uint16_t kind, struct vxc_slice payload, uint64_t pe
         out->disk_full.free_bytes = m.peer_disk_full.free_bytes;
         return 0;
     case VXC_KIND_PEER_REPORT:
-        take_report(&m.peer_report, out);
+        decode_report(&m.peer_report, out);
         return 0;
     case VXC_KIND_PEER_IMAGE:
-        take_image(&m.peer_image, engine);
+        decode_snapshot(&m.peer_image, engine);
         return 0;
     default:
-        return vxc_site_message_take(&m, out);
+        return vxc_site_message_decode(&m, out);
     }
 }

@@ -1,7 +1,7 @@
 /* Encodes and decodes the replicas' lag and failover messages, kinds 331 to 337. */
 #include "cluster/cluster_internal.h"
 
-static uint64_t number_of(vxc_field_OPT_U64 optional)
+static uint64_t value_or_max(vxc_field_OPT_U64 optional)
 {
     return optional.present ? optional.number : UINT64_MAX;
 }
@@ -27,7 +27,7 @@ int vxc_site_message_encode(const struct vxc_peer_message *message, struct vxc_b
     const struct vxc_peer_lag *lag = &message->lag;
     const struct vxc_peer_lag_result *result = &message->lag_result;
     const struct vxc_peer_survey *survey = &message->survey;
-    const struct vxc_peer_failover *order = &message->failover;
+    const struct vxc_peer_failover *failover = &message->failover;
     uint8_t voters[VXC_CONFIGURATION_MEMBERS_MAX * 4];
     struct vxc_message m = {0};
 
@@ -64,30 +64,30 @@ int vxc_site_message_encode(const struct vxc_peer_message *message, struct vxc_b
         m.kind = VXC_KIND_PEER_LOG_WANT;
         m.peer_log_want.prev_index = message->log_want.prev_index;
     } else {
-        for (size_t i = 0; i < order->voter_count; i++) {
-            vxc_store_u32(voters + 4 * i, order->voters[i]);
+        for (size_t i = 0; i < failover->voter_count; i++) {
+            vxc_store_u32(voters + 4 * i, failover->voters[i]);
         }
         m.kind = VXC_KIND_PEER_FAILOVER;
         m.peer_failover = (struct vxc_msg_peer_failover){
-            .term = order->term,
-            .unix_ms = order->unix_ms,
-            .lag_ms = vxc_optional_number(order->lag_ms),
-            .silent_ms = vxc_optional_number(order->silent_ms),
-            .voters = vxc_slice(voters, (size_t)4 * order->voter_count),
+            .term = failover->term,
+            .unix_ms = failover->unix_ms,
+            .lag_ms = vxc_optional_number(failover->lag_ms),
+            .silent_ms = vxc_optional_number(failover->silent_ms),
+            .voters = vxc_slice(voters, (size_t)4 * failover->voter_count),
         };
     }
     return vxc_message_frame(&m, VXC_FRAME_EVENT, 0, out);
 }
 
-static int take_order(const struct vxc_msg_peer_failover *m, struct vxc_peer_failover *out)
+static int decode_failover(const struct vxc_msg_peer_failover *m, struct vxc_peer_failover *out)
 {
     if (m->voters.size % 4 != 0 || m->voters.size > sizeof out->voters) {
         return VXC_EPROTO;
     }
     *out = (struct vxc_peer_failover){.term = m->term,
                                       .unix_ms = m->unix_ms,
-                                      .lag_ms = number_of(m->lag_ms),
-                                      .silent_ms = number_of(m->silent_ms),
+                                      .lag_ms = value_or_max(m->lag_ms),
+                                      .silent_ms = value_or_max(m->silent_ms),
                                       .voter_count = (uint32_t)(m->voters.size / 4)};
     for (size_t i = 0; i < out->voter_count; i++) {
         out->voters[i] = vxc_load_u32(m->voters.data + 4 * i);
@@ -95,7 +95,7 @@ static int take_order(const struct vxc_msg_peer_failover *m, struct vxc_peer_fai
     return 0;
 }
 
-int vxc_site_message_take(const struct vxc_message *m, struct vxc_peer_message *out)
+int vxc_site_message_decode(const struct vxc_message *m, struct vxc_peer_message *out)
 {
     const struct vxc_msg_peer_lag *lag = &m->peer_lag;
     const struct vxc_msg_peer_lag_result *result = &m->peer_lag_result;
@@ -109,7 +109,7 @@ int vxc_site_message_take(const struct vxc_message *m, struct vxc_peer_message *
             .term = lag->term,
             .nonce = lag->nonce,
             .asked_ms = lag->asked_ms,
-            .confirmed_ms = number_of(lag->confirmed_ms),
+            .confirmed_ms = value_or_max(lag->confirmed_ms),
             .round_trip_ms = lag->round_trip_ms,
         };
         return 0;
@@ -142,8 +142,8 @@ int vxc_site_message_take(const struct vxc_message *m, struct vxc_peer_message *
             .coordinator = r->coordinator,
             .last_index = r->last_index,
             .last_term = r->last_term,
-            .lag_ms = number_of(r->lag_ms),
-            .silent_ms = number_of(r->silent_ms),
+            .lag_ms = value_or_max(r->lag_ms),
+            .silent_ms = value_or_max(r->silent_ms),
             .site_members = r->site_members,
             .flags = r->flags,
         };
@@ -151,7 +151,7 @@ int vxc_site_message_take(const struct vxc_message *m, struct vxc_peer_message *
     case VXC_KIND_PEER_FAILOVER:
         out->type = VXC_PEER_FAILOVER;
         return vxc_term_epoch(m->peer_failover.term) > 1
-                   ? take_order(&m->peer_failover, &out->failover)
+                   ? decode_failover(&m->peer_failover, &out->failover)
                    : VXC_EPROTO;
     case VXC_KIND_PEER_LOG_WANT:
         out->type = VXC_PEER_LOG_WANT;

@@ -9,7 +9,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-enum { ANNOUNCE_AGAIN_MS = 1000 };
+enum { RECORD_RETRY_MS = 1000 };
 
 static const struct peer *find_peer(const struct vxc_cluster *c, uint64_t id)
 {
@@ -29,11 +29,12 @@ const char *vxc_cluster_site(const struct vxc_cluster *c, uint64_t id)
     const bool is_recorded = vxc_cluster_has_replica(c) && vxc_replica_has_sites(c->replica);
     const char *recorded = is_recorded ? vxc_replica_site(c->replica, id) : VXC_SITE_DEFAULT;
 
-    if (peer == NULL || peer->said.site[0] == '\0' || strcmp(peer->said.site, recorded) == 0) {
+    if (peer == NULL || peer->identity.site[0] == '\0' ||
+        strcmp(peer->identity.site, recorded) == 0) {
         return recorded;
     }
     return !is_recorded || ((peer == &c->self || peer->in != NULL) && vxc_cluster_primary(c) != 0)
-               ? peer->said.site
+               ? peer->identity.site
                : recorded;
 }
 
@@ -41,10 +42,12 @@ uint8_t vxc_cluster_version_of(const struct vxc_cluster *c, uint64_t id)
 {
     const struct peer *peer = find_peer(c, id);
 
-    return id == c->node_id ? vxc_cluster_version_max(c) : peer != NULL ? peer->said.version : 0;
+    return id == c->node_id ? vxc_cluster_version_max(c)
+           : peer != NULL   ? peer->identity.version
+                            : 0;
 }
 
-bool vxc_cluster_announce_sites(struct vxc_cluster *c, uint64_t now_ms)
+bool vxc_cluster_record_sites(struct vxc_cluster *c, uint64_t now_ms)
 {
     bool proposed = false;
 
@@ -60,7 +63,7 @@ bool vxc_cluster_announce_sites(struct vxc_cluster *c, uint64_t now_ms)
 
         if (strcmp(site, vxc_fsm_member_site(c->fsm, c->members[i].id)) != 0) {
             proposed = vxc_replica_propose(c->replica, &command, NULL) == 0 || proposed;
-            c->sites_due_ms = now_ms + ANNOUNCE_AGAIN_MS;
+            c->sites_due_ms = now_ms + RECORD_RETRY_MS;
         }
     }
     return proposed;
@@ -76,7 +79,8 @@ bool vxc_link_fence_dialer(struct link *link)
     char text[VXC_ERROR_TEXT_MAX];
 
     /* An empty node with that id needs no fence; the membership check refuses it. */
-    if (f == NULL || !link->other.of_cluster || link->other.version < VXC_PEER_VERSION_SITES) {
+    if (f == NULL || !link->other.cluster_id_matches ||
+        link->other.version < VXC_PEER_VERSION_SITES) {
         return false;
     }
     for (size_t i = 0; i < f->removed_count; i++) {
@@ -93,11 +97,11 @@ bool vxc_link_fence_dialer(struct link *link)
     vxc_cluster_log_refusal(c, NULL, VXC_LOGGED_PEER_REFUSED, VXC_EFOREIGN,
                             vxc_conn_address(link->conn), text);
     (void)vxc_link_send(link, &m, VXC_FRAME_EVENT); /* if this fails, it is sent at the next dial */
-    vxc_link_end(link, VXC_EFOREIGN, text, true);
+    vxc_link_close(link, VXC_EFOREIGN, text, true);
     return true;
 }
 
-static bool lists(struct vxc_slice ids, uint64_t id)
+static bool contains_id(struct vxc_slice ids, uint64_t id)
 {
     for (size_t at = 0; at + 4 <= ids.size; at += 4) {
         if (vxc_load_u32(ids.data + at) == id) {
@@ -107,14 +111,15 @@ static bool lists(struct vxc_slice ids, uint64_t id)
     return false;
 }
 
-void vxc_link_take_fence(struct link *link, struct vxc_slice payload)
+void vxc_link_on_fence(struct link *link, struct vxc_slice payload)
 {
     struct vxc_cluster *c = link->cluster;
     struct vxc_message m;
 
     if (c->refused.code != 0 || !vxc_link_may_stop_node(link) ||
         vxc_message_decode(VXC_KIND_PEER_FENCE, payload, &m) != 0 ||
-        !lists(m.peer_fence.removed, c->node_id) || !vxc_site_name_is_valid(m.peer_fence.site)) {
+        !contains_id(m.peer_fence.removed, c->node_id) ||
+        !vxc_site_name_is_valid(m.peer_fence.site)) {
         return;
     }
     /* Two failovers can remove each other's site. Stopping both would leave no cluster. */
@@ -129,7 +134,8 @@ void vxc_link_take_fence(struct link *link, struct vxc_slice payload)
     for (int i = 0; i < PEERS_MAX; i++) {
         struct link *out = c->peers[i].used ? c->peers[i].out : NULL;
 
-        if (out != NULL && out->state == LINK_OPEN && lists(m.peer_fence.removed, c->peers[i].id)) {
+        if (out != NULL && out->state == LINK_OPEN &&
+            contains_id(m.peer_fence.removed, c->peers[i].id)) {
             (void)vxc_link_send(out, &m, VXC_FRAME_EVENT);
         }
     }
@@ -149,7 +155,7 @@ int vxc_link_on_other_epoch(struct link *link, int code)
             link->peer->id, vxc_cluster_site(c, link->peer->id));
         vxc_cluster_report_conflict(c, link->peer->id, text);
     } else if (code == VXC_EFOREIGN && vxc_link_may_stop_node(link)) {
-        vxc_cluster_take_refusal(
+        vxc_cluster_set_refused(
             c, code, vxc_conn_address(link->conn),
             "another site is active in a newer epoch, and this voter may have writes that it "
             "lacks: see docs/operators/sites.md, 'Lost writes' and 'Failback'");

@@ -18,7 +18,7 @@
 #include <string.h>
 #include <strings.h>
 
-#define SHOWN_MAX 80 /* characters of an invalid item quoted in an error */
+#define QUOTED_CHARS_MAX 80 /* characters of an invalid item quoted in an error */
 
 static_assert(VXC_MEMBER_ADDRESS_SIZE_MAX == VXC_ADDRESS_TEXT_MAX - 1,
               "the member table keeps every address");
@@ -28,18 +28,18 @@ static_assert(VXC_MEMBERS_MAX >= 2 * VXC_CONFIGURATION_MEMBERS_MAX,
 enum { HOST_SIZE_MAX = 253 }; /* bytes; the longest DNS name */
 
 /* One item of a comma-separated list. */
-struct part {
+struct item {
     const char *text;
     size_t size;
     uint32_t position; /* 1-based */
     bool port_is_optional;
 };
 
-static int wrong(const struct part *part, const char *what, struct vxc_error *err)
+static int invalid_item(const struct item *item, const char *what, struct vxc_error *err)
 {
-    return vxc_error_set(err, VXC_EINVAL, "item %" PRIu32 ", \"%.*s%s\": %s", part->position,
-                         part->size < SHOWN_MAX ? (int)part->size : SHOWN_MAX, part->text,
-                         part->size < SHOWN_MAX ? "" : "…", what);
+    return vxc_error_set(err, VXC_EINVAL, "item %" PRIu32 ", \"%.*s%s\": %s", item->position,
+                         item->size < QUOTED_CHARS_MAX ? (int)item->size : QUOTED_CHARS_MAX,
+                         item->text, item->size < QUOTED_CHARS_MAX ? "" : "…", what);
 }
 
 /* Reads a decimal number without leading zeros. Returns false if it is invalid or above `max`. */
@@ -65,7 +65,7 @@ static bool read_number(const char *text, size_t size, uint64_t max, uint64_t *n
 
 /* ---- hosts ---- */
 
-static bool is_version_6(const char *host, size_t size)
+static bool is_ipv6(const char *host, size_t size)
 {
     char text[INET6_ADDRSTRLEN] = {0};
     struct in6_addr address;
@@ -77,7 +77,7 @@ static bool is_version_6(const char *host, size_t size)
     return inet_pton(AF_INET6, text, &address) == 1 && !IN6_IS_ADDR_UNSPECIFIED(&address);
 }
 
-static bool is_version_4(const char *host, size_t size)
+static bool is_ipv4(const char *host, size_t size)
 {
     char text[INET_ADDRSTRLEN] = {0};
     struct in_addr address;
@@ -94,13 +94,13 @@ static bool is_digit(char c)
     return c >= '0' && c <= '9';
 }
 
-static bool is_of_a_name(char c)
+static bool is_label_char(char c)
 {
     return is_digit(c) || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '-' || c == '_';
 }
 
 /* Whether `host` consists of dot-separated labels of letters, digits, '-' and '_'. */
-static bool is_name(const char *host, size_t size)
+static bool is_host_name(const char *host, size_t size)
 {
     size_t label = 0; /* offset of the current label */
 
@@ -109,7 +109,7 @@ static bool is_name(const char *host, size_t size)
     }
     for (size_t i = 0; i <= size; i++) {
         if (i < size && host[i] != '.') {
-            if (!is_of_a_name(host[i])) {
+            if (!is_label_char(host[i])) {
                 return false;
             }
         } else if (i == label || i - label > 63) {
@@ -135,14 +135,14 @@ static bool ends_in_a_number(const char *host, size_t size)
 static bool is_host(const char *host, size_t size)
 {
     if (size >= 2 && host[0] == '[' && host[size - 1] == ']') {
-        return is_version_6(host + 1, size - 2);
+        return is_ipv6(host + 1, size - 2);
     }
-    return ends_in_a_number(host, size) ? is_version_4(host, size) : is_name(host, size);
+    return ends_in_a_number(host, size) ? is_ipv4(host, size) : is_host_name(host, size);
 }
 
 /* ---- list items ---- */
 
-static int read_address(const struct part *part, const char *text, size_t size,
+static int read_address(const struct item *item, const char *text, size_t size,
                         struct vxc_cluster_address *member, struct vxc_error *err)
 {
     const char *colon = memrchr(text, ':', size);
@@ -150,70 +150,70 @@ static int read_address(const struct part *part, const char *text, size_t size,
     uint64_t port;
 
     if (memmem(text, size, "://", 3) != NULL) {
-        return wrong(part, "expected HOST:PORT, not a URL", err);
+        return invalid_item(item, "expected HOST:PORT, not a URL", err);
     }
-    if (colon == NULL && part->port_is_optional) {
-        return wrong(part, "invalid host; expected a host name or IP address", err);
+    if (colon == NULL && item->port_is_optional) {
+        return invalid_item(item, "invalid host; expected a host name or IP address", err);
     }
     if (colon == NULL || text[size - 1] == ']') {
-        return wrong(part, "missing port; expected HOST:PORT", err);
+        return invalid_item(item, "missing port; expected HOST:PORT", err);
     }
     if (!read_number(colon + 1, size - host_size - 1, UINT16_MAX, &port)) {
-        return wrong(part, "the port must be a number from 1 to 65535", err);
+        return invalid_item(item, "the port must be a number from 1 to 65535", err);
     }
     if (host_size > 0 && text[0] != '[' && memchr(text, ':', host_size) != NULL) {
-        return wrong(part, "an IPv6 address requires brackets, as in [::1]:7400", err);
+        return invalid_item(item, "an IPv6 address requires brackets, as in [::1]:7400", err);
     }
     if (!is_host(text, host_size)) {
-        return wrong(part,
-                     "invalid host; expected a host name or IP address that other nodes can reach",
-                     err);
+        return invalid_item(
+            item, "invalid host; expected a host name or IP address that other nodes can reach",
+            err);
     }
     memcpy(member->address, text, size); /* a valid host and port always fit */
     member->address[size] = '\0';
     return 0;
 }
 
-static int read_id(const struct part *part, size_t size, uint64_t *id, struct vxc_error *err)
+static int read_id(const struct item *item, size_t size, uint64_t *id, struct vxc_error *err)
 {
-    if (!read_number(part->text, size, UINT32_MAX, id)) {
-        return wrong(part, "the id must be a number from 1 to 4294967295", err);
+    if (!read_number(item->text, size, UINT32_MAX, id)) {
+        return invalid_item(item, "the id must be a number from 1 to 4294967295", err);
     }
     return 0;
 }
 
 /* Parses "ID=HOST:PORT", or "HOST:PORT" if `with_id` is false. */
-static int read_part(const struct part *part, bool with_id, struct vxc_cluster_address *member,
+static int read_item(const struct item *item, bool with_id, struct vxc_cluster_address *member,
                      struct vxc_error *err)
 {
-    const char *equals = memchr(part->text, '=', part->size);
-    size_t id_size = equals == NULL ? 0 : (size_t)(equals - part->text);
+    const char *equals = memchr(item->text, '=', item->size);
+    size_t id_size = equals == NULL ? 0 : (size_t)(equals - item->text);
     int rv;
 
     *member = (struct vxc_cluster_address){0};
-    if (part->size == 0) {
-        return vxc_error_set(err, VXC_EINVAL, "item %" PRIu32 " is empty", part->position);
+    if (item->size == 0) {
+        return vxc_error_set(err, VXC_EINVAL, "item %" PRIu32 " is empty", item->position);
     }
     if (!with_id) {
-        return equals == NULL ? read_address(part, part->text, part->size, member, err)
-                              : wrong(part, "expected HOST:PORT, without an id", err);
+        return equals == NULL ? read_address(item, item->text, item->size, member, err)
+                              : invalid_item(item, "expected HOST:PORT, without an id", err);
     }
-    if (equals == NULL || id_size + 1 == part->size) {
-        return wrong(part, "expected ID=HOST:PORT", err);
+    if (equals == NULL || id_size + 1 == item->size) {
+        return invalid_item(item, "expected ID=HOST:PORT", err);
     }
-    rv = read_id(part, id_size, &member->id, err);
-    return rv != 0 ? rv : read_address(part, equals + 1, part->size - id_size - 1, member, err);
+    rv = read_id(item, id_size, &member->id, err);
+    return rv != 0 ? rv : read_address(item, equals + 1, item->size - id_size - 1, member, err);
 }
 
-static int check_unique(const struct part *part, const struct vxc_cluster_spec *spec,
+static int check_unique(const struct item *item, const struct vxc_cluster_spec *spec,
                         const struct vxc_cluster_address *member, struct vxc_error *err)
 {
     for (uint32_t i = 0; i < spec->count; i++) {
         if (member->id != 0 && spec->members[i].id == member->id) {
-            return wrong(part, "duplicate id", err);
+            return invalid_item(item, "duplicate id", err);
         }
         if (strcasecmp(spec->members[i].address, member->address) == 0) {
-            return wrong(part, "duplicate address", err);
+            return invalid_item(item, "duplicate address", err);
         }
     }
     return 0;
@@ -223,32 +223,32 @@ static int check_unique(const struct part *part, const struct vxc_cluster_spec *
 static int parse(const char *text, bool with_id, uint16_t default_port,
                  struct vxc_cluster_spec *spec, struct vxc_error *err)
 {
-    struct vxc_cluster_spec read = {0};
-    struct part part = {.port_is_optional = default_port != 0};
+    struct vxc_cluster_spec parsed = {0};
+    struct item item = {.port_is_optional = default_port != 0};
 
-    while (vxc_text_list_next(&text, &part.text, &part.size)) {
+    while (vxc_text_list_next(&text, &item.text, &item.size)) {
         struct vxc_cluster_address member;
         int rv;
 
-        part.position = read.count + 1;
-        if (read.count == VXC_CONFIGURATION_MEMBERS_MAX) {
-            return wrong(&part, "a cluster can have at most 16 members", err);
+        item.position = parsed.count + 1;
+        if (parsed.count == VXC_CONFIGURATION_MEMBERS_MAX) {
+            return invalid_item(&item, "a cluster can have at most 16 members", err);
         }
-        if (default_port != 0 && is_host(part.text, part.size)) {
+        if (default_port != 0 && is_host(item.text, item.size)) {
             member.id = 0;
-            (void)snprintf(member.address, sizeof member.address, "%.*s:%u", (int)part.size,
-                           part.text, default_port);
+            (void)snprintf(member.address, sizeof member.address, "%.*s:%u", (int)item.size,
+                           item.text, default_port);
             rv = 0;
         } else {
-            rv = read_part(&part, with_id, &member, err);
+            rv = read_item(&item, with_id, &member, err);
         }
-        rv = rv != 0 ? rv : check_unique(&part, &read, &member, err);
+        rv = rv != 0 ? rv : check_unique(&item, &parsed, &member, err);
         if (rv != 0) {
             return rv;
         }
-        read.members[read.count++] = member;
+        parsed.members[parsed.count++] = member;
     }
-    *spec = read;
+    *spec = parsed;
     return 0;
 }
 
@@ -273,7 +273,7 @@ int vxc_cluster_parse_advertised(const char *text, char host[VXC_ADDRESS_TEXT_MA
                                  struct vxc_error *err)
 {
     const size_t size = strlen(text);
-    const bool bare = is_version_6(text, size); /* IPv6 without brackets has no port */
+    const bool bare = is_ipv6(text, size); /* IPv6 without brackets has no port */
     const char *colon = bare || size == 0 || text[size - 1] == ']' ? NULL : strrchr(text, ':');
     const size_t host_size = colon == NULL ? size : (size_t)(colon - text);
     uint64_t number = 0;
@@ -282,13 +282,13 @@ int vxc_cluster_parse_advertised(const char *text, char host[VXC_ADDRESS_TEXT_MA
         return vxc_error_set(
             err, VXC_EINVAL,
             "\"%.*s\": the port must be a number from 1 to 65535; expected HOST or HOST:PORT",
-            SHOWN_MAX, text);
+            QUOTED_CHARS_MAX, text);
     }
     if (!bare && !is_host(text, host_size)) {
         return vxc_error_set(err, VXC_EINVAL,
                              "\"%.*s\": invalid host; expected HOST or HOST:PORT with a name or IP "
                              "address at which other nodes can reach this node",
-                             SHOWN_MAX, text);
+                             QUOTED_CHARS_MAX, text);
     }
     (void)snprintf(host, VXC_ADDRESS_TEXT_MAX, bare ? "[%.*s]" : "%.*s", (int)host_size, text);
     *port = (uint16_t)number;

@@ -15,7 +15,7 @@
 
 bool vxc_cluster_has_secret(const struct vxc_cluster *c)
 {
-    return c->secrets.of[VXC_SECRET_OWN].bytes.size > 0;
+    return c->secrets.slots[VXC_SECRET_OWN].bytes.size > 0;
 }
 
 /* Whether the certificate is missing or from an unknown CA, rather than just not a node
@@ -61,11 +61,11 @@ int vxc_link_check_trust(struct link *link, struct vxc_error *err)
 bool vxc_link_may_stop_node(const struct link *link)
 {
     /* proof_accepted implies that the cluster ids are equal if both sides have one. */
-    return link->proved && (!link->other.is_anonymous || link->other.has_cluster_id ||
-                            vxc_cluster_id(link->cluster).size == 0);
+    return link->proof_accepted && (!link->other.is_anonymous || link->other.has_cluster_id ||
+                                    vxc_cluster_id(link->cluster).size == 0);
 }
 
-void vxc_link_log_unproved(const struct link *link, int code)
+void vxc_link_log_incomplete_handshake(const struct link *link, int code)
 {
     struct vxc_cluster *c = link->cluster;
 

@@ -20,10 +20,10 @@ static bool is_voter(const struct vxc_cluster *c, uint64_t id)
     return false;
 }
 
-uint32_t vxc_link_patience_ms(const struct link *link)
+uint32_t vxc_link_ack_timeout_ms(const struct link *link)
 {
-    return (uint32_t)vxc_max_u64(link->cluster->patience_ms,
-                                 link->is_asynchronous ? VXC_REMOTE_PATIENCE_MS : 0);
+    return (uint32_t)vxc_max_u64(link->cluster->ack_timeout_ms,
+                                 link->is_asynchronous ? VXC_REMOTE_ACK_TIMEOUT_MS : 0);
 }
 
 void vxc_cluster_classify_links(struct vxc_cluster *c)
@@ -39,7 +39,7 @@ void vxc_cluster_classify_links(struct vxc_cluster *c)
         link->is_asynchronous =
             link->is_remote && !(is_voter(c, c->node_id) && is_voter(c, link->peer->id));
         if (link->is_asynchronous != was_asynchronous) {
-            vxc_conn_set_patience(link->conn, vxc_link_patience_ms(link));
+            vxc_conn_set_ack_timeout(link->conn, vxc_link_ack_timeout_ms(link));
         }
     }
 }
@@ -61,7 +61,7 @@ uint32_t vxc_cluster_neighbors(const struct vxc_cluster *c,
         if (peer->in == NULL || !vxc_cluster_is_connected(c, peer->id)) {
             /* a node without a state learns a peer's site only when the peer connects */
             *is_complete &= strcmp(site, own) != 0 && strcmp(site, VXC_SITE_DEFAULT) != 0;
-        } else if (strcmp(site, own) == 0 && peer->said.version >= VXC_PEER_VERSION_SITES &&
+        } else if (strcmp(site, own) == 0 && peer->identity.version >= VXC_PEER_VERSION_SITES &&
                    count < VXC_CONFIGURATION_MEMBERS_MAX) {
             ids[count++] = peer->id;
         }

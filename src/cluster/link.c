@@ -22,7 +22,7 @@ static bool begin_handshake(struct link *link)
 
 /* Detaches the link from its peer, schedules a redial if it was outgoing, and reports the
  * disconnect. */
-static void leave_peer(struct link *link, int code, const char *reason)
+static void detach_from_peer(struct link *link, int code, const char *reason)
 {
     struct vxc_cluster *c = link->cluster;
     struct peer *peer = link->peer;
@@ -35,16 +35,16 @@ static void leave_peer(struct link *link, int code, const char *reason)
     }
     if (peer->out == link) {
         peer->out = NULL;
-        if (!was_open && !link->proved && code != VXC_ECANCELED) { /* not canceled by us */
-            vxc_peer_was_tried(peer, code, vxc_cluster_now_ms(c));
+        if (!was_open && !link->proof_accepted && code != VXC_ECANCELED) { /* not canceled by us */
+            vxc_peer_record_dial_result(peer, code, vxc_cluster_now_ms(c));
         }
-        vxc_peer_plan_dial(c, peer);
+        vxc_peer_schedule_dial(c, peer);
         if (was_open && vxc_cluster_has_replica(c)) {
-            vxc_replica_disconnected(c->replica, peer->id);
+            vxc_replica_on_disconnect(c->replica, peer->id);
         }
     } else if (peer->in == link) {
         peer->in = NULL;
-        peer->reaches_us[0] = '\0';
+        peer->our_address[0] = '\0';
     }
     if (was_open) {
         vxc_logger_event(c->logger, VXC_LOGGED_PEER_DISCONNECTED,
@@ -53,11 +53,11 @@ static void leave_peer(struct link *link, int code, const char *reason)
     }
 }
 
-void vxc_link_end(struct link *link, int code, const char *reason, bool flush)
+void vxc_link_close(struct link *link, int code, const char *reason, bool flush)
 {
     if (link->state != LINK_CLOSING) {
-        leave_peer(link, code, reason);
-        vxc_conn_cut(link->conn, code, reason, flush);
+        detach_from_peer(link, code, reason);
+        vxc_conn_disconnect(link->conn, code, reason, flush);
     }
 }
 
@@ -72,13 +72,13 @@ static void *on_open(void *data, struct vxc_conn *conn)
     if (!begin_handshake(link)) {
         return NULL;
     }
-    vxc_link_greet(link);
+    vxc_link_send_hello(link);
     return link;
 }
 
 /* Logs an unreachable peer. With no open link, no member can supply its address, so the operator
  * must. */
-static void log_unreached(struct vxc_cluster *c, struct peer *peer, int code, const char *reason)
+static void log_unreachable(struct vxc_cluster *c, struct peer *peer, int code, const char *reason)
 {
     char text[VXC_ERROR_TEXT_MAX];
     const struct link *link = c->links;
@@ -105,15 +105,15 @@ static void on_close(void *data, struct vxc_conn *conn, int code, const char *re
 
         if (link->peer != NULL && link->state == LINK_DIALING &&
             link->peer->delay_ms == VXC_PEER_REDIAL_MS_MAX) { /* only after repeated failures */
-            log_unreached(c, link->peer, code, reason);
+            log_unreachable(c, link->peer, code, reason);
         }
         if (link->state == LINK_OPEN && !link->outgoing && code == VXC_ECLOSED &&
             vxc_cluster_has_replica(
                 c)) { /* closed by the peer, whose process has probably exited */
-            vxc_replica_peer_gone(c->replica, link->peer->id);
+            vxc_replica_on_peer_closed(c->replica, link->peer->id);
         }
-        vxc_link_log_unproved(link, code);
-        leave_peer(link, code, reason);
+        vxc_link_log_incomplete_handshake(link, code);
+        detach_from_peer(link, code, reason);
         while (*at != link) {
             at = &(*at)->next;
         }
@@ -137,7 +137,7 @@ static struct link *new_link(struct vxc_cluster *c, bool outgoing)
         .data = link,
         .on_open = on_open,
         .on_frame = vxc_link_on_frame,
-        .on_part = vxc_link_on_part,
+        .on_partial_frame = vxc_link_on_partial_frame,
         .on_close = on_close,
         .frame_size_max = VXC_PEER_HANDSHAKE_FRAME_SIZE_MAX,
     };
@@ -150,92 +150,92 @@ static struct link *new_link(struct vxc_cluster *c, bool outgoing)
 void vxc_cluster_accept(struct vxc_cluster *c, struct vxc_conn *conn, const struct vxc_frame *frame)
 {
     /* never called for a cut connection without user data */
-    static const struct vxc_conn_hooks dead = {0};
+    static const struct vxc_conn_hooks no_hooks = {0};
     struct link *link = new_link(c, false);
 
     if (link == NULL) {
-        vxc_conn_hand_over(conn, &dead, NULL);
-        vxc_conn_cut(conn, VXC_ENOMEM, "out of memory", false);
+        vxc_conn_set_owner(conn, &no_hooks, NULL);
+        vxc_conn_disconnect(conn, VXC_ENOMEM, "out of memory", false);
         return;
     }
     link->conn = conn;
-    vxc_conn_hand_over(conn, &link->hooks, link);
+    vxc_conn_set_owner(conn, &link->hooks, link);
     if (begin_handshake(link)) {
         vxc_link_on_hello(link, frame);
     } else {
-        vxc_link_end(link, VXC_ENOMEM, "out of memory", false);
+        vxc_link_close(link, VXC_ENOMEM, "out of memory", false);
     }
 }
 
-static void remember(struct peer *peer, const struct link *link)
+static void store_peer_identity(struct peer *peer, const struct link *link)
 {
-    peer->said.id = peer->id;
-    peer->said.incarnation = link->other.incarnation;
-    peer->said.life = link->other.life;
-    peer->said.version = link->other.version;
-    peer->announce_ms = 0;
+    peer->identity.id = peer->id;
+    peer->identity.incarnation = link->other.incarnation;
+    peer->identity.run_id = link->other.run_id;
+    peer->identity.version = link->other.version;
+    peer->record_due_ms = 0;
     if (!link->outgoing) {
-        memcpy(peer->said.address, link->other.address, sizeof peer->said.address);
-        memcpy(peer->said.site, link->other.site, sizeof peer->said.site);
-        peer->said.expect = link->other.expect;
-        link->cluster->look_ms = link->cluster->sites_due_ms = 0;
-        vxc_peer_said(peer, vxc_conn_address(link->conn));
+        memcpy(peer->identity.address, link->other.address, sizeof peer->identity.address);
+        memcpy(peer->identity.site, link->other.site, sizeof peer->identity.site);
+        peer->identity.expect = link->other.expect;
+        link->cluster->refresh_due_ms = link->cluster->sites_due_ms = 0;
+        vxc_peer_record_hello_address(peer, vxc_conn_address(link->conn));
     }
 }
 
 /* Closes the outgoing link and redials immediately. */
-static void dial_anew(struct peer *peer, const char *reason)
+static void redial_now(struct peer *peer, const char *reason)
 {
-    vxc_link_end(peer->out, VXC_ECANCELED, reason, false);
+    vxc_link_close(peer->out, VXC_ECANCELED, reason, false);
     peer->delay_ms = 0;
     peer->dial_ms = 0;
 }
 
 /* Redials if the peer now advertises a different address than that of the outgoing link, open or
  * not. If the new address fails, the others are still tried. */
-static void follow(struct vxc_cluster *c, struct peer *peer)
+static void redial_if_moved(struct vxc_cluster *c, struct peer *peer)
 {
-    if (peer->out == NULL || !vxc_peer_is_elsewhere(peer)) {
+    if (peer->out == NULL || !vxc_peer_has_moved(peer)) {
         return;
     }
     vxc_logger_event(c->logger, VXC_LOGGED_PEER_MOVED, "peer=%" PRIu64 " address=%s before=%s",
-                     peer->id, peer->said.address, peer->address);
-    dial_anew(peer, "the peer's address changed");
+                     peer->id, peer->identity.address, peer->address);
+    redial_now(peer, "the peer's address changed");
 }
 
 /* Redials a plaintext link once the peer has connected to us over TLS, which happens while a
  * cluster migrates to TLS. Only once per run of the peer, so that plaintext remains if its
  * certificate is unusable. */
-static void secure(struct peer *peer)
+static void redial_for_tls(struct peer *peer)
 {
     struct link *out = peer->out, *in = peer->in;
 
     if (out == NULL || out->state != LINK_OPEN || vxc_conn_tls(out->conn) != NULL || in == NULL ||
-        vxc_conn_tls(in->conn) == NULL || peer->secured_life == in->other.life) {
+        vxc_conn_tls(in->conn) == NULL || peer->tls_redial_run_id == in->other.run_id) {
         return;
     }
-    peer->secured_life = in->other.life;
-    dial_anew(peer, "the peer now supports TLS; reconnecting");
+    peer->tls_redial_run_id = in->other.run_id;
+    redial_now(peer, "the peer now supports TLS; reconnecting");
 }
 
 /* Records the address at which the peer responded, and shares it with the other peers. */
-static void found(struct link *link, struct peer *peer)
+static void on_peer_reached(struct link *link, struct peer *peer)
 {
     struct vxc_cluster *c = link->cluster;
-    char number[VXC_DIALED_TEXT_MAX];
+    char ip_address[VXC_DIALED_TEXT_MAX];
 
-    vxc_conn_dialed_number(link->conn, number);
-    if (!vxc_address_is_same(peer->address, peer->places[PLACE_KEPT].address) ||
-        vxc_address_is_same(peer->address, peer->places[PLACE_STORED].address)) {
+    vxc_conn_dialed_address(link->conn, ip_address);
+    if (!vxc_address_is_same(peer->address, peer->addresses[ADDRESS_CACHED].address) ||
+        vxc_address_is_same(peer->address, peer->addresses[ADDRESS_STORED].address)) {
         /* unless that would overwrite the only copy of a host name */
-        vxc_peer_place(peer, PLACE_KEPT, number);
+        vxc_peer_set_address(peer, ADDRESS_CACHED, ip_address);
     }
-    vxc_peer_was_tried(peer, 0, 0);
-    if (strcmp(peer->found, peer->address) != 0) {
-        memcpy(peer->found, peer->address, sizeof peer->found);
-        c->moves++;
+    vxc_peer_record_dial_result(peer, 0, 0);
+    if (strcmp(peer->reached_address, peer->address) != 0) {
+        memcpy(peer->reached_address, peer->address, sizeof peer->reached_address);
+        c->address_version++;
     }
-    vxc_link_tell_members(link);
+    vxc_link_send_members(link);
 }
 
 void vxc_link_opened(struct link *link)
@@ -246,41 +246,41 @@ void vxc_link_opened(struct link *link)
     vxc_check(peer != NULL); /* the handshake created it */
     if (!link->outgoing) {
         if (peer->in != NULL) {
-            vxc_link_end(peer->in, VXC_ECLOSED, "the peer opened a new connection", false);
+            vxc_link_close(peer->in, VXC_ECLOSED, "the peer opened a new connection", false);
         }
         peer->in = link;
         link->peer = peer;
-        link->heard_ms = vxc_cluster_now_ms(c);
-        vxc_conn_set_apart(link->conn);
-        vxc_peer_hurry(peer,
-                       VXC_ECANCELED); /* it may have just started, so its address has not failed */
+        link->received_ms = vxc_cluster_now_ms(c);
+        vxc_conn_exempt_from_limit(link->conn);
+        vxc_peer_redial_if_stalled(
+            peer, VXC_ECANCELED); /* it may have just started, so its address has not failed */
     }
     link->state = LINK_OPEN;
     link->opened_ms = vxc_cluster_now_ms(link->cluster);
     link->hooks.frame_size_max = VXC_PEER_FRAME_SIZE_MAX;
-    link->hooks.allows_slow_link = true; /* see vxc_link_watch() */
+    link->hooks.allows_slow_link = true; /* see vxc_link_check_progress() */
     link->deadline_ms = UINT64_MAX;
-    link->taken_ms = vxc_cluster_now_ms(c);
-    remember(peer, link);
+    link->progress_ms = vxc_cluster_now_ms(c);
+    store_peer_identity(peer, link);
     if (!link->outgoing) {
-        follow(c, peer);
+        redial_if_moved(c, peer);
     }
     memset(peer->refusals, 0, sizeof peer->refusals);
     vxc_cluster_clear_conflicts(c, peer->id);
     vxc_logger_event(c->logger, VXC_LOGGED_PEER_CONNECTED,
                      "peer=%" PRIu64 " direction=%s address=%s life=%" PRIu64 " version=%u",
                      peer->id, link->outgoing ? "out" : "in", vxc_conn_address(link->conn),
-                     link->other.life >> 32, link->other.version);
+                     link->other.run_id >> 32, link->other.version);
     if (link->outgoing) {
-        vxc_conn_suit_distance(link->conn);
+        vxc_conn_use_bbr_if_distant(link->conn);
         vxc_cluster_classify_links(c);
         peer->delay_ms = 0;
         if (vxc_cluster_has_replica(c)) {
-            vxc_replica_disconnected(c->replica, peer->id);
+            vxc_replica_on_disconnect(c->replica, peer->id);
         }
-        found(link, peer);
+        on_peer_reached(link, peer);
     }
-    secure(peer);
+    redial_for_tls(peer);
 }
 
 void vxc_peer_dial(struct vxc_cluster *c, struct peer *peer)
@@ -301,16 +301,16 @@ void vxc_peer_dial(struct vxc_cluster *c, struct peer *peer)
     }
     link = rv != 0 ? NULL : new_link(c, true);
     if (link == NULL) {
-        vxc_peer_was_tried(peer, rv != 0 ? rv : VXC_ENOMEM, vxc_cluster_now_ms(c));
-        vxc_peer_plan_dial(c, peer);
+        vxc_peer_record_dial_result(peer, rv != 0 ? rv : VXC_ENOMEM, vxc_cluster_now_ms(c));
+        vxc_peer_schedule_dial(c, peer);
         return;
     }
-    rv = vxc_listener_dial(c->listener, peer->address, c->patience_ms, &link->hooks, &link->conn,
+    rv = vxc_listener_dial(c->listener, peer->address, c->ack_timeout_ms, &link->hooks, &link->conn,
                            &err);
     if (rv != 0) {
         c->links = link->next; /* new_link() put it first */
         vxc_free(link);
-        vxc_peer_plan_dial(c, peer);
+        vxc_peer_schedule_dial(c, peer);
         return;
     }
     link->peer = peer;

@@ -6,7 +6,7 @@
 #include <stdio.h>
 
 enum {
-    WATCH_MS = 100, /* between checks of a link's progress, which cost a system call */
+    PROGRESS_CHECK_MS = 100, /* between checks of a link's progress, which cost a system call */
     /* From this protocol version, a node reads urgent messages on the link that it dialed. */
     URGENT_VERSION = 7,
 };
@@ -22,7 +22,7 @@ static int send_frame(struct vxc_conn *conn, const struct vxc_message *message, 
     }
     rv = vxc_message_frame(message, flags, request_id, out);
     if (rv == 0) {
-        vxc_conn_touch(conn);
+        vxc_conn_mark_dirty(conn);
     }
     return rv;
 }
@@ -49,7 +49,7 @@ void vxc_peer_send_error(struct vxc_conn *conn, uint32_t request_id, int code, c
 
 /* Passes a snapshot message to on_snapshot_message. Returns true if it is consumed; a snapshot
  * announcement also goes to the engine. */
-static bool take_image_message(struct link *link, const struct vxc_frame *frame)
+static bool dispatch_snapshot_message(struct link *link, const struct vxc_frame *frame)
 {
     struct vxc_cluster *c = link->cluster;
     struct vxc_message m;
@@ -60,14 +60,14 @@ static bool take_image_message(struct link *link, const struct vxc_frame *frame)
     if (vxc_message_decode(frame->kind, frame->payload, &m) != 0) {
         return false; /* the caller rejects it as malformed */
     }
-    if (c->on_image_message != NULL) {
-        c->on_image_message(c->data, link->peer->id, &m);
+    if (c->on_snapshot_message != NULL) {
+        c->on_snapshot_message(c->data, link->peer->id, &m);
     }
     /* A peer_image with term 0 is a response to peer_image_want, not an announcement. */
     return frame->kind != VXC_KIND_PEER_IMAGE || m.peer_image.term == 0;
 }
 
-void vxc_peer_hurry(struct peer *peer, int code)
+void vxc_peer_redial_if_stalled(struct peer *peer, int code)
 {
     struct link *out = peer->out;
 
@@ -75,21 +75,21 @@ void vxc_peer_hurry(struct peer *peer, int code)
         return;
     }
     if (out != NULL) {
-        vxc_link_end(out, code, "the peer is reachable again; replacing the stalled connection",
-                     false);
+        vxc_link_close(out, code, "the peer is reachable again; replacing the stalled connection",
+                       false);
     }
     peer->delay_ms = 0;
     peer->dial_ms = 0;
 }
 
-static void note_heard(struct link *link)
+static void record_activity(struct link *link)
 {
     const uint64_t now_ms = vxc_cluster_now_ms(link->cluster);
-    const uint64_t before_ms = link->heard_ms;
+    const uint64_t before_ms = link->received_ms;
 
-    link->heard_ms = now_ms;
-    if (now_ms - before_ms > link->cluster->patience_ms / 2) {
-        vxc_peer_hurry(link->peer, VXC_ETIMEOUT);
+    link->received_ms = now_ms;
+    if (now_ms - before_ms > link->cluster->ack_timeout_ms / 2) {
+        vxc_peer_redial_if_stalled(link->peer, VXC_ETIMEOUT);
     }
 }
 
@@ -126,14 +126,14 @@ static void on_peer_message(struct link *link, const struct vxc_frame *frame)
     int rv;
 
     if (frame->kind == VXC_KIND_PEER_MEMBERS) {
-        vxc_link_take_members(link, frame->payload);
+        vxc_link_on_members(link, frame->payload);
         return;
     }
     if (frame->kind == VXC_KIND_PEER_FENCE) {
-        vxc_link_take_fence(link, frame->payload);
+        vxc_link_on_fence(link, frame->payload);
         return;
     }
-    if (take_image_message(link, frame) || link->state != LINK_OPEN) {
+    if (dispatch_snapshot_message(link, frame) || link->state != LINK_OPEN) {
         return;
     }
     rv = decode(link, frame, &message);
@@ -151,7 +151,7 @@ static void on_peer_message(struct link *link, const struct vxc_frame *frame)
                        vxc_strerror(rv));
         vxc_cluster_log_refusal(c, link->peer, VXC_LOGGED_PEER_CONNECTION_ENDED, rv,
                                 vxc_conn_address(link->conn), reason);
-        vxc_link_end(link, rv, reason, false);
+        vxc_link_close(link, rv, reason, false);
     }
 }
 
@@ -166,28 +166,28 @@ void vxc_link_on_frame(void *data, struct vxc_conn *conn, const struct vxc_frame
     if (link->state != LINK_OPEN) {
         vxc_link_on_handshake(link, frame);
     } else if (!link->outgoing) {
-        note_heard(link);
+        record_activity(link);
         on_peer_message(link, frame);
     } else if (link->other.version >= URGENT_VERSION &&
                (frame->kind == VXC_KIND_PEER_PROBE || frame->kind == VXC_KIND_PEER_TIMEOUT_NOW)) {
         on_peer_message(link, frame);
     } else if (frame->kind != VXC_KIND_ERROR_REPLY) { /* an error reply precedes a close */
-        vxc_link_end(link, VXC_EPROTO, "the peer sent data on a send-only connection", false);
+        vxc_link_close(link, VXC_EPROTO, "the peer sent data on a send-only connection", false);
     }
 }
 
-void vxc_link_on_part(void *data, struct vxc_conn *conn)
+void vxc_link_on_partial_frame(void *data, struct vxc_conn *conn)
 {
     struct link *link = data;
 
     (void)conn;
     if (link->state == LINK_OPEN && !link->outgoing && vxc_cluster_has_replica(link->cluster)) {
-        note_heard(link);
-        vxc_replica_receive_part(link->cluster->replica, link->peer->id);
+        record_activity(link);
+        vxc_replica_on_partial_message(link->cluster->replica, link->peer->id);
     }
 }
 
-size_t vxc_link_room(const struct link *link)
+size_t vxc_link_send_space(const struct link *link)
 {
     uint64_t waiting = vxc_conn_outbound_bytes(link->conn);
     const uint64_t limit =
@@ -220,7 +220,7 @@ static int send_peer_message(struct link *link, const struct vxc_peer_message *m
         compress_append(link->cluster, out, at);
     }
     if (rv == 0) {
-        vxc_conn_touch(link->conn); /* may send and clear what was appended */
+        vxc_conn_mark_dirty(link->conn); /* may send and clear what was appended */
     }
     return rv;
 }
@@ -230,18 +230,18 @@ void vxc_link_pump(struct link *link)
     struct vxc_cluster *c = link->cluster;
     struct vxc_peer_message message;
 
-    while (link->state == LINK_OPEN && vxc_link_room(link) > 0) {
-        size_t bytes_max = vxc_link_room(link) < VXC_PEER_FRAME_SIZE_TARGET
-                               ? vxc_link_room(link)
+    while (link->state == LINK_OPEN && vxc_link_send_space(link) > 0) {
+        size_t bytes_max = vxc_link_send_space(link) < VXC_PEER_FRAME_SIZE_TARGET
+                               ? vxc_link_send_space(link)
                                : VXC_PEER_FRAME_SIZE_TARGET;
         int rv;
 
-        if (!vxc_replica_next(c->replica, link->peer->id, bytes_max, &message)) {
+        if (!vxc_replica_next_message(c->replica, link->peer->id, bytes_max, &message)) {
             return;
         }
         rv = send_peer_message(link, &message);
         if (rv != 0) { /* later messages would leave a gap */
-            vxc_link_end(link, rv, vxc_strerror(rv), false);
+            vxc_link_close(link, rv, vxc_strerror(rv), false);
         }
     }
 }
@@ -251,31 +251,32 @@ void vxc_link_send_urgent(struct link *link)
     struct vxc_peer_message message;
 
     if (link->other.version >= URGENT_VERSION && vxc_conn_outbound_bytes(link->conn) == 0 &&
-        vxc_replica_next_urgent(link->cluster->replica, link->peer->id, &message)) {
+        vxc_replica_next_urgent_message(link->cluster->replica, link->peer->id, &message)) {
         (void)send_peer_message(link, &message); /* the replica repeats it */
     }
 }
 
-void vxc_link_watch(struct link *link, uint64_t now_ms)
+void vxc_link_check_progress(struct link *link, uint64_t now_ms)
 {
     const uint64_t silence_ms =
-        link->is_asynchronous ? vxc_link_patience_ms(link) : VXC_PEER_SILENCE_MS;
-    uint64_t taken;
+        link->is_asynchronous ? vxc_link_ack_timeout_ms(link) : VXC_PEER_SILENCE_MS;
+    uint64_t acked;
 
-    vxc_conn_sustain_rate(link->conn);
+    vxc_conn_avoid_bbr_pause(link->conn);
     if (vxc_conn_outbound_bytes(link->conn) == 0) {
-        link->taken_ms = now_ms;
+        link->progress_ms = now_ms;
         return;
     }
-    if (now_ms < link->watch_ms) {
+    if (now_ms < link->progress_check_ms) {
         return;
     }
-    link->watch_ms = now_ms + WATCH_MS;
-    taken = vxc_conn_acknowledged_bytes(link->conn);
-    if (taken != link->taken_bytes) {
-        link->taken_bytes = taken;
-        link->taken_ms = now_ms;
-    } else if (now_ms - link->taken_ms > silence_ms) {
-        vxc_link_end(link, VXC_ETIMEOUT, "the peer has stopped reading from the connection", false);
+    link->progress_check_ms = now_ms + PROGRESS_CHECK_MS;
+    acked = vxc_conn_acknowledged_bytes(link->conn);
+    if (acked != link->acked_bytes) {
+        link->acked_bytes = acked;
+        link->progress_ms = now_ms;
+    } else if (now_ms - link->progress_ms > silence_ms) {
+        vxc_link_close(link, VXC_ETIMEOUT, "the peer has stopped reading from the connection",
+                       false);
     }
 }

@@ -22,7 +22,7 @@ struct peer *vxc_peer_create(struct vxc_cluster *c, uint64_t id)
 
         if (!peer->used) {
             memset(peer, 0, sizeof *peer);
-            c->look_ms = 0; /* load its addresses in the next turn */
+            c->refresh_due_ms = 0; /* load its addresses in the next turn */
             peer->used = true;
             peer->id = id;
             return peer;
@@ -38,18 +38,18 @@ struct peer *vxc_cluster_add_peer(struct vxc_cluster *c, uint64_t id)
     return peer != NULL ? peer : vxc_peer_create(c, id);
 }
 
-static void drop(struct peer *peer, const char *reason)
+static void remove_peer(struct peer *peer, const char *reason)
 {
     if (peer->out != NULL) {
-        vxc_link_end(peer->out, VXC_ECANCELED, reason, false);
+        vxc_link_close(peer->out, VXC_ECANCELED, reason, false);
     }
     if (peer->in != NULL) {
-        vxc_link_end(peer->in, VXC_ECANCELED, reason, false);
+        vxc_link_close(peer->in, VXC_ECANCELED, reason, false);
     }
     peer->used = false;
 }
 
-void vxc_peer_plan_dial(struct vxc_cluster *c, struct peer *peer)
+void vxc_peer_schedule_dial(struct vxc_cluster *c, struct peer *peer)
 {
     uint64_t random;
 
@@ -60,21 +60,21 @@ void vxc_peer_plan_dial(struct vxc_cluster *c, struct peer *peer)
 }
 
 /* Updates the peer's addresses from the options, the member table and the saved addresses. */
-static void look_up(struct vxc_cluster *c, struct peer *peer)
+static void load_addresses(struct vxc_cluster *c, struct peer *peer)
 {
     struct vxc_member_view member;
     char stored[VXC_ADDRESS_TEXT_MAX] = "";
     const char *listed = peer->id != 0 ? vxc_cluster_spec_address(&c->spec, peer->id) : NULL;
-    const char *kept;
+    const char *cached;
 
-    if (peer->id != 0 && vxc_cluster_read_member(c, peer->id, &member) && !member.gone) {
+    if (peer->id != 0 && vxc_cluster_read_member(c, peer->id, &member) && !member.is_removed) {
         vxc_address_copy(stored, member.address);
     }
-    vxc_peer_place(peer, PLACE_STORED, stored);
-    vxc_peer_place(peer, PLACE_LISTED, listed != NULL ? listed : "");
-    if (peer->id != 0 && peer->places[PLACE_KEPT].address[0] == '\0' &&
-        (kept = vxc_cluster_spec_address(&c->kept, peer->id)) != NULL) {
-        vxc_peer_place(peer, PLACE_KEPT, kept);
+    vxc_peer_set_address(peer, ADDRESS_STORED, stored);
+    vxc_peer_set_address(peer, ADDRESS_LISTED, listed != NULL ? listed : "");
+    if (peer->id != 0 && peer->addresses[ADDRESS_CACHED].address[0] == '\0' &&
+        (cached = vxc_cluster_spec_address(&c->cached_addresses, peer->id)) != NULL) {
+        vxc_peer_set_address(peer, ADDRESS_CACHED, cached);
     }
 }
 
@@ -83,11 +83,11 @@ bool vxc_cluster_knows_members(const struct vxc_cluster *c)
     return vxc_cluster_has_member(c, c->node_id);
 }
 
-static bool is_gone(struct vxc_cluster *c, uint64_t id)
+static bool is_removed(struct vxc_cluster *c, uint64_t id)
 {
     struct vxc_member_view member;
 
-    return vxc_cluster_read_member(c, id, &member) && member.gone;
+    return vxc_cluster_read_member(c, id, &member) && member.is_removed;
 }
 
 void vxc_cluster_refresh_peers(struct vxc_cluster *c)
@@ -97,8 +97,8 @@ void vxc_cluster_refresh_peers(struct vxc_cluster *c)
         struct peer *peer = &c->peers[i];
 
         if (peer->used && !vxc_cluster_has_member(c, peer->id) &&
-            (peer->in == NULL || is_gone(c, peer->id))) {
-            drop(peer, "the peer is no longer a member");
+            (peer->in == NULL || is_removed(c, peer->id))) {
+            remove_peer(peer, "the peer is no longer a member");
         }
     }
     /* An empty node with a pinned cluster id has no entry 1, so it uses its --initial-cluster
@@ -117,11 +117,11 @@ void vxc_cluster_refresh_peers(struct vxc_cluster *c)
 
 void vxc_cluster_refresh_addresses(struct vxc_cluster *c)
 {
-    look_up(c, &c->self);
-    vxc_cluster_find_self(c);
+    load_addresses(c, &c->self);
+    vxc_cluster_choose_own_address(c);
     for (int i = 0; i < PEERS_MAX; i++) {
         if (c->peers[i].used) {
-            look_up(c, &c->peers[i]);
+            load_addresses(c, &c->peers[i]);
         }
     }
 }

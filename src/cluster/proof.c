@@ -8,11 +8,11 @@
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
 
-static const char *const WORDS_1[VXC_PROVER_RESPONDER + 1] = {
+static const char *const LABELS_V1[VXC_PROVER_RESPONDER + 1] = {
     [VXC_PROVER_DIALER] = "vxc peer: the one that dialed",
     [VXC_PROVER_ACCEPTOR] = "vxc peer: the one that was dialed",
 };
-static const char *const WORDS_2[] = {
+static const char *const LABELS_V2[] = {
     [VXC_PROVER_DIALER] = "vxc peer 2: the one that dialed",
     [VXC_PROVER_ACCEPTOR] = "vxc peer 2: the one that was dialed",
     [VXC_PROVER_REQUESTER] = "vxc discovery: request",
@@ -72,11 +72,11 @@ int vxc_transcript_add(struct vxc_transcript *t, uint16_t kind, struct vxc_slice
 }
 
 /* Builds the input of the HMAC. VXC_ENOMEM. */
-static int write_down(const struct vxc_transcript *t, enum vxc_prover prover,
-                      struct vxc_buffer *out)
+static int build_hmac_input(const struct vxc_transcript *t, enum vxc_prover prover,
+                            struct vxc_buffer *out)
 {
-    const char *word = t->version == 1 ? WORDS_1[prover] : WORDS_2[prover];
-    int rv = vxc_buffer_append(out, word, strlen(word) + 1);
+    const char *label = t->version == 1 ? LABELS_V1[prover] : LABELS_V2[prover];
+    int rv = vxc_buffer_append(out, label, strlen(label) + 1);
 
     if (t->version != 1) {
         rv = rv != 0 ? rv : vxc_buffer_append(out, t->binding, sizeof t->binding);
@@ -90,15 +90,15 @@ static int write_down(const struct vxc_transcript *t, enum vxc_prover prover,
 int vxc_transcript_prove(const struct vxc_transcript *t, enum vxc_prover prover,
                          struct vxc_slice secret, uint8_t proof[VXC_PROOF_SIZE])
 {
-    struct vxc_buffer all = {0};
+    struct vxc_buffer input = {0};
     unsigned size = 0;
-    int rv = write_down(t, prover, &all);
+    int rv = build_hmac_input(t, prover, &input);
 
-    if (rv == 0 && HMAC(EVP_sha256(), secret.data, (int)secret.size, all.data, all.size, proof,
+    if (rv == 0 && HMAC(EVP_sha256(), secret.data, (int)secret.size, input.data, input.size, proof,
                         &size) == NULL) {
         rv = VXC_ENOMEM; /* any other failure would be a bug here */
     }
-    vxc_buffer_free(&all);
+    vxc_buffer_free(&input);
     vxc_check(rv != 0 || size == VXC_PROOF_SIZE);
     return rv;
 }
@@ -124,7 +124,7 @@ int vxc_transcript_sign(struct vxc_transcript *t, enum vxc_prover prover, struct
 int vxc_transcript_verify(struct vxc_transcript *t, enum vxc_prover prover,
                           const struct vxc_slice secrets[VXC_SECRET_COUNT],
                           const struct vxc_frame *frame, struct vxc_slice proof,
-                          enum vxc_secret_of *which)
+                          enum vxc_secret_slot *which)
 {
     uint8_t ours[VXC_PROOF_SIZE];
     int rv;
@@ -136,7 +136,7 @@ int vxc_transcript_verify(struct vxc_transcript *t, enum vxc_prover prover,
         return VXC_ESECRET;
     }
     rv = vxc_transcript_add(t, frame->kind, frame->payload);
-    for (enum vxc_secret_of i = 0; rv == 0 && i < VXC_SECRET_COUNT; i++) {
+    for (enum vxc_secret_slot i = 0; rv == 0 && i < VXC_SECRET_COUNT; i++) {
         if (secrets[i].size > 0) {
             rv = vxc_transcript_prove(t, prover, secrets[i], ours);
             if (rv == 0 && CRYPTO_memcmp(proof.data, ours, sizeof ours) == 0) {

@@ -61,6 +61,6 @@ int vxc_transcript_sign(struct vxc_transcript *transcript, enum vxc_prover prove
 int vxc_transcript_verify(struct vxc_transcript *transcript, enum vxc_prover prover,
                           const struct vxc_slice secrets[VXC_SECRET_COUNT],
                           const struct vxc_frame *frame, struct vxc_slice proof,
-                          enum vxc_secret_of *which);
+                          enum vxc_secret_slot *which);
 
 #endif

@@ -27,7 +27,7 @@ static bool is_in_group_directory(const char *path, const struct stat *file)
  * of root that the pod's group may read. On a writable volume, it gives that group access to every
  * file at each mount, and sets the setgid bit of every directory. Elsewhere, a user's own file
  * needs no group access. */
-static bool is_given_by_group(const char *path, const struct stat *s)
+static bool is_group_access_allowed(const char *path, const struct stat *s)
 {
     return (s->st_mode & 07) == 0 &&
            (s->st_uid != geteuid() || (s->st_mode & 0222) == 0 || is_in_group_directory(path, s));
@@ -44,7 +44,7 @@ static int check_file(int fd, const char *path, struct vxc_error *err)
     if (!S_ISREG(s.st_mode)) {
         return vxc_error_set(err, VXC_EINVAL, "the secret file %s is not a regular file", path);
     }
-    if ((s.st_mode & 077) != 0 && !is_given_by_group(path, &s)) {
+    if ((s.st_mode & 077) != 0 && !is_group_access_allowed(path, &s)) {
         return vxc_error_set(
             err, VXC_EINVAL,
             "the secret file %s is accessible to other users (mode %03o); run: chmod 600 %s", path,
@@ -127,7 +127,8 @@ static bool is_same_file(const struct stat *a, const struct stat *b)
 }
 
 /* Replaces the secret with the file's contents. */
-static int renew(struct vxc_secret *secret, const char *path, bool *changed, struct vxc_error *err)
+static int replace_secret(struct vxc_secret *secret, const char *path, bool *changed,
+                          struct vxc_error *err)
 {
     struct vxc_buffer bytes = {0};
     int rv = vxc_secret_read(path, &bytes, err);
@@ -141,11 +142,11 @@ static int renew(struct vxc_secret *secret, const char *path, bool *changed, str
     return 0;
 }
 
-int vxc_secrets_look(struct vxc_secrets *secrets, enum vxc_secret_of which, bool *changed,
-                     struct vxc_error *err)
+int vxc_secrets_reload(struct vxc_secrets *secrets, enum vxc_secret_slot which, bool *changed,
+                       struct vxc_error *err)
 {
-    struct vxc_secret *secret = &secrets->of[which];
-    struct stat now = {0}; /* stays zero if the file is missing */
+    struct vxc_secret *secret = &secrets->slots[which];
+    struct stat current = {0}; /* stays zero if the file is missing */
     char path[PATH_MAX];
     bool is_new;
     int size;
@@ -160,19 +161,19 @@ int vxc_secrets_look(struct vxc_secrets *secrets, enum vxc_secret_of which, bool
     if (size >= (int)sizeof path) { /* no such file can exist */
         return 0;
     }
-    if (stat(path, &now) != 0 && which == VXC_SECRET_OTHER && errno == ENOENT) {
+    if (stat(path, &current) != 0 && which == VXC_SECRET_OTHER && errno == ENOENT) {
         *changed = secret->bytes.size > 0;
         vxc_secret_free(&secret->bytes);
-        secret->seen = now;
+        secret->last_stat = current;
         secret->failed = false;
         return 0;
     }
-    is_new = !is_same_file(&now, &secret->seen);
+    is_new = !is_same_file(&current, &secret->last_stat);
     if (!is_new && !secret->failed) {
         return 0;
     }
-    secret->seen = now;
-    rv = renew(secret, path, changed, err);
+    secret->last_stat = current;
+    rv = replace_secret(secret, path, changed, err);
     secret->failed = rv != 0; /* retried, as the failure may be transient */
     return is_new ? rv : 0;
 }
@@ -180,6 +181,6 @@ int vxc_secrets_look(struct vxc_secrets *secrets, enum vxc_secret_of which, bool
 void vxc_secrets_free(struct vxc_secrets *secrets)
 {
     for (int i = 0; i < VXC_SECRET_COUNT; i++) {
-        vxc_secret_free(&secrets->of[i].bytes);
+        vxc_secret_free(&secrets->slots[i].bytes);
     }
 }

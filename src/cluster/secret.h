@@ -22,22 +22,22 @@ void vxc_secret_free(struct vxc_buffer *secret);
 
 /* OWN is from FILE, and is the one that this node proves. OTHER is from FILE.other, and is also
  * accepted from peers. */
-enum vxc_secret_of { VXC_SECRET_OWN, VXC_SECRET_OTHER, VXC_SECRET_COUNT };
+enum vxc_secret_slot { VXC_SECRET_OWN, VXC_SECRET_OTHER, VXC_SECRET_COUNT };
 
 struct vxc_secrets {
     const char *path; /* FILE, borrowed; NULL = never reloaded */
     struct vxc_secret {
         struct vxc_buffer bytes; /* size 0 = none */
-        struct stat seen;        /* the file's status at the last read */
+        struct stat last_stat;   /* the file's status at the last read */
         bool failed;             /* the last read failed */
-    } of[VXC_SECRET_COUNT];
+    } slots[VXC_SECRET_COUNT];
 };
 
 /* Rereads the file if it has changed, and sets *changed if the secret is now different or gone.
  * FILE.other may be absent. An unusable file leaves the old secret in place, and its
  * vxc_secret_read() error is returned only once. */
-int vxc_secrets_look(struct vxc_secrets *secrets, enum vxc_secret_of which, bool *changed,
-                     struct vxc_error *err);
+int vxc_secrets_reload(struct vxc_secrets *secrets, enum vxc_secret_slot which, bool *changed,
+                       struct vxc_error *err);
 void vxc_secrets_free(struct vxc_secrets *secrets);
 
 #endif

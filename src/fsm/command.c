@@ -35,7 +35,7 @@ const char *vxc_op_format_error(uint16_t op)
 }
 
 /* Whether the operation's byte fields contain lists of encoded commands. */
-static bool holds_lists(uint16_t op)
+static bool has_nested_lists(uint16_t op)
 {
     return op == VXC_OP_TRANSACTION || op == VXC_OP_REGISTRATION_RESYNC || op == VXC_OP_STATE_SYNC;
 }
@@ -136,7 +136,7 @@ static int check_list(struct vxc_slice list)
         if (rv == 0) {
             rv = decode_fields(item, &nested);
         }
-        if (rv == 0 && (holds_lists(nested.op) || nested.fence.token != 0)) {
+        if (rv == 0 && (has_nested_lists(nested.op) || nested.fence.token != 0)) {
             rv = VXC_ECORRUPT;
         }
     }
@@ -160,7 +160,7 @@ int vxc_command_decode(struct vxc_slice bytes, struct vxc_command *command)
 {
     int rv = decode_fields(bytes, command);
 
-    return rv == 0 && holds_lists(command->op) ? check_lists(command) : rv;
+    return rv == 0 && has_nested_lists(command->op) ? check_lists(command) : rv;
 }
 
 /* ---- encoding ---- */
@@ -187,7 +187,7 @@ static uint8_t *write_bytes(uint8_t *at, struct vxc_slice bytes)
 }
 
 /* Computes the `present` bitmap and the encoded size, or returns VXC_ETOOBIG. */
-static int measure(const struct vxc_command *command, uint16_t *present, size_t *size)
+static int measure_command(const struct vxc_command *command, uint16_t *present, size_t *size)
 {
     const uint64_t words[] = {command->flags,    command->namespace_id, command->session,
                               command->sequence, command->floor,        (uint64_t)command->a,
@@ -228,8 +228,8 @@ static int measure(const struct vxc_command *command, uint16_t *present, size_t 
 }
 
 /* Appends `head_size` bytes for the caller to fill, then the command. */
-static int encode_after(const struct vxc_command *command, struct vxc_buffer *out, size_t head_size,
-                        size_t *command_size)
+static int encode_with_headroom(const struct vxc_command *command, struct vxc_buffer *out,
+                                size_t head_size, size_t *command_size)
 {
     uint16_t present;
     size_t size;
@@ -237,10 +237,10 @@ static int encode_after(const struct vxc_command *command, struct vxc_buffer *ou
     int rv;
 
     if (vxc_op_name(command->op) == NULL ||
-        (holds_lists(command->op) && check_lists(command) != 0)) {
+        (has_nested_lists(command->op) && check_lists(command) != 0)) {
         return VXC_EINVAL;
     }
-    rv = measure(command, &present, &size);
+    rv = measure_command(command, &present, &size);
     if (rv == 0) {
         rv = vxc_buffer_reserve(out, head_size + size);
     }
@@ -275,7 +275,7 @@ int vxc_command_encode(const struct vxc_command *command, struct vxc_buffer *out
 {
     size_t size;
 
-    return encode_after(command, out, 0, &size);
+    return encode_with_headroom(command, out, 0, &size);
 }
 
 /* ---- entries ---- */
@@ -297,7 +297,7 @@ int vxc_entry_add(struct vxc_buffer *out, const struct vxc_command *command)
 {
     size_t start = out->size;
     size_t size;
-    int rv = encode_after(command, out, ITEM_HEAD_SIZE, &size);
+    int rv = encode_with_headroom(command, out, ITEM_HEAD_SIZE, &size);
 
     if (rv == 0) {
         vxc_store_u32(out->data + start, (uint32_t)size);
@@ -395,14 +395,14 @@ static uint8_t result_present(const struct vxc_result *result)
 
 int vxc_result_encode(const struct vxc_result *result, struct vxc_buffer *out)
 {
-    size_t size_most = 1 + 2 + 3 * 8 + 2 * ITEM_HEAD_SIZE + result->value.size + result->next.size;
+    size_t size_max = 1 + 2 + 3 * 8 + 2 * ITEM_HEAD_SIZE + result->value.size + result->next.size;
     uint8_t *at;
     int rv;
 
     if (result->value.size > UINT32_MAX || result->next.size > UINT32_MAX) {
         return VXC_ETOOBIG;
     }
-    rv = vxc_buffer_reserve(out, size_most);
+    rv = vxc_buffer_reserve(out, size_max);
     if (rv != 0) {
         return rv;
     }

@@ -46,17 +46,17 @@ enum vxc_command_flags {
     VXC_COMMAND_WANT_OLD = 1, /* return the previous value */
     VXC_COMMAND_LEGACY = 2,   /* from a legacy client (message kinds 1-74); see objects/lock.c */
     VXC_COMMAND_WITHDRAW = 4, /* SESSION_EXPIRE removes only the registrations */
-    VXC_COMMAND_SPARE_HOLDER = 8,    /* like WITHDRAW, if the session holds a lock */
-    VXC_COMMAND_TRANSIENT = 16,      /* a newly created object is destroyed once empty */
-    VXC_COMMAND_ALL_NAMESPACES = 32, /* LOCK_SEARCH and NAMESPACE_USAGE ignore namespace_id */
+    VXC_COMMAND_WITHDRAW_IF_HOLDER = 8, /* like WITHDRAW, if the session holds a lock */
+    VXC_COMMAND_TRANSIENT = 16,         /* a newly created object is destroyed once empty */
+    VXC_COMMAND_ALL_NAMESPACES = 32,    /* LOCK_SEARCH and NAMESPACE_USAGE ignore namespace_id */
 };
 
 /* Special TTL: the map entry keeps its expiry time. */
 #define VXC_COMMAND_KEEP_TTL INT64_MIN
 
-enum vxc_search_what { VXC_SEARCH_HELD = 1, VXC_SEARCH_AWAITED = 2 };
+enum vxc_search_mode { VXC_SEARCH_HELD = 1, VXC_SEARCH_AWAITED = 2 };
 
-enum vxc_scan_what {
+enum vxc_scan_mode {
     VXC_SCAN_KEYS = 1,
     VXC_SCAN_VALUES = 2,
     VXC_SCAN_ENTRIES = 3,

@@ -32,7 +32,7 @@ int vxc_fsm_create(struct vxc_table *table, struct vxc_fsm **created, struct vxc
         return vxc_error_set(err, VXC_ENOMEM, "out of memory for the state machine");
     }
     fsm->table = table;
-    vxc_meta_begin(fsm);
+    vxc_meta_init(fsm);
     rv = vxc_meta_load(fsm, err);
     if (rv == 0 && (vxc_objects_create(fsm) != 0 || vxc_address_edit_create(fsm) != 0 ||
                     vxc_expired_create(fsm) != 0)) {
@@ -100,12 +100,12 @@ void vxc_fsm_free(struct vxc_fsm *fsm)
     vxc_buffer_free(&fsm->lanes);
     vxc_free(fsm->skips);
     vxc_free(fsm->searches);
-    vxc_buffer_free(&fsm->entry.prefetch.last);
+    vxc_buffer_free(&fsm->entry.prefetch.last_key);
     vxc_address_edit_free(fsm);
     vxc_objects_free(fsm);
     vxc_namespaces_free(fsm);
     vxc_buffer_free(&fsm->scratch);
-    vxc_buffer_free(&fsm->head);
+    vxc_buffer_free(&fsm->row_head);
     vxc_buffer_free(&fsm->work);
     vxc_free(fsm);
 }
@@ -116,14 +116,14 @@ void vxc_fsm_set_hooks(struct vxc_fsm *fsm, const struct vxc_fsm_hooks *hooks)
 }
 
 /* Returns the first error that the table or a module has reported, or 0. */
-static int check_damage(const struct vxc_fsm *fsm, struct vxc_error *err)
+static int check_corruption(const struct vxc_fsm *fsm, struct vxc_error *err)
 {
     /* Prefer the table's error: it names the file and position, and modules mistake failed reads
      * for corruption. */
     int rv = vxc_table_error(fsm->table, err);
 
-    if (rv == 0 && fsm->damage.code != 0) {
-        rv = vxc_error_set(err, fsm->damage.code, "%s", fsm->damage.text);
+    if (rv == 0 && fsm->corruption.code != 0) {
+        rv = vxc_error_set(err, fsm->corruption.code, "%s", fsm->corruption.text);
     }
     return rv;
 }
@@ -217,12 +217,12 @@ void vxc_fsm_execute(struct vxc_fsm *fsm, const struct vxc_command *command,
 }
 
 /* Sets the result's index and, unless the command has paused, caches the reply. */
-static void complete(struct vxc_fsm *fsm, const struct vxc_command *command,
-                     struct vxc_result *result)
+static void complete_command(struct vxc_fsm *fsm, const struct vxc_command *command,
+                             struct vxc_result *result)
 {
     result->index = fsm->index;
     if (fsm->entry.task == NULL && command->session != 0 && command->sequence != 0) {
-        vxc_session_remember(fsm, command, result);
+        vxc_session_cache_reply(fsm, command, result);
     }
 }
 
@@ -231,7 +231,7 @@ static bool adds_to_removed_namespace(struct vxc_fsm *fsm, const struct vxc_comm
 {
     return vxc_op_info(command->op)->write_class != VXC_WRITE_REMOVAL &&
            command->op != VXC_OP_NAMESPACE_ENSURE &&
-           !vxc_namespace_is_current(fsm, command->namespace_id);
+           !vxc_namespace_exists(fsm, command->namespace_id);
 }
 
 /* Applies one command, unless it is a retry with a cached reply. */
@@ -245,7 +245,7 @@ static void apply_command(struct vxc_fsm *fsm, const struct vxc_command *command
     fsm->extra_work++;
     if (command->session != 0) {
         if (command->sequence != 0) {
-            rv = vxc_session_admit(fsm, command, result);
+            rv = vxc_session_check_sequence(fsm, command, result);
         } else if (vxc_session_find_open(fsm, command->session) == NULL) {
             rv = VXC_ESESSION;
         }
@@ -270,10 +270,10 @@ static void apply_command(struct vxc_fsm *fsm, const struct vxc_command *command
     } else if (fsm->namespaces_removed != 0 && adds_to_removed_namespace(fsm, command)) {
         vxc_result_fail(result, VXC_ENOTFOUND,
                         "the namespace of this connection was removed; connect again to create it");
-    } else if (command->fence.token == 0 || vxc_lock_fence_admit(fsm, command, result)) {
+    } else if (command->fence.token == 0 || vxc_lock_fence_check(fsm, command, result)) {
         execute(fsm, command, result);
     }
-    complete(fsm, command, result);
+    complete_command(fsm, command, result);
 }
 
 /* ---- entries ---- */
@@ -323,8 +323,8 @@ static void begin_entry(struct vxc_fsm *fsm, const struct vxc_entry_head *head)
 }
 
 /* Validates the entry before any of it is applied. */
-static int check_entry(struct vxc_slice entry, bool own, uint32_t skip, struct vxc_entry_head *head,
-                       struct vxc_slice *rest, struct vxc_error *err)
+static int check_entry(struct vxc_slice entry, bool is_trusted, uint32_t skip,
+                       struct vxc_entry_head *head, struct vxc_slice *rest, struct vxc_error *err)
 {
     int rv = vxc_entry_read_head(entry, head, rest);
 
@@ -338,7 +338,7 @@ static int check_entry(struct vxc_slice entry, bool own, uint32_t skip, struct v
                              "",
                              skip, head->count);
     }
-    return own ? 0 : check_commands(*rest, head->count, err);
+    return is_trusted ? 0 : check_commands(*rest, head->count, err);
 }
 
 /* Decodes commands ahead of applying them, so that their memory can be prefetched. */
@@ -346,14 +346,14 @@ struct pipeline {
     struct vxc_slice rest; /* not yet decoded */
     uint32_t count;        /* total commands in the entry */
     uint32_t decoded;
-    struct vxc_command ring[VXC_FSM_EXPECT_AHEAD];
-    struct vxc_slice after[VXC_FSM_EXPECT_AHEAD]; /* the rest of the entry after each command */
+    struct vxc_command ring[VXC_FSM_LOOKAHEAD];
+    struct vxc_slice after[VXC_FSM_LOOKAHEAD]; /* the rest of the entry after each command */
 };
 
-static void look_ahead(struct vxc_fsm *fsm, struct pipeline *p, uint32_t position)
+static void decode_ahead(struct vxc_fsm *fsm, struct pipeline *p, uint32_t position)
 {
-    while (p->decoded < p->count && p->decoded < position + VXC_FSM_EXPECT_AHEAD) {
-        const uint32_t slot = p->decoded++ % VXC_FSM_EXPECT_AHEAD;
+    while (p->decoded < p->count && p->decoded < position + VXC_FSM_LOOKAHEAD) {
+        const uint32_t slot = p->decoded++ % VXC_FSM_LOOKAHEAD;
         struct vxc_command *command = &p->ring[slot];
         struct vxc_slice bytes;
 
@@ -361,16 +361,17 @@ static void look_ahead(struct vxc_fsm *fsm, struct pipeline *p, uint32_t positio
         vxc_check(vxc_entry_next(&p->rest, &bytes) == 0);
         vxc_check(vxc_command_decode(bytes, command) == 0);
         p->after[slot] = p->rest;
-        vxc_fsm_expect(fsm, command);
+        vxc_fsm_prefetch_memory(fsm, command);
     }
 }
 
 /* Delivers the current command's result, unless it has paused or found corruption. */
-static int give_result(struct vxc_fsm *fsm, const struct vxc_result *result, struct vxc_error *err)
+static int deliver_result(struct vxc_fsm *fsm, const struct vxc_result *result,
+                          struct vxc_error *err)
 {
     const struct vxc_entry_progress *entry = &fsm->entry;
     const uint32_t done = fsm->position + 1;
-    const int rv = check_damage(fsm, err);
+    const int rv = check_corruption(fsm, err);
 
     if (rv != 0 || entry->task != NULL) {
         return rv;
@@ -388,13 +389,13 @@ static int give_result(struct vxc_fsm *fsm, const struct vxc_result *result, str
     return 0;
 }
 
-static bool is_finished(const struct vxc_fsm *fsm)
+static bool is_entry_finished(const struct vxc_fsm *fsm)
 {
     return fsm->applied_index == fsm->index;
 }
 
 /* Does one step of the reads that a command cannot pause for. True if it can run now. */
-static bool prepare(struct vxc_fsm *fsm, const struct vxc_command *command)
+static bool prepare_command(struct vxc_fsm *fsm, const struct vxc_command *command)
 {
     const bool has_many_rows = command->op == VXC_OP_TRANSACTION ||
                                command->op == VXC_OP_STATE_SYNC || command->op == VXC_OP_EXPIRE;
@@ -405,7 +406,7 @@ static bool prepare(struct vxc_fsm *fsm, const struct vxc_command *command)
 }
 
 /* Applies the commands of fsm->entry.rest until the entry is finished or must pause. */
-static int apply_rest(struct vxc_fsm *fsm, struct vxc_error *err)
+static int apply_remaining(struct vxc_fsm *fsm, struct vxc_error *err)
 {
     struct vxc_entry_progress *entry = &fsm->entry;
     VXC_UNINITIALIZED struct pipeline pipeline;
@@ -415,14 +416,14 @@ static int apply_rest(struct vxc_fsm *fsm, struct vxc_error *err)
     pipeline.count = entry->count;
     pipeline.decoded = fsm->applied_position;
     do {
-        const uint32_t slot = fsm->applied_position % VXC_FSM_EXPECT_AHEAD;
+        const uint32_t slot = fsm->applied_position % VXC_FSM_LOOKAHEAD;
         const struct vxc_command *command = &pipeline.ring[slot];
         struct vxc_result result = {0};
 
         fsm->position = fsm->applied_position;
-        look_ahead(fsm, &pipeline, fsm->position);
-        if (!prepare(fsm, command)) {
-            return check_damage(fsm, err);
+        decode_ahead(fsm, &pipeline, fsm->position);
+        if (!prepare_command(fsm, command)) {
+            return check_corruption(fsm, err);
         }
         apply_command(fsm, command, &result);
         entry->rest = pipeline.after[slot];
@@ -430,8 +431,8 @@ static int apply_rest(struct vxc_fsm *fsm, struct vxc_error *err)
             entry->command = (struct vxc_command){
                 .op = command->op, .session = command->session, .sequence = command->sequence};
         }
-        rv = give_result(fsm, &result, err);
-    } while (rv == 0 && !is_finished(fsm) && entry->task == NULL && !vxc_fsm_must_pause(fsm));
+        rv = deliver_result(fsm, &result, err);
+    } while (rv == 0 && !is_entry_finished(fsm) && entry->task == NULL && !vxc_fsm_must_pause(fsm));
     return rv;
 }
 
@@ -440,7 +441,7 @@ static int pause_or_finish(struct vxc_fsm *fsm, int rv, struct vxc_error *err)
 {
     struct vxc_entry_progress *entry = &fsm->entry;
 
-    entry->paused = rv == 0 && !is_finished(fsm);
+    entry->paused = rv == 0 && !is_entry_finished(fsm);
     if (!entry->paused) {
         vxc_buffer_free(&entry->copy);
     } else if (entry->copy.size == 0) {
@@ -454,11 +455,11 @@ static int pause_or_finish(struct vxc_fsm *fsm, int rv, struct vxc_error *err)
 }
 
 int vxc_fsm_apply(struct vxc_fsm *fsm, uint64_t index, uint64_t term, struct vxc_slice entry,
-                  bool own, uint32_t skip, void (*after_each)(void *data, uint32_t done),
+                  bool is_trusted, uint32_t skip, void (*after_each)(void *data, uint32_t done),
                   void *data, struct vxc_error *err)
 {
     struct vxc_entry_head head;
-    int rv = check_entry(entry, own, skip, &head, &fsm->entry.rest, err);
+    int rv = check_entry(entry, is_trusted, skip, &head, &fsm->entry.rest, err);
 
     vxc_check(!fsm->entry.paused);
     vxc_check(index > fsm->applied_index);
@@ -481,11 +482,11 @@ int vxc_fsm_apply(struct vxc_fsm *fsm, uint64_t index, uint64_t term, struct vxc
 
         vxc_check(vxc_entry_next(&fsm->entry.rest, &skipped) == 0);
     }
-    rv = check_damage(fsm, err);
+    rv = check_corruption(fsm, err);
     if (rv == 0 && head.count == 0) {
         finish_entry(fsm, index, term);
     } else if (rv == 0) {
-        rv = apply_rest(fsm, err);
+        rv = apply_remaining(fsm, err);
     }
     return pause_or_finish(fsm, rv, err);
 }
@@ -503,11 +504,11 @@ int vxc_fsm_continue(struct vxc_fsm *fsm, struct vxc_error *err)
 
         vxc_buffer_clear(&fsm->scratch);
         vxc_task_run(fsm, entry->task, &result);
-        complete(fsm, &entry->command, &result);
-        rv = give_result(fsm, &result, err);
+        complete_command(fsm, &entry->command, &result);
+        rv = deliver_result(fsm, &result, err);
     }
-    if (rv == 0 && !is_finished(fsm) && entry->task == NULL) {
-        rv = apply_rest(fsm, err);
+    if (rv == 0 && !is_entry_finished(fsm) && entry->task == NULL) {
+        rv = apply_remaining(fsm, err);
     }
     return pause_or_finish(fsm, rv, err);
 }
@@ -540,7 +541,7 @@ bool vxc_fsm_can_read(const struct vxc_fsm *fsm, bool data)
            (data && fsm->applied_position == 0 && (task == NULL || !task->changes_data));
 }
 
-bool vxc_fsm_is_long(struct vxc_fsm *fsm, const struct vxc_command *command)
+bool vxc_fsm_is_long_command(struct vxc_fsm *fsm, const struct vxc_command *command)
 {
     enum { WORK_PER_ITEM = 8, BYTES_PER_ITEM = 64 }; /* estimates per registration or lock */
     const uint64_t session =
@@ -568,7 +569,7 @@ bool vxc_fsm_is_long(struct vxc_fsm *fsm, const struct vxc_command *command)
     return fsm->work_limit != 0 && items * WORK_PER_ITEM > fsm->work_limit;
 }
 
-void vxc_fsm_pass(struct vxc_fsm *fsm, uint64_t index, uint64_t term)
+void vxc_fsm_skip_entry(struct vxc_fsm *fsm, uint64_t index, uint64_t term)
 {
     vxc_check(index > fsm->applied_index);
     vxc_check(fsm->applied_position == 0);
@@ -577,7 +578,7 @@ void vxc_fsm_pass(struct vxc_fsm *fsm, uint64_t index, uint64_t term)
 
 /* ---- queries ---- */
 
-void vxc_fsm_expect(struct vxc_fsm *fsm, const struct vxc_command *command)
+void vxc_fsm_prefetch_memory(struct vxc_fsm *fsm, const struct vxc_command *command)
 {
     const struct vxc_op_info *op = vxc_op_info(command->op);
 
@@ -585,9 +586,9 @@ void vxc_fsm_expect(struct vxc_fsm *fsm, const struct vxc_command *command)
         return; /* other operations are rare or touch little memory */
     }
     if (op->object == VXC_OBJECT_MAP || op->object == VXC_OBJECT_SET) {
-        vxc_element_expect(fsm, op->object, command);
+        vxc_element_prefetch_memory(fsm, op->object, command);
     } else if (op->object == VXC_OBJECT_COUNTER) {
-        vxc_counter_expect(fsm, command);
+        vxc_counter_prefetch_memory(fsm, command);
     }
 }
 
@@ -604,13 +605,13 @@ void vxc_fsm_query(struct vxc_fsm *fsm, const struct vxc_command *query, struct 
     vxc_buffer_clear(&fsm->scratch);
     *result = (struct vxc_result){0};
     if (vxc_op_is_query(query->op)) {
-        fsm->shortens_page = may_have_many_pages(query->op);
+        fsm->may_shorten_page = may_have_many_pages(query->op);
         execute(fsm, query, result);
-        fsm->shortens_page = false;
+        fsm->may_shorten_page = false;
     } else {
         vxc_result_fail(result, VXC_EINVAL, "the operation is not a query");
     }
-    if (check_damage(fsm, NULL) != 0) {
+    if (check_corruption(fsm, NULL) != 0) {
         vxc_result_fail(result, VXC_ECORRUPT, "the state on this node is corrupt");
     }
     result->index = fsm->applied_index;

@@ -108,7 +108,7 @@ void vxc_fsm_set_hooks(struct vxc_fsm *fsm, const struct vxc_fsm_hooks *hooks);
  * process built with vxc_entry_add(). `after_each`, unless NULL, runs after every command. Returns
  * VXC_ECORRUPT, or VXC_EVERSION (unknown operation; nothing was applied). */
 int vxc_fsm_apply(struct vxc_fsm *fsm, uint64_t index, uint64_t term, struct vxc_slice entry,
-                  bool own, uint32_t skip, void (*after_each)(void *data, uint32_t done),
+                  bool is_trusted, uint32_t skip, void (*after_each)(void *data, uint32_t done),
                   void *data, struct vxc_error *err);
 
 /* Makes an entry pause after about `work` units (vxc_table_work) per call; 0, the default, disables
@@ -128,18 +128,18 @@ int vxc_fsm_continue(struct vxc_fsm *fsm, struct vxc_error *err);
  * changes no data. */
 bool vxc_fsm_can_read(const struct vxc_fsm *fsm, bool data);
 /* True when the command will probably pause, and should therefore be the first of its entry. */
-bool vxc_fsm_is_long(struct vxc_fsm *fsm, const struct vxc_command *command);
+bool vxc_fsm_is_long_command(struct vxc_fsm *fsm, const struct vxc_command *command);
 
 /* Advances the applied index past a Raft configuration or barrier entry. */
-void vxc_fsm_pass(struct vxc_fsm *fsm, uint64_t index, uint64_t term);
+void vxc_fsm_skip_entry(struct vxc_fsm *fsm, uint64_t index, uint64_t term);
 
 /* Runs a query on the applied state. Result slices are valid until the next call. */
 void vxc_fsm_query(struct vxc_fsm *fsm, const struct vxc_command *query, struct vxc_result *result);
 
 /* vxc_fsm_prefetch_memory() warms the CPU cache for a command or query that runs about this many
  * commands later. It reads only op, namespace, name and key. */
-#define VXC_FSM_EXPECT_AHEAD 16u
-void vxc_fsm_expect(struct vxc_fsm *fsm, const struct vxc_command *command);
+#define VXC_FSM_LOOKAHEAD 16u
+void vxc_fsm_prefetch_memory(struct vxc_fsm *fsm, const struct vxc_command *command);
 
 /* Writes in-memory objects back as rows, and sets the applied index, term and time in *meta. */
 void vxc_fsm_flush(struct vxc_fsm *fsm, struct vxc_store_meta *meta);
@@ -201,7 +201,7 @@ struct vxc_member_view {
     uint64_t id;
     uint64_t incarnation;     /* identifies its data directory */
     uint64_t life;            /* identifies its latest known run; increases with each start */
-    bool gone;                /* by MEMBER_FORGET; the id is never reused */
+    bool is_removed;          /* by MEMBER_FORGET; the id is never reused */
     struct vxc_slice address; /* "host:port"; borrowed until the next apply */
 };
 /* Returns 0 or VXC_ENOTFOUND. */
@@ -212,9 +212,9 @@ void vxc_fsm_each_member(struct vxc_fsm *fsm,
 
 /* Whether a namespace has live application nodes. */
 enum vxc_presence {
-    VXC_PRESENCE_NONE,    /* no nodes, and the last one did not expire */
-    VXC_PRESENCE_EXPIRED, /* no nodes; the last one's session expired */
-    VXC_PRESENCE_SILENT,  /* is_alive() is false for every node's session */
+    VXC_PRESENCE_NONE,         /* no nodes, and the last one did not expire */
+    VXC_PRESENCE_EXPIRED,      /* no nodes; the last one's session expired */
+    VXC_PRESENCE_UNRESPONSIVE, /* is_alive() is false for every node's session */
     VXC_PRESENCE_ALIVE,
 };
 enum vxc_presence vxc_fsm_node_presence(struct vxc_fsm *fsm, uint64_t namespace_id,

@@ -15,7 +15,7 @@ static struct vxc_slice row_key(void)
 }
 
 /* Lists the row's 64-bit fields in storage order. */
-static void words_of(struct vxc_fsm *fsm, uint64_t *words[META_WORD_COUNT])
+static void list_words(struct vxc_fsm *fsm, uint64_t *words[META_WORD_COUNT])
 {
     uint64_t *const all[META_WORD_COUNT] = {
         &fsm->applied_index,
@@ -38,7 +38,7 @@ static void words_of(struct vxc_fsm *fsm, uint64_t *words[META_WORD_COUNT])
         &fsm->version_min,
         &fsm->removed_items,
         &fsm->namespaces_removed,
-        &fsm->flagged_id,
+        &fsm->first_flagged_id,
     };
 
     memcpy(words, all, sizeof all);
@@ -53,7 +53,7 @@ int vxc_meta_read_format(struct vxc_store *store, unsigned *format, struct vxc_e
 {
     struct vxc_table *table;
     struct vxc_slice body;
-    int rv = vxc_table_create(store, VXC_CLEAN_BYTES_USUAL, &table);
+    int rv = vxc_table_create(store, VXC_CLEAN_BYTES_DEFAULT, &table);
 
     if (rv != 0) {
         return vxc_error_set(err, rv, "out of memory");
@@ -66,12 +66,12 @@ int vxc_meta_read_format(struct vxc_store *store, unsigned *format, struct vxc_e
     return rv;
 }
 
-void vxc_meta_begin(struct vxc_fsm *fsm)
+void vxc_meta_init(struct vxc_fsm *fsm)
 {
     fsm->format = VXC_FORMAT_LISTS;
     fsm->next_id = 1; /* 0 is the default namespace, and "none" elsewhere */
     fsm->next_token = 1;
-    fsm->flagged_id = UINT64_MAX;
+    fsm->first_flagged_id = UINT64_MAX;
     fsm->removal_items_max = VXC_REMOVAL_ITEMS_PER_ENTRY;
     fsm->quota_bytes = VXC_QUOTA_BYTES_DEFAULT;
     fsm->next_due_ms = fsm->next_expiry_ms = fsm->uncounted_ms = UINT64_MAX;
@@ -96,7 +96,7 @@ int vxc_meta_load(struct vxc_fsm *fsm, struct vxc_error *err)
     fsm->applied_position = vxc_reader_u32(&reader);
     fsm->ordinal = vxc_reader_u32(&reader);
     cluster_id = vxc_reader_raw(&reader, sizeof fsm->cluster_id);
-    words_of(fsm, words);
+    list_words(fsm, words);
     for (int i = 0; i < word_count(fsm); i++) {
         *words[i] = vxc_reader_u64(&reader);
     }
@@ -130,7 +130,7 @@ void vxc_meta_flush(struct vxc_fsm *fsm)
     vxc_store_u32(at + 4, fsm->ordinal);
     memcpy(at + 8, fsm->cluster_id, sizeof fsm->cluster_id);
     at += 8 + sizeof fsm->cluster_id;
-    words_of(fsm, words);
+    list_words(fsm, words);
     for (int i = 0; i < word_count(fsm); i++) {
         vxc_store_u64(at, *words[i]);
         at += 8;

@@ -38,7 +38,7 @@ bool vxc_fsm_is_cold(const struct vxc_fsm *fsm)
            fsm->sampling.stalled_us != vxc_fsm_stalled_us(fsm);
 }
 
-static bool samples_row(struct vxc_fsm *fsm)
+static bool should_read_row(struct vxc_fsm *fsm)
 {
     struct vxc_prefetch_sampling *s = &fsm->sampling;
     const uint64_t stalled_us = vxc_fsm_stalled_us(fsm);
@@ -66,7 +66,7 @@ static bool is_enabled(const struct vxc_fsm *fsm)
 }
 
 /* Whether this step handles the next item. It always handles at least one. */
-static bool takes_item(struct vxc_prefetch_step *step)
+static bool claim_item(struct vxc_prefetch_step *step)
 {
     if (step->is_stopped || step->item++ < step->progress->done) {
         return false;
@@ -80,7 +80,7 @@ static bool takes_item(struct vxc_prefetch_step *step)
     return !step->is_stopped;
 }
 
-static bool finish(const struct vxc_prefetch_step *step)
+static bool finish_step(const struct vxc_prefetch_step *step)
 {
     step->progress->done = step->is_stopped ? step->item - 1 : 0;
     return !step->is_stopped;
@@ -88,7 +88,7 @@ static bool finish(const struct vxc_prefetch_step *step)
 
 /* ---- operations ---- */
 
-static void read_item(struct vxc_fsm *fsm, const struct vxc_command *command)
+static void prefetch_item(struct vxc_fsm *fsm, const struct vxc_command *command)
 {
     const uint8_t kind = vxc_op_info(command->op)->object;
     struct vxc_result unused = {0};
@@ -98,14 +98,14 @@ static void read_item(struct vxc_fsm *fsm, const struct vxc_command *command)
         return;
     }
     /* Only read the header: probing a whole map would count its expired entries. */
-    if (vxc_op_does(command->op, VXC_EFFECTS_OBJECT | VXC_EFFECT_SIZE)) {
+    if (vxc_op_has_effect(command->op, VXC_EFFECTS_OBJECT | VXC_EFFECT_SIZE)) {
         (void)vxc_object_find(fsm, kind, command->namespace_id, command->name, &object);
     } else {
         vxc_operation_probe(fsm, command, &unused);
     }
 }
 
-static void read_range(struct vxc_prefetch_step *step, const struct vxc_command *command)
+static void prefetch_range(struct vxc_prefetch_step *step, const struct vxc_command *command)
 {
     struct vxc_fsm *fsm = step->fsm;
     struct vxc_prefetch *p = step->progress;
@@ -117,7 +117,7 @@ static void read_range(struct vxc_prefetch_step *step, const struct vxc_command 
     if (rows >= (vxc_fsm_is_cold(fsm) ? 1 : RANGE_ROWS_MIN)) {
         struct vxc_table_scan *scan =
             vxc_table_scan_open(fsm->table, VXC_DB_MULTIMAPS, vxc_row_key_slice(&prefix),
-                                vxc_buffer_slice(&p->last), true);
+                                vxc_buffer_slice(&p->last_key), true);
 
         while (!step->is_stopped && p->range_size < RANGE_SIZE_MAX &&
                vxc_table_scan_next(scan, &key, &body)) {
@@ -125,19 +125,19 @@ static void read_range(struct vxc_prefetch_step *step, const struct vxc_command 
             step->is_stopped = vxc_fsm_work(fsm) >= work_end;
         }
         if (step->is_stopped) {
-            vxc_buffer_clear(&p->last);
-            vxc_must(vxc_buffer_append(&p->last, key.data, key.size));
+            vxc_buffer_clear(&p->last_key);
+            vxc_must(vxc_buffer_append(&p->last_key, key.data, key.size));
         }
         vxc_table_scan_close(scan);
     }
     if (!step->is_stopped) {
-        vxc_buffer_free(&p->last);
+        vxc_buffer_free(&p->last_key);
         p->range_size = 0;
     }
 }
 
-static void read_list(struct vxc_prefetch_step *step, const struct vxc_command *command,
-                      struct vxc_slice list)
+static void prefetch_list(struct vxc_prefetch_step *step, const struct vxc_command *command,
+                          struct vxc_slice list)
 {
     const bool may_have_range = command->op == VXC_OP_STATE_SYNC;
     struct vxc_slice rest, bytes;
@@ -148,15 +148,15 @@ static void read_list(struct vxc_prefetch_step *step, const struct vxc_command *
         return;
     }
     while (!step->is_stopped && count-- > 0 && vxc_list_next(&rest, &bytes) == 0) {
-        if (!takes_item(step) || !(may_have_range || samples_row(step->fsm)) ||
+        if (!claim_item(step) || !(may_have_range || should_read_row(step->fsm)) ||
             vxc_command_decode(bytes, &nested) != 0) {
             continue;
         }
         nested.namespace_id = command->namespace_id;
         if (nested.op == VXC_OP_MULTIMAP_REMOVE_KEY) {
-            read_range(step, &nested);
+            prefetch_range(step, &nested);
         } else {
-            read_item(step->fsm, &nested);
+            prefetch_item(step->fsm, &nested);
         }
     }
 }
@@ -170,11 +170,11 @@ void vxc_prefetch_deadline(struct vxc_prefetch_step *step, const struct vxc_dead
     struct vxc_object_header map;
     struct vxc_slice body;
 
-    if (!takes_item(step)) {
+    if (!claim_item(step)) {
         return;
     }
     fsm->reclaim.examined += needs_row || step->item % DEADLINES_PER_PAGE == 0;
-    if (!needs_row || !samples_row(fsm)) {
+    if (!needs_row || !should_read_row(fsm)) {
         return;
     }
     if (deadline->kind == VXC_DEADLINE_LOCK_WAIT) {
@@ -185,29 +185,29 @@ void vxc_prefetch_deadline(struct vxc_prefetch_step *step, const struct vxc_dead
     }
 }
 
-static void read_expired(struct vxc_prefetch_step *step, const struct vxc_command *command)
+static void prefetch_expired(struct vxc_prefetch_step *step, const struct vxc_command *command)
 {
-    const uint64_t begun_us = vxc_fsm_stalled_us(step->fsm);
+    const uint64_t start_us = vxc_fsm_stalled_us(step->fsm);
 
     vxc_deadlines_prefetch_command(step, command);
-    step->fsm->reclaim.stalled_us += vxc_fsm_stalled_us(step->fsm) - begun_us;
+    step->fsm->reclaim.stalled_us += vxc_fsm_stalled_us(step->fsm) - start_us;
 }
 
 bool vxc_fsm_prefetch_entry(struct vxc_fsm *fsm, struct vxc_slice entry)
 {
     struct vxc_prefetch_step step = {.fsm = fsm, .progress = &fsm->entry.prefetch};
-    const uint64_t begun_us = vxc_fsm_stalled_us(fsm);
+    const uint64_t start_us = vxc_fsm_stalled_us(fsm);
     struct vxc_entry_head head;
     struct vxc_slice commands;
 
     if (fsm->deadline_count == 0 || !is_enabled(fsm) ||
         vxc_entry_read_head(entry, &head, &commands) != 0) {
-        return finish(&step);
+        return finish_step(&step);
     }
     vxc_deadlines_prefetch_entry(&step, &head);
     vxc_horizon_prefetch(&step, &head);
-    fsm->reclaim.stalled_us += vxc_fsm_stalled_us(fsm) - begun_us;
-    return finish(&step);
+    fsm->reclaim.stalled_us += vxc_fsm_stalled_us(fsm) - start_us;
+    return finish_step(&step);
 }
 
 /* ---- commands ---- */
@@ -220,32 +220,32 @@ bool vxc_fsm_prefetch(struct vxc_fsm *fsm, const struct vxc_command *command,
     if (!is_enabled(fsm)) {
         return true;
     }
-    if (command->fence.token != 0 && takes_item(&step)) {
+    if (command->fence.token != 0 && claim_item(&step)) {
         /* prefetches the lock */
         (void)vxc_lock_fence_holds(fsm, command->namespace_id, command->fence);
     }
     switch (command->op) {
     case VXC_OP_TRANSACTION:
     case VXC_OP_STATE_SYNC:
-        read_list(&step, command, command->key);
-        read_list(&step, command, command->value);
-        read_list(&step, command, command->expect);
+        prefetch_list(&step, command, command->key);
+        prefetch_list(&step, command, command->value);
+        prefetch_list(&step, command, command->expect);
         break;
     case VXC_OP_EXPIRE:
-        read_expired(&step, command);
+        prefetch_expired(&step, command);
         break;
     case VXC_OP_MULTIMAP_REMOVE_KEY:
     case VXC_OP_MULTIMAP_GET:
     case VXC_OP_MULTIMAP_SCAN:
-        if (takes_item(&step)) {
-            read_range(&step, command);
+        if (claim_item(&step)) {
+            prefetch_range(&step, command);
         }
         break;
     default:
-        if (samples_row(fsm)) {
-            read_item(fsm, command);
+        if (should_read_row(fsm)) {
+            prefetch_item(fsm, command);
         }
         break;
     }
-    return finish(&step);
+    return finish_step(&step);
 }

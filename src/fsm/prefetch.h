@@ -18,9 +18,9 @@ enum {
 
 /* Prefetch progress of one command. All zero before the first step and after the last. */
 struct vxc_prefetch {
-    uint32_t done;          /* operations or deadlines prefetched */
-    uint32_t range_size;    /* bytes read of the current row range */
-    struct vxc_buffer last; /* last key read; the owner frees it if it abandons the command */
+    uint32_t done;              /* operations or deadlines prefetched */
+    uint32_t range_size;        /* bytes read of the current row range */
+    struct vxc_buffer last_key; /* last key read; the owner frees it if it abandons the command */
 };
 
 /* Does one step; true if it was the last. For a multimap query, it reads all pages. */

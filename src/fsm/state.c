@@ -3,27 +3,27 @@
 #include "base/check.h"
 #include "base/error.h"
 
-uint64_t vxc_fsm_take_id(struct vxc_fsm *fsm)
+uint64_t vxc_fsm_allocate_id(struct vxc_fsm *fsm)
 {
     fsm->meta_dirty = true;
     return fsm->next_id++;
 }
 
-uint64_t vxc_fsm_take_token(struct vxc_fsm *fsm)
+uint64_t vxc_fsm_allocate_token(struct vxc_fsm *fsm)
 {
     fsm->meta_dirty = true;
     return fsm->next_token++;
 }
 
-void vxc_fsm_corrupt(struct vxc_fsm *fsm, enum vxc_database db, const char *what)
+void vxc_fsm_report_corruption(struct vxc_fsm *fsm, enum vxc_database db, const char *what)
 {
-    if (fsm->damage.code == 0) {
-        (void)vxc_error_set(&fsm->damage, VXC_ECORRUPT, "corrupt row in database %s: %s",
+    if (fsm->corruption.code == 0) {
+        (void)vxc_error_set(&fsm->corruption, VXC_ECORRUPT, "corrupt row in database %s: %s",
                             vxc_database_name(db), what);
     }
 }
 
-struct vxc_slice vxc_fsm_keep(struct vxc_fsm *fsm, struct vxc_slice bytes)
+struct vxc_slice vxc_fsm_copy_to_scratch(struct vxc_fsm *fsm, struct vxc_slice bytes)
 {
     size_t start = fsm->scratch.size;
 

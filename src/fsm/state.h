@@ -52,22 +52,22 @@
 
 #include <sys/queue.h>
 
-struct vxc_object_cache;    /* objects/object.c */
-struct vxc_session_set;     /* sessions/session.c */
-struct vxc_watch_set;       /* events/watch.c */
-struct vxc_node_registry;   /* registry/node_registry.c */
-struct vxc_cluster_members; /* cluster/member.c */
-struct vxc_state_syncs;     /* state_sync.c */
-struct vxc_intended;        /* cluster/intended.h */
-struct vxc_sites;           /* cluster/site.c */
-struct vxc_users;           /* tenants/user.c */
-struct vxc_limits;          /* tenants/limit.c */
-struct vxc_expired;         /* expiry/expired.c */
-struct vxc_marks;           /* expiry/mark.h */
-struct vxc_address_edit;    /* registry/address.h */
-struct vxc_task;            /* task.h */
-struct vxc_watch;           /* events/watch_internal.h */
-struct vxc_subscriber;      /* events/feed.h */
+struct vxc_object_cache;      /* objects/object.c */
+struct vxc_session_set;       /* sessions/session.c */
+struct vxc_watch_set;         /* events/watch.c */
+struct vxc_node_registry;     /* registry/node_registry.c */
+struct vxc_cluster_members;   /* cluster/member.c */
+struct vxc_state_syncs;       /* state_sync.c */
+struct vxc_intended_topology; /* cluster/intended.h */
+struct vxc_sites;             /* cluster/site.c */
+struct vxc_users;             /* tenants/user.c */
+struct vxc_limits;            /* tenants/limit.c */
+struct vxc_expired_backlog;   /* expiry/expired.c */
+struct vxc_marks;             /* expiry/mark.h */
+struct vxc_address_edit;      /* registry/address.h */
+struct vxc_task;              /* task.h */
+struct vxc_watch;             /* events/watch_internal.h */
+struct vxc_subscriber;        /* events/feed.h */
 
 /* A page cursor, opaque to clients: the byte 1, then the suffix of the last row's key. */
 enum { VXC_CURSOR_SIZE_MAX = 1 + 1 + VXC_ROW_KEY_SIZE_MAX };
@@ -122,16 +122,16 @@ struct vxc_fsm {
     uint64_t version_min;   /* version of the newest mark; see vxc_fsm_version() */
     uint64_t removed_items; /* items removed by the current entry; 0 between entries */
     uint64_t namespaces_removed;
-    uint64_t flagged_id; /* objects from this id on have flags; UINT64_MAX before format 7 */
+    uint64_t first_flagged_id; /* objects from this id on have flags; UINT64_MAX before format 7 */
 
     /* Log position of the command being applied. */
     uint64_t index;
     uint32_t position;
-    uint32_t ordinal;          /* number of the entry's next event; 0 between entries */
-    struct vxc_buffer scratch; /* result lists and copies; cleared before each command and query */
-    struct vxc_cursor cursor;  /* next page's cursor, set by vxc_page_end() */
-    struct vxc_buffer head;    /* encoded header of the row being written */
-    bool usage_admitted;       /* the running transaction has passed the namespace limit check */
+    uint32_t ordinal;           /* number of the entry's next event; 0 between entries */
+    struct vxc_buffer scratch;  /* result lists and copies; cleared before each command and query */
+    struct vxc_cursor cursor;   /* next page's cursor, set by vxc_page_end() */
+    struct vxc_buffer row_head; /* encoded header of the row being written */
+    bool usage_admitted;        /* the running transaction has passed the namespace limit check */
 
     /* In memory only, not replicated. */
     struct vxc_entry_progress entry;
@@ -149,10 +149,10 @@ struct vxc_fsm {
     struct vxc_reclaim_stats reclaim;
     uint64_t removal_items_max; /* VXC_REMOVAL_ITEMS_PER_ENTRY, except in tests */
     struct vxc_prefetch_sampling sampling;
-    bool shortens_page;      /* the running query may end its page early after disk stalls */
-    struct vxc_buffer work;  /* temporary buffer, e.g. for due rows or transaction results */
-    struct vxc_error damage; /* first corrupt row found; stops the node */
-    uint64_t flushed_index;  /* applied index in the stored meta row */
+    bool may_shorten_page;       /* the running query may end its page early after disk stalls */
+    struct vxc_buffer work;      /* temporary buffer, e.g. for due rows or transaction results */
+    struct vxc_error corruption; /* first corrupt row found; stops the node */
+    uint64_t flushed_index;      /* applied index in the stored meta row */
     uint32_t flushed_position;
 
     /* In-memory state of the modules. */
@@ -165,10 +165,10 @@ struct vxc_fsm {
     struct vxc_cluster_members *cluster_members;
     struct vxc_state_syncs *state_syncs;
     struct vxc_sites *sites;
-    struct vxc_intended *intended;
+    struct vxc_intended_topology *intended;
     struct vxc_users *users;
     struct vxc_limits *limits;
-    struct vxc_expired *expired;
+    struct vxc_expired_backlog *expired;
     struct vxc_marks *marks;
     struct vxc_skips *skips;     /* NULL until a scan meets a backlog of absent rows */
     struct vxc_skips *searches;  /* NULL until a multimap is searched for a value */
@@ -197,14 +197,14 @@ static inline void vxc_result_unimplemented(struct vxc_result *result)
 /* ---- shared helpers (state.c) ---- */
 
 /* Returns the next id and marks the meta row dirty. */
-uint64_t vxc_fsm_take_id(struct vxc_fsm *fsm);
-uint64_t vxc_fsm_take_token(struct vxc_fsm *fsm);
+uint64_t vxc_fsm_allocate_id(struct vxc_fsm *fsm);
+uint64_t vxc_fsm_allocate_token(struct vxc_fsm *fsm);
 
 /* Records that a row is malformed despite a valid checksum, which fails the current apply. */
-void vxc_fsm_corrupt(struct vxc_fsm *fsm, enum vxc_database db, const char *what);
+void vxc_fsm_report_corruption(struct vxc_fsm *fsm, enum vxc_database db, const char *what);
 
 /* The copy is valid until fsm->scratch grows. Out of memory is fatal (see memory.h). */
-struct vxc_slice vxc_fsm_keep(struct vxc_fsm *fsm, struct vxc_slice bytes);
+struct vxc_slice vxc_fsm_copy_to_scratch(struct vxc_fsm *fsm, struct vxc_slice bytes);
 
 /* Writes all in-memory objects back as rows, for a flush or a live dump. */
 void vxc_fsm_write_back(struct vxc_fsm *fsm);
@@ -214,7 +214,7 @@ void vxc_fsm_write_back(struct vxc_fsm *fsm);
 struct vxc_session;
 
 /* How far back the events of a topic or session are retained (history.c). Not replicated. */
-struct vxc_history_marks {
+struct vxc_history_watermarks {
     uint64_t kept_index;    /* the events of this index are kept despite their age */
     uint64_t expired_index; /* events up to this index may be missing */
 };
@@ -222,10 +222,10 @@ struct vxc_history_marks {
 /* Per-session state of the watch modules. */
 struct vxc_session_watches {
     LIST_HEAD(, vxc_watch) list;
-    uint32_t address_count;            /* number of watches on individual addresses */
-    uint32_t removals;                 /* watches removed so far; wraps around */
-    struct vxc_subscriber *subscriber; /* NULL while no connection receives its events */
-    struct vxc_history_marks history;  /* for events addressed to the session */
+    uint32_t address_count;                /* number of watches on individual addresses */
+    uint32_t removals;                     /* watches removed so far; wraps around */
+    struct vxc_subscriber *subscriber;     /* NULL while no connection receives its events */
+    struct vxc_history_watermarks history; /* for events addressed to the session */
 };
 
 /* Loads fsm->sessions from its rows. */
@@ -251,7 +251,7 @@ void vxc_session_set_node(struct vxc_fsm *fsm, struct vxc_session *session, uint
 /* Whether an ending session expired, rather than being closed by its client. */
 bool vxc_session_has_expired(const struct vxc_session *session);
 /* Whether the session exists and is not ending. Only live sessions get locks and events. */
-bool vxc_session_live(const struct vxc_fsm *fsm, uint64_t id);
+bool vxc_session_is_live(const struct vxc_fsm *fsm, uint64_t id);
 /* Index of the last event addressed to the session. Older clients that missed it must resync. */
 uint64_t vxc_session_notified_index(const struct vxc_session *session);
 void vxc_session_set_notified(struct vxc_fsm *fsm, struct vxc_session *session, uint64_t index);
@@ -264,13 +264,13 @@ void vxc_session_set_notified(struct vxc_fsm *fsm, struct vxc_session *session, 
  *   VXC_ECONFLICT   an ordered write was overtaken
  *   VXC_ESESSION    no such session
  */
-int vxc_session_admit(struct vxc_fsm *fsm, const struct vxc_command *command,
-                      struct vxc_result *result);
-void vxc_session_remember(struct vxc_fsm *fsm, const struct vxc_command *command,
-                          const struct vxc_result *result);
+int vxc_session_check_sequence(struct vxc_fsm *fsm, const struct vxc_command *command,
+                               struct vxc_result *result);
+void vxc_session_cache_reply(struct vxc_fsm *fsm, const struct vxc_command *command,
+                             const struct vxc_result *result);
 /* Replaces the cached reply of an acquire with its outcome (grant, timeout or cancel). */
-void vxc_session_amend(struct vxc_fsm *fsm, uint64_t session, uint64_t sequence,
-                       const struct vxc_result *result);
+void vxc_session_update_reply(struct vxc_fsm *fsm, uint64_t session, uint64_t sequence,
+                              const struct vxc_result *result);
 
 /* What a session can own, in the order of removal when it ends. */
 enum vxc_owned_kind {
@@ -291,7 +291,7 @@ void vxc_session_disown(struct vxc_fsm *fsm, uint64_t session, enum vxc_owned_ki
 bool vxc_session_owns(struct vxc_fsm *fsm, uint64_t session, enum vxc_owned_kind kind,
                       struct vxc_slice key);
 uint64_t vxc_session_owned_count(struct vxc_fsm *fsm, uint64_t session, enum vxc_owned_kind kind);
-void vxc_session_count_registrations(struct vxc_fsm *fsm, uint64_t session, int64_t more);
+void vxc_session_adjust_registration_count(struct vxc_fsm *fsm, uint64_t session, int64_t delta);
 /* Excludes marked registrations. */
 uint64_t vxc_session_registration_count(struct vxc_fsm *fsm, uint64_t session);
 
@@ -396,17 +396,17 @@ void vxc_deadline_remove(struct vxc_fsm *fsm, uint64_t due_ms, enum vxc_deadline
 /* False when the map of this entry was cleared or destroyed since its deadline was added. */
 bool vxc_map_entry_is_current(struct vxc_fsm *fsm, struct vxc_slice row_key);
 /* Expires the command's map entry now if it is due and only awaits its event. */
-void vxc_map_entry_catch_up(struct vxc_fsm *fsm, const struct vxc_command *command);
+void vxc_map_entry_expire_if_late(struct vxc_fsm *fsm, const struct vxc_command *command);
 /* Bytes of a map entry's key and value. The entry must be current. */
 uint64_t vxc_map_entry_size(struct vxc_fsm *fsm, struct vxc_slice row_key);
 /* Sends a map entry's expiry event without removing its row. */
-void vxc_map_entry_announce(struct vxc_fsm *fsm, struct vxc_slice row_key);
+void vxc_map_entry_notify_expiry(struct vxc_fsm *fsm, struct vxc_slice row_key);
 /* Removes an expired entry and its deadline. False if its map was cleared or destroyed. */
-bool vxc_map_entry_due(struct vxc_fsm *fsm, struct vxc_slice row_key, uint64_t due_ms);
+bool vxc_map_entry_remove_expired(struct vxc_fsm *fsm, struct vxc_slice row_key, uint64_t due_ms);
 /* Times out a waiter whose deadline is already removed. */
-void vxc_lock_wait_due(struct vxc_fsm *fsm, struct vxc_slice row_key, uint64_t due_ms);
+void vxc_lock_wait_time_out(struct vxc_fsm *fsm, struct vxc_slice row_key, uint64_t due_ms);
 /* Called before a timeout, because releasing a marked holder may grant the lock instead. */
-void vxc_lock_wait_catch_up(struct vxc_fsm *fsm, struct vxc_slice row_key);
+void vxc_lock_release_marked_holder(struct vxc_fsm *fsm, struct vxc_slice row_key);
 
 /* ---- watches and events (events/) ---- */
 
@@ -459,7 +459,7 @@ void vxc_fsm_execute(struct vxc_fsm *fsm, const struct vxc_command *command,
 VXC_FSM_MODULE(namespace)
 void vxc_namespaces_free(struct vxc_fsm *fsm);
 /* False if the namespace was removed. */
-bool vxc_namespace_is_current(struct vxc_fsm *fsm, uint64_t id);
+bool vxc_namespace_exists(struct vxc_fsm *fsm, uint64_t id);
 /* Removes the row of an existing namespace. */
 void vxc_namespace_drop(struct vxc_fsm *fsm, struct vxc_slice name);
 /* Applies NAMESPACE_PRUNE or NAMESPACE_REMOVE. */
@@ -482,8 +482,8 @@ void vxc_transaction_apply(struct vxc_fsm *fsm, const struct vxc_command *comman
                            struct vxc_result *result);
 /* Applies a state sync's operations atomically. On success, result->value lists their encoded
  * results. On failure, nothing changes and *result is the error. */
-bool vxc_transaction_run(struct vxc_fsm *fsm, const struct vxc_command *sync,
-                         struct vxc_result *result);
+bool vxc_transaction_run_state_sync(struct vxc_fsm *fsm, const struct vxc_command *sync,
+                                    struct vxc_result *result);
 /* vxc_operation_probe() for multimaps; found = the entry or key exists. */
 void vxc_multimap_probe(struct vxc_fsm *fsm, const struct vxc_command *command,
                         struct vxc_result *before);
@@ -492,8 +492,8 @@ void vxc_lock_probe(struct vxc_fsm *fsm, const struct vxc_command *command,
                     struct vxc_result *before);
 /* Rebuilds a retried acquire's result from the lock. False if the session neither holds nor awaits
  * it. */
-bool vxc_lock_recall(struct vxc_fsm *fsm, const struct vxc_command *command,
-                     struct vxc_result *result);
+bool vxc_lock_rebuild_reply(struct vxc_fsm *fsm, const struct vxc_command *command,
+                            struct vxc_result *result);
 /* These remove a marked row without an event. A lock in use remains until its last holder or waiter
  * leaves. */
 void vxc_counter_remove_row(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_slice body);
@@ -501,7 +501,7 @@ void vxc_lock_remove_row(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_s
 /* Destroys a counter without an event. */
 void vxc_counter_remove(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice name);
 /* Warms the CPU cache for a lookup of the command's counter. */
-void vxc_counter_expect(struct vxc_fsm *fsm, const struct vxc_command *command);
+void vxc_counter_prefetch_memory(struct vxc_fsm *fsm, const struct vxc_command *command);
 VXC_FSM_MODULE(lock)
 VXC_FSM_MODULE(node_registry)
 VXC_FSM_MODULE(registration)
@@ -512,7 +512,7 @@ VXC_FSM_MODULE(user)
  * removes the item, emits its events and calls vxc_session_disown(). */
 void vxc_registration_disown(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice key);
 /* called after the last registration is disowned */
-void vxc_registration_disowned(struct vxc_fsm *fsm);
+void vxc_registration_disown_finish(struct vxc_fsm *fsm);
 void vxc_lock_disown(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice key);
 void vxc_lock_wait_disown(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice key);
 void vxc_watch_disown(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice key);
@@ -546,7 +546,7 @@ struct vxc_page {
     struct vxc_list_writer list;
     uint32_t row_count;
     uint32_t row_count_max;
-    uint32_t absent_count;
+    uint32_t skipped_count;
     size_t size_max;        /* bytes of items; the first row always fits */
     struct vxc_cursor last; /* cursor of the last row visited */
 };
@@ -556,11 +556,11 @@ struct vxc_page {
 /* `limits` is the client's rows << 32 | bytes; 0 = the default. */
 void vxc_page_begin(struct vxc_fsm *fsm, struct vxc_page *page, uint64_t limits);
 /* Whether a row of `size` bytes fits. If not, the caller ends the page. */
-bool vxc_page_has_room(const struct vxc_page *page, size_t size);
+bool vxc_page_has_space(const struct vxc_page *page, size_t size);
 /* Skips an absent row. True if the page should end here; never while it is empty. */
-bool vxc_page_pass(struct vxc_page *page, struct vxc_slice tail);
+bool vxc_page_skip_absent(struct vxc_page *page, struct vxc_slice tail);
 /* Skips a filtered row. True if the page should end here, even if empty. */
-bool vxc_page_exclude(struct vxc_page *page, struct vxc_slice tail);
+bool vxc_page_skip_filtered(struct vxc_page *page, struct vxc_slice tail);
 /* Whether the page has stalled on disk reads for too long to take another row. */
 bool vxc_page_is_stalled(const struct vxc_page *page);
 /* Adds one item (second == NULL) or a pair. `tail` is the row key after the scan's prefix (at most
@@ -568,22 +568,22 @@ bool vxc_page_is_stalled(const struct vxc_page *page);
 void vxc_page_add(struct vxc_page *page, struct vxc_slice tail, struct vxc_slice first,
                   const struct vxc_slice *second);
 /* Makes the next page start after the row key that ends in `tail`. */
-void vxc_page_mark(struct vxc_page *page, struct vxc_slice tail);
+void vxc_page_set_cursor(struct vxc_page *page, struct vxc_slice tail);
 /* Sets the result's `value`, `number` (rows) and, if `more`, `next`. */
 void vxc_page_end(struct vxc_page *page, bool more, struct vxc_result *result);
 
 /* Appends the cursor of a page whose last row key ends in `tail`. */
-void vxc_page_cursor(struct vxc_buffer *cursor, struct vxc_slice tail);
+void vxc_page_encode_cursor(struct vxc_buffer *cursor, struct vxc_slice tail);
 
 /* The row key after which a page starts; without a cursor, the prefix. False if it is invalid. */
-bool vxc_page_start(const struct vxc_row_key *prefix, struct vxc_slice cursor,
-                    struct vxc_row_key *from);
+bool vxc_page_start_key(const struct vxc_row_key *prefix, struct vxc_slice cursor,
+                        struct vxc_row_key *from);
 /* Opens a scan of the rows that start with `prefix` followed by the client's prefix `match`. It
  * starts after the cursor, if any, and after known absent rows (objects/skip.h). If the cursor is
  * invalid, returns NULL and fails *result. */
-struct vxc_table_scan *vxc_page_scan(struct vxc_fsm *fsm, enum vxc_database db,
-                                     const struct vxc_row_key *prefix, struct vxc_slice match,
-                                     struct vxc_slice cursor, struct vxc_result *result);
+struct vxc_table_scan *vxc_page_open_scan(struct vxc_fsm *fsm, enum vxc_database db,
+                                          const struct vxc_row_key *prefix, struct vxc_slice match,
+                                          struct vxc_slice cursor, struct vxc_result *result);
 
 /* One row of a page: an item or a pair. */
 struct vxc_page_row {
@@ -598,7 +598,7 @@ struct vxc_page_source {
     struct vxc_slice match; /* key prefix requested by the client */
     /* Filter for rows that are not ordered by user key; otherwise NULL. */
     bool (*matches)(struct vxc_slice body, struct vxc_slice match);
-    const char *damaged; /* error text for a malformed row */
+    const char *corruption_text; /* error text for a malformed row */
     /* Decodes a row; false if it is malformed. `work` is an empty buffer for building the items,
      * which are valid until the next call. */
     bool (*read)(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_slice body,
@@ -607,8 +607,8 @@ struct vxc_page_source {
 
 /* Reads one page from `source`, after the cursor if given. `head`, unless NULL, starts the first
  * page. */
-void vxc_page_rows(struct vxc_fsm *fsm, const struct vxc_page_source *source,
-                   struct vxc_slice cursor, uint64_t limits, const struct vxc_page_row *head,
-                   struct vxc_result *result);
+void vxc_page_read_rows(struct vxc_fsm *fsm, const struct vxc_page_source *source,
+                        struct vxc_slice cursor, uint64_t limits, const struct vxc_page_row *head,
+                        struct vxc_result *result);
 
 #endif

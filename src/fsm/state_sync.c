@@ -6,7 +6,7 @@
  * The operations are writes to maps, sets, multimaps and counters, LOCK_CREATE and LOCK_DESTROY. A
  * counter is set by destroying it and adding. Their own namespace, session and sequence are
  * ignored. If one is rejected, nothing changes and the id is not recorded. Only the last
- * VXC_STATE_SYNCS_KEPT ids are kept; an older sync is applied again.
+ * VXC_STATE_SYNC_IDS_MAX ids are kept; an older sync is applied again.
  *
  * Rows.  's' order(8)   sync id u64 | index u64      order: 1, 2, ... as applied
  */
@@ -19,7 +19,7 @@ enum { TAG = 's', KEY_SIZE = 1 + 8, BODY_SIZE = 8 + 8 };
 struct vxc_state_syncs {
     uint64_t next_order;
     uint64_t count;
-    uint64_t ids[VXC_STATE_SYNCS_KEPT]; /* ring buffer, indexed by order */
+    uint64_t ids[VXC_STATE_SYNC_IDS_MAX]; /* ring buffer, indexed by order */
 };
 
 static void row_key_of(uint64_t order, struct vxc_row_key *key)
@@ -32,18 +32,18 @@ static void row_key_of(uint64_t order, struct vxc_row_key *key)
 /* ---- creation and teardown ---- */
 
 /* Rows must have consecutive order numbers. */
-static int load(struct vxc_state_syncs *syncs, struct vxc_slice key, struct vxc_slice body)
+static int load_row(struct vxc_state_syncs *syncs, struct vxc_slice key, struct vxc_slice body)
 {
     uint64_t order;
 
-    if (key.size != KEY_SIZE || body.size != BODY_SIZE || syncs->count == VXC_STATE_SYNCS_KEPT) {
+    if (key.size != KEY_SIZE || body.size != BODY_SIZE || syncs->count == VXC_STATE_SYNC_IDS_MAX) {
         return VXC_ECORRUPT;
     }
     order = vxc_load_be64(key.data + 1);
     if (syncs->count != 0 && order != syncs->next_order) {
         return VXC_ECORRUPT;
     }
-    syncs->ids[order % VXC_STATE_SYNCS_KEPT] = vxc_load_u64(body.data);
+    syncs->ids[order % VXC_STATE_SYNC_IDS_MAX] = vxc_load_u64(body.data);
     syncs->count++;
     syncs->next_order = order + 1;
     return 0;
@@ -61,7 +61,7 @@ int vxc_state_syncs_create(struct vxc_fsm *fsm, struct vxc_error *err)
     fsm->state_syncs->next_order = 1;
     scan = vxc_table_scan_open(fsm->table, VXC_DB_CLUSTER, prefix, prefix, false);
     while (rv == 0 && vxc_table_scan_next(scan, &key, &body)) {
-        rv = load(fsm->state_syncs, key, body);
+        rv = load_row(fsm->state_syncs, key, body);
     }
     vxc_table_scan_close(scan);
     return rv == 0 ? 0 : vxc_error_set(err, rv, "corrupt state sync row in database cluster");
@@ -78,20 +78,20 @@ void vxc_state_syncs_free(struct vxc_fsm *fsm)
 static bool was_applied(const struct vxc_state_syncs *syncs, uint64_t id)
 {
     for (uint64_t i = 1; i <= syncs->count; i++) { /* newest first: most retries are recent */
-        if (syncs->ids[(syncs->next_order - i) % VXC_STATE_SYNCS_KEPT] == id) {
+        if (syncs->ids[(syncs->next_order - i) % VXC_STATE_SYNC_IDS_MAX] == id) {
             return true;
         }
     }
     return false;
 }
 
-static void remember(struct vxc_fsm *fsm, uint64_t id)
+static void record_sync_id(struct vxc_fsm *fsm, uint64_t id)
 {
     struct vxc_state_syncs *syncs = fsm->state_syncs;
     uint8_t body[BODY_SIZE];
     struct vxc_row_key key;
 
-    if (syncs->count == VXC_STATE_SYNCS_KEPT) {
+    if (syncs->count == VXC_STATE_SYNC_IDS_MAX) {
         row_key_of(syncs->next_order - syncs->count, &key);
         vxc_table_del(fsm->table, VXC_DB_CLUSTER, vxc_row_key_slice(&key));
         syncs->count--;
@@ -101,7 +101,7 @@ static void remember(struct vxc_fsm *fsm, uint64_t id)
     row_key_of(syncs->next_order, &key);
     vxc_table_put(fsm->table, VXC_DB_CLUSTER, vxc_row_key_slice(&key), vxc_slice(body, sizeof body),
                   vxc_slice(NULL, 0));
-    syncs->ids[syncs->next_order % VXC_STATE_SYNCS_KEPT] = id;
+    syncs->ids[syncs->next_order % VXC_STATE_SYNC_IDS_MAX] = id;
     syncs->next_order++;
     syncs->count++;
 }
@@ -119,9 +119,9 @@ void vxc_state_sync_apply(struct vxc_fsm *fsm, const struct vxc_command *command
         result->number = count;
         return;
     }
-    if (!vxc_transaction_run(fsm, command, result)) {
+    if (!vxc_transaction_run_state_sync(fsm, command, result)) {
         return;
     }
-    remember(fsm, id);
+    record_sync_id(fsm, id);
     *result = (struct vxc_result){.found = true, .number = count};
 }

@@ -28,7 +28,7 @@ int vxc_gateway_create(const struct vxc_gateway_options *options, struct vxc_gat
         g->options.read_work = VXC_READ_WORK_PER_TURN;
     }
     if (options->budget == NULL) {
-        g->options.budget = &vxc_budget_usual;
+        g->options.budget = &vxc_budget_default;
     }
     TAILQ_INIT(&g->rounds.callers);
     TAILQ_INIT(&g->fairness.paused);
@@ -62,7 +62,7 @@ uint64_t vxc_gateway_now_ms(const struct vxc_gateway *g)
     return vxc_clock_ms(g->options.clock);
 }
 
-bool vxc_gateway_full(const struct vxc_gateway *g)
+bool vxc_gateway_is_full(const struct vxc_gateway *g)
 {
     /* The write queue has its own limit, which pauses only the writers. */
     const uint64_t queued =
@@ -80,7 +80,7 @@ void vxc_gateway_stats(const struct vxc_gateway *g, struct vxc_gateway_stats *st
     }
 }
 
-int vxc_gateway_serves(const struct vxc_gateway *g)
+int vxc_gateway_check_primary(const struct vxc_gateway *g)
 {
     if (g->closed) {
         return VXC_ENOTPRIMARY;
@@ -103,10 +103,10 @@ void vxc_gateway_work(const struct vxc_gateway *g, struct vxc_gateway_work *work
         .requests = g->stats.inflight_requests,
         .proposed = g->proposed,
         .sockets = g->sockets,
-        .heard_ms = g->heard_ms,
+        .last_request_ms = g->last_request_ms,
     };
     for (const struct vxc_caller *c = LIST_FIRST(&g->delivery.subscribers); c != NULL;
-         c = LIST_NEXT(c, of_subscribers)) {
+         c = LIST_NEXT(c, subscribers_link)) {
         work->requests += c->outbound.replies.size > 0;
     }
 }
@@ -145,28 +145,29 @@ bool vxc_gateway_namespace_name(const struct vxc_gateway *g, uint64_t id, struct
 
 enum { UPGRADE_RETRY_MS = 5000 };
 
-static bool all_speak(const struct vxc_gateway *g, uint8_t version)
+static bool members_support(const struct vxc_gateway *g, uint8_t version)
 {
     struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
 
     return vxc_replica_members(g->options.replica, members) <= 1 ||
-           (g->options.members_speak != NULL && g->options.members_speak(g->options.data, version));
+           (g->options.members_support_version != NULL &&
+            g->options.members_support_version(g->options.data, version));
 }
 
 /* A member exits on an operation that it cannot apply, so all must support users before the first
  * is added. Existing users or a migrated state prove that, even for a member that is down. */
-static bool all_know_users(const struct vxc_gateway *g)
+static bool members_support_users(const struct vxc_gateway *g)
 {
     return vxc_fsm_format(g->options.fsm) > VXC_FORMAT_LISTS || vxc_fsm_has_users(g->options.fsm) ||
-           all_speak(g, USERS_VERSION);
+           members_support(g, USERS_VERSION);
 }
 
-void vxc_gateway_upgrade(struct vxc_gateway *g)
+void vxc_gateway_upgrade_format(struct vxc_gateway *g)
 {
     const unsigned current = vxc_fsm_format(g->options.fsm);
     unsigned target = g->options.held_format != 0 ? g->options.held_format : VXC_FORMAT_LATEST;
 
-    while (target > current && !all_speak(g, vxc_format_peer_version(target))) {
+    while (target > current && !members_support(g, vxc_format_peer_version(target))) {
         target--;
     }
     if (target <= current || vxc_gateway_now_ms(g) < g->upgrade_due_ms) {
@@ -183,11 +184,11 @@ void vxc_gateway_upgrade(struct vxc_gateway *g)
 static const char *unsupported_user_change(const struct vxc_gateway *g, const struct vxc_message *m,
                                            const struct vxc_command *c)
 {
-    if (!all_know_users(g)) {
+    if (!members_support_users(g)) {
         return "cannot change users: some members are not known to run a release that supports "
                "users; start or upgrade them first";
     }
-    if (vxc_identity_change_widens(g, m)) {
+    if (vxc_identity_change_widens_access(g, m)) {
         return "until all members are upgraded and none holds a --state-format below 3, this would "
                "restore the implicit write access of client.vxc.internal; revoke the grants of its "
                "user with vxc user set instead";
@@ -220,7 +221,7 @@ static void on_write(struct vxc_caller *caller, const struct vxc_frame *frame,
     if (rv == 0 && m->kind == VXC_KIND_TRANSACTION) {
         struct vxc_buffer kinds = {0};
         rv = vxc_route_transaction_kinds(m, &kinds);
-        rv = rv != 0 ? rv : vxc_pending_keep(r, vxc_buffer_slice(&kinds));
+        rv = rv != 0 ? rv : vxc_pending_save_payload(r, vxc_buffer_slice(&kinds));
         vxc_buffer_free(&kinds);
     }
     if (rv == 0 && vxc_is_user_change(m->kind)) {
@@ -241,7 +242,7 @@ static void on_write(struct vxc_caller *caller, const struct vxc_frame *frame,
         struct vxc_session_view view;
         /* An unknown session may exist, in any namespace, by the time the command is applied. */
         if (vxc_fsm_session(g->options.fsm, m->session_expire.session, &view) != 0 ||
-            !vxc_permissions_show_session(caller, view.namespace_id)) {
+            !vxc_permissions_may_see_session(caller, view.namespace_id)) {
             command.a = 0; /* matches no session */
         }
     }
@@ -283,9 +284,9 @@ static void on_write(struct vxc_caller *caller, const struct vxc_frame *frame,
 
 /* ---- blocking requests ---- */
 
-bool vxc_pending_begins(uint16_t kind)
+bool vxc_pending_is_blocking(uint16_t kind)
 {
-    return vxc_message_has(kind, VXC_TRAIT_BLOCKS);
+    return vxc_message_has_trait(kind, VXC_TRAIT_BLOCKS);
 }
 
 void vxc_pending_begin(struct vxc_pending *r, const struct vxc_message *m)
@@ -304,11 +305,11 @@ void vxc_pending_begin(struct vxc_pending *r, const struct vxc_message *m)
     }
 }
 
-static void on_beginning(struct vxc_caller *caller, const struct vxc_frame *frame,
-                         const struct vxc_message *m)
+static void on_blocking_request(struct vxc_caller *caller, const struct vxc_frame *frame,
+                                const struct vxc_message *m)
 {
     bool first = caller->head == NULL &&
-                 !vxc_user_change_holds(caller, m->kind == VXC_KIND_HELLO ? m : NULL);
+                 !vxc_user_change_blocks(caller, m->kind == VXC_KIND_HELLO ? m : NULL);
     struct vxc_pending *r =
         first ? vxc_pending_add(caller, frame) : vxc_pending_add_waiting(caller, frame, m->kind);
 
@@ -345,11 +346,12 @@ void *vxc_gateway_on_open(void *data, struct vxc_conn *conn)
     caller->conn = conn;
     caller->id = vxc_conn_id(conn);
     caller->serial = g->next_serial++;
-    caller->levels.may = caller->legacy.may = VXC_PERMISSIONS_ALL; /* until it is authenticated */
+    caller->levels.namespace_wide = caller->legacy_levels.namespace_wide =
+        VXC_PERMISSIONS_ALL; /* until it is authenticated */
     caller->pruned_namespace_id = VXC_NAMESPACE_NONE;
     vxc_connection_stats_init(&caller->stats,
                               g->options.clock->monotonic_ns(g->options.clock->data) / 1000);
-    LIST_INSERT_HEAD(&g->callers, caller, of_gateway);
+    LIST_INSERT_HEAD(&g->callers, caller, gateway_link);
     g->stats.active_connections++;
     g->sockets += !vxc_conn_is_local(conn);
     return caller;
@@ -378,16 +380,17 @@ static void on_peer_frame(struct vxc_caller *caller, const struct vxc_frame *fra
     struct vxc_gateway *g = caller->gateway;
     struct vxc_conn *conn = caller->conn;
 
-    if (caller->greeted || !opens_peer_connection(frame->kind) || g->options.on_peer == NULL) {
-        vxc_conn_cut(conn, VXC_EPROTO,
-                     g->options.on_peer == NULL
-                         ? "received a peer message, but this node does not accept peers"
-                         : "received a peer message on a client connection",
-                     true);
+    if (caller->has_received_frame || !opens_peer_connection(frame->kind) ||
+        g->options.on_peer == NULL) {
+        vxc_conn_disconnect(conn, VXC_EPROTO,
+                            g->options.on_peer == NULL
+                                ? "received a peer message, but this node does not accept peers"
+                                : "received a peer message on a client connection",
+                            true);
         return;
     }
     vxc_check(caller->head == NULL && caller->lease == NULL);
-    LIST_REMOVE(caller, of_gateway);
+    LIST_REMOVE(caller, gateway_link);
     g->stats.active_connections--;
     g->sockets -= !vxc_conn_is_local(conn);
     vxc_free(caller);
@@ -395,9 +398,9 @@ static void on_peer_frame(struct vxc_caller *caller, const struct vxc_frame *fra
 }
 
 /* Returns 0 if this node can execute the caller's write, otherwise the error code. */
-static int may_write(struct vxc_caller *caller, uint16_t kind)
+static int check_may_write(struct vxc_caller *caller, uint16_t kind)
 {
-    int rv = vxc_gateway_serves(caller->gateway);
+    int rv = vxc_gateway_check_primary(caller->gateway);
 
     if (kind == VXC_KIND_HELLO || kind == VXC_KIND_SITE_FAILOVER ||
         (kind == VXC_KIND_USE_NAMESPACE && rv == VXC_ENOTPRIMARY)) {
@@ -418,24 +421,25 @@ void vxc_gateway_on_frame(void *data, struct vxc_conn *conn, const struct vxc_fr
 
     g->stats.requests_total++;
     if (vxc_conn_is_guest(conn) && !opens_peer_connection(frame->kind) &&
-        !(caller->close_due_ms == 0 && vxc_denied_yield_place(g, conn)) &&
-        !vxc_conn_take_place(conn) && !vxc_guest_is_served(caller, frame)) {
+        !(caller->close_due_ms == 0 && vxc_denied_yield_slot(g, conn)) &&
+        !vxc_conn_take_slot(conn) && !vxc_guest_admit(caller, frame)) {
         return;
     }
     if (frame->kind >= VXC_KIND_PEER_HELLO && vxc_message_schema(frame->kind) != NULL) {
         on_peer_frame(caller, frame);
         return;
     }
-    vxc_connection_stats_count(&caller->stats, conn, vxc_gateway_turn_us(g));
-    if (!caller->greeted) {
-        caller->greeted = true;
-        vxc_identity_begin(caller);
+    vxc_connection_stats_on_request(&caller->stats, conn, vxc_gateway_turn_us(g));
+    if (!caller->has_received_frame) {
+        caller->has_received_frame = true;
+        vxc_identity_authenticate(caller);
     }
     if (caller->lease != NULL) {
         const uint64_t now_ms = vxc_gateway_now_ms(g);
 
-        vxc_rounds_on_frame(caller, frame, now_ms - vxc_min_u64(caller->lease->heard_ms, now_ms));
-        caller->lease->heard_ms = now_ms;
+        vxc_rounds_on_frame(caller, frame,
+                            now_ms - vxc_min_u64(caller->lease->last_frame_ms, now_ms));
+        caller->lease->last_frame_ms = now_ms;
     }
     if ((frame->flags & (VXC_FRAME_RESPONSE | VXC_FRAME_EVENT | VXC_FRAME_PONG)) != 0) {
         return; /* an unsolicited response is only a keepalive */
@@ -447,30 +451,31 @@ void vxc_gateway_on_frame(void *data, struct vxc_conn *conn, const struct vxc_fr
         rv = vxc_message_decode(kind, frame->payload, &m);
     }
     schema = rv == 0 ? vxc_message_schema(kind) : NULL;
-    if (rv == 0 && schema->right == 0) { /* not a request */
+    if (rv == 0 && schema->permission == 0) { /* not a request */
         rv = VXC_EKIND;
     } else if (rv == 0) {
         vxc_reach_on_request(caller, kind);
     }
-    if (caller->outbound.awaits_room && rv == 0 &&
-        !vxc_message_has(kind, VXC_TRAIT_LOCAL | VXC_TRAIT_BLOCKS)) {
+    if (caller->outbound.awaits_writable && rv == 0 &&
+        !vxc_message_has_trait(kind, VXC_TRAIT_LOCAL | VXC_TRAIT_BLOCKS)) {
         caller->outbound.has_new_call = true;
     }
     if (rv != 0) {
         vxc_pending_refuse_frame(caller, frame, rv, NULL);
     } else if (caller->epoch != g->epoch && caller->epoch != 0 && kind != VXC_KIND_HELLO) {
         vxc_site_refuse_outdated(caller, frame);
-    } else if ((((kind < VXC_KIND_ERROR_REPLY ? caller->legacy : caller->levels).may &
-                 schema->right) == 0 &&
+    } else if ((((kind < VXC_KIND_ERROR_REPLY ? caller->legacy_levels : caller->levels)
+                     .namespace_wide &
+                 schema->permission) == 0 &&
                 !vxc_permissions_allow(caller, frame, &m, schema)) ||
                (caller->slot.is_excess && !vxc_slot_admit(caller, frame, &m))) {
         return;
-    } else if (vxc_read_request(caller, frame, &m)) {
+    } else if (vxc_read_dispatch(caller, frame, &m)) {
         return;
-    } else if ((rv = may_write(caller, kind)) != 0) {
+    } else if ((rv = check_may_write(caller, kind)) != 0) {
         vxc_pending_refuse_frame(caller, frame, rv, NULL);
-    } else if (vxc_pending_begins(kind)) {
-        on_beginning(caller, frame, &m);
+    } else if (vxc_pending_is_blocking(kind)) {
+        on_blocking_request(caller, frame, &m);
     } else if (!vxc_order_admits(caller, frame)) {
         vxc_pending_refuse_frame(caller, frame, VXC_EBUSY,
                                  "busy: an earlier write of this session must be retried first");
@@ -485,37 +490,37 @@ void vxc_gateway_on_frame(void *data, struct vxc_conn *conn, const struct vxc_fr
 
 /* Prefetches the row of an upcoming read while earlier ones are answered. Writes and queued reads
  * are prefetched later, shortly before they run. */
-void vxc_gateway_on_ahead(void *data, struct vxc_conn *conn, const struct vxc_frame *frame)
+void vxc_gateway_on_prefetch(void *data, struct vxc_conn *conn, const struct vxc_frame *frame)
 {
     const struct vxc_caller *caller = vxc_conn_user(conn);
 
     (void)data;
     if (caller->head == NULL) {
-        vxc_read_expect(caller, frame->kind, frame->payload);
+        vxc_read_prefetch(caller, frame->kind, frame->payload);
     }
 }
 
 static void log_close(struct vxc_gateway *g, const struct vxc_caller *caller, int code,
                       const char *reason)
 {
-    uint64_t left_out = 0;
+    uint64_t suppressed = 0;
 
     if (code == VXC_ECLOSED) {
         vxc_logger_event(g->options.logger, VXC_LOGGED_CONN_CLOSED,
                          "conn=%u address=%s reason=\"%s\"", caller->id,
                          vxc_conn_address(caller->conn), reason);
-    } else if (vxc_logger_rate_limit_take(&g->cuts, vxc_gateway_now_ms(g), &left_out)) {
+    } else if (vxc_logger_rate_limit_take(&g->cut_log_limit, vxc_gateway_now_ms(g), &suppressed)) {
         vxc_logger_event(g->options.logger, VXC_LOGGED_CONN_CUT,
                          "conn=%u address=%s code=%s reason=\"%s\" left_out=%llu", caller->id,
                          vxc_conn_address(caller->conn), vxc_error_name(code), reason,
-                         (unsigned long long)left_out);
+                         (unsigned long long)suppressed);
     }
 }
 
-void vxc_gateway_log_rest(struct vxc_gateway *g, uint64_t now_ms)
+void vxc_gateway_log_suppressed(struct vxc_gateway *g, uint64_t now_ms)
 {
-    const uint64_t cuts = vxc_logger_rate_limit_rest(&g->cuts, now_ms);
-    const uint64_t expired = vxc_logger_rate_limit_rest(&g->expired, now_ms);
+    const uint64_t cuts = vxc_logger_rate_limit_flush(&g->cut_log_limit, now_ms);
+    const uint64_t expired = vxc_logger_rate_limit_flush(&g->expiry_log_limit, now_ms);
 
     vxc_audit_turn(g, now_ms);
     if (cuts > 0) {
@@ -528,10 +533,10 @@ void vxc_gateway_log_rest(struct vxc_gateway *g, uint64_t now_ms)
     }
 }
 
-void vxc_gateway_on_room(void *data, struct vxc_conn *conn)
+void vxc_gateway_on_writable(void *data, struct vxc_conn *conn)
 {
     (void)data;
-    vxc_delivery_on_room(vxc_conn_user(conn));
+    vxc_delivery_on_writable(vxc_conn_user(conn));
     vxc_caller_drain(vxc_conn_user(conn));
 }
 
@@ -542,14 +547,14 @@ void vxc_gateway_on_close(void *data, struct vxc_conn *conn, int code, const cha
 
     vxc_audit_disconnect(caller);
     log_close(g, caller, code, reason);
-    LIST_REMOVE(caller, of_gateway);
+    LIST_REMOVE(caller, gateway_link);
     g->stats.active_connections--;
     g->sockets -= !vxc_conn_is_local(conn);
     vxc_identity_disconnect(caller);
     vxc_reach_forget(caller);
-    vxc_lease_closed(caller, code);
+    vxc_lease_on_close(caller, code);
     vxc_snapshot_jobs_forget(g->options.snapshots, caller);
-    vxc_caller_close(caller); /* keeps only the proposed requests */
+    vxc_caller_on_close(caller); /* keeps only the proposed requests */
     if (caller->head == NULL) {
         free_caller(caller);
     }
@@ -574,16 +579,16 @@ void vxc_gateway_on_result(void *data, struct vxc_proposal *proposal,
         g->turn_us = 0;
     }
     if (result->code == 0) {
-        vxc_latency_add(&g->stats.writes, vxc_gateway_turn_us(g) - r->begun_us);
+        vxc_latency_add(&g->stats.writes, vxc_gateway_turn_us(g) - r->proposed_us);
         vxc_backlog_charge(caller);
     } else {
         vxc_order_on_refusal(r, result->code); /* refuses later writes before they reach the log */
     }
     if (result->code == 0 && (r->kind == VXC_KIND_SESSION_OPEN || r->kind == VXC_KIND_JOIN)) {
-        vxc_session_opened(g, result->token);
+        vxc_session_on_opened(g, result->token);
     }
     if (vxc_is_user_change(r->kind)) {
-        vxc_user_change_returned(r);
+        vxc_user_change_on_result(r);
     }
     /* Checked only now, because a change to the caller's own user detaches its session above, which
      * sets r->session. */
@@ -591,8 +596,8 @@ void vxc_gateway_on_result(void *data, struct vxc_proposal *proposal,
         !(VXC_PLANTED(own_user_change_unsettled) && vxc_is_user_change(r->kind))) {
         vxc_lease_on_result(g, r, result);
     }
-    vxc_pending_returned(r, result,
-                         r->kind < VXC_KIND_ERROR_REPLY ? vxc_legacy_result : vxc_session_result);
+    vxc_pending_on_result(
+        r, result, r->kind < VXC_KIND_ERROR_REPLY ? vxc_legacy_on_result : vxc_session_on_result);
     if (caller->conn == NULL && caller->head == NULL) {
         free_caller(caller);
     }
@@ -602,8 +607,8 @@ void vxc_gateway_on_result(void *data, struct vxc_proposal *proposal,
 static void stop_leading(struct vxc_gateway *g, int code)
 {
     g->leading = false;
-    vxc_rounds_refuse(g, g->rounds.asked, code);
-    vxc_leases_leave(g);
+    vxc_rounds_refuse(g, g->rounds.requested, code);
+    vxc_leases_on_step_down(g);
 }
 
 void vxc_gateway_on_role(void *data)
@@ -615,16 +620,16 @@ void vxc_gateway_on_role(void *data)
         return;
     }
     vxc_site_update_epoch(g);
-    vxc_user_changes_review(g);
+    vxc_user_changes_enforce(g);
     g->rounds.yielded = true; /* retries writes that waited for a ready primary */
     if (g->leading && !vxc_replica_is_primary(replica)) {
         stop_leading(g, VXC_ENOTPRIMARY);
     } else if (!g->leading && vxc_replica_is_ready(replica)) {
         g->leading = true;
         vxc_leases_restart(g);
-        vxc_membership_lead(g);
+        vxc_membership_finish_removals(g);
         g->upgrade_due_ms = 0;
-        vxc_gateway_upgrade(g);
+        vxc_gateway_upgrade_format(g);
     }
     vxc_membership_on_role(g);
 }
@@ -640,7 +645,7 @@ void vxc_gateway_set_replica(struct vxc_gateway *g, struct vxc_replica *replica,
     vxc_membership_on_role(g); /* completes a transfer in progress */
     /* The replica also starts rounds that no read has requested. */
     g->rounds.base =
-        vxc_max_u64(g->rounds.asked, vxc_max_u64(g->rounds.confirmed, g->rounds.refused));
+        vxc_max_u64(g->rounds.requested, vxc_max_u64(g->rounds.confirmed, g->rounds.refused));
     vxc_gateway_on_role(g);
 }
 

@@ -46,7 +46,7 @@
 
 struct vxc_gateway;
 
-struct vxc_certificate_shown {
+struct vxc_client_certificate {
     char names[2048];     /* space-separated */
     char fingerprint[65]; /* the certificate's SHA-256, in hex */
     char key[65];         /* SHA-256 of its DER SubjectPublicKeyInfo, in hex */
@@ -66,30 +66,31 @@ struct vxc_gateway_options {
     uint64_t slow_request_ms;        /* requests that take this long are logged; 0 = none */
     uint32_t delivery_work;          /* per turn; 0 = VXC_DELIVERY_WORK_PER_TURN */
     uint32_t read_work;              /* per turn; 0 = VXC_READ_WORK_PER_TURN */
-    const struct vxc_budget *budget; /* borrowed; NULL = vxc_budget_usual */
+    const struct vxc_budget *budget; /* borrowed; NULL = vxc_budget_default */
     void *data;
     struct vxc_snapshot_jobs *snapshots; /* borrowed */
     /* Appends the status JSON. */
     void (*status)(void *data, struct vxc_buffer *out);
     /* Returns a member's address, or "" if unknown. NULL on a node without peers. */
     const char *(*address_of)(void *data, uint64_t node_id);
-    /* Takes over a connection from another node (vxc_conn_hand_over); its caller is already freed.
+    /* Takes over a connection from another node (vxc_conn_set_owner); its caller is already freed.
      * NULL = peer frames are refused. */
     void (*on_peer)(void *data, struct vxc_conn *conn, const struct vxc_frame *peer_hello);
 
     /* Returns false if the client presented no certificate. NULL = no client has one. */
-    bool (*certificate_of)(void *data, struct vxc_conn *conn, struct vxc_certificate_shown *shown);
+    bool (*certificate_of)(void *data, struct vxc_conn *conn,
+                           struct vxc_client_certificate *certificate);
     const char *admin_name; /* certificate name with all permissions; NULL = none; borrowed */
     /* certificate name that may write everywhere until such a user exists; NULL = none */
     const char *client_name;
     /* certificate name of nodes, which may read the status and members; NULL = none */
     const char *node_name;
-    bool refuses_strangers;    /* otherwise clients without credentials have all permissions */
+    bool refuses_anonymous;    /* otherwise clients without credentials have all permissions */
     bool require_auth;         /* client_name needs explicit grants */
     const char *peers_refusal; /* why members cannot be added; NULL = they can */
     /* Whether all members support this peer protocol version. NULL = true only for a single
      * node. */
-    bool (*members_speak)(void *data, uint8_t version);
+    bool (*members_support_version)(void *data, uint8_t version);
     unsigned held_format; /* highest state format to propose; 0 = the latest */
     /* A member's peer protocol version; 0 = unknown. May be NULL. */
     uint8_t (*version_of)(void *data, uint64_t node_id);
@@ -112,8 +113,8 @@ void vxc_gateway_forget_replica(struct vxc_gateway *gateway);
 /* Hooks for the listener. */
 void *vxc_gateway_on_open(void *gateway, struct vxc_conn *conn);
 void vxc_gateway_on_frame(void *gateway, struct vxc_conn *conn, const struct vxc_frame *frame);
-void vxc_gateway_on_ahead(void *gateway, struct vxc_conn *conn, const struct vxc_frame *frame);
-void vxc_gateway_on_room(void *gateway, struct vxc_conn *conn);
+void vxc_gateway_on_prefetch(void *gateway, struct vxc_conn *conn, const struct vxc_frame *frame);
+void vxc_gateway_on_writable(void *gateway, struct vxc_conn *conn);
 void vxc_gateway_on_close(void *gateway, struct vxc_conn *conn, int code, const char *reason);
 
 /* Hooks for the replica. */
@@ -134,10 +135,10 @@ uint64_t vxc_gateway_turn(struct vxc_gateway *gateway);
 uint64_t vxc_gateway_end_turn(struct vxc_gateway *gateway);
 
 /* Checks all leases now. The sockets must have just been read. */
-void vxc_gateway_judge(struct vxc_gateway *gateway);
+void vxc_gateway_check_leases(struct vxc_gateway *gateway);
 
 /* True if requests in flight exceed their budget, so reading should stop. */
-bool vxc_gateway_full(const struct vxc_gateway *gateway);
+bool vxc_gateway_is_full(const struct vxc_gateway *gateway);
 
 /* Refuses further requests with VXC_ENOTPRIMARY, so that clients try another node. Earlier requests
  * are still answered. */
@@ -157,10 +158,10 @@ void vxc_gateway_audit_http(struct vxc_gateway *gateway, const struct vxc_http_d
 
 /* Outstanding client work. */
 struct vxc_gateway_work {
-    uint64_t requests; /* not answered yet */
-    uint64_t proposed; /* requests that await a result from the replica */
-    uint64_t sockets;  /* connections from other processes */
-    uint64_t heard_ms; /* time of the last turn that had a request */
+    uint64_t requests;        /* not answered yet */
+    uint64_t proposed;        /* requests that await a result from the replica */
+    uint64_t sockets;         /* connections from other processes */
+    uint64_t last_request_ms; /* time of the last turn that had a request */
 };
 void vxc_gateway_work(const struct vxc_gateway *gateway, struct vxc_gateway_work *work);
 

@@ -72,12 +72,12 @@ struct vxc_grace {
 struct vxc_lease {
     uint64_t session;
     uint64_t namespace_id;
-    uint64_t added_ms;   /* loop clock: when this primary first saw the session */
-    uint64_t heard_ms;   /* loop clock; reset by a new primary */
-    uint64_t contact_ms; /* loop clock: the last contact other than a frame (renewal.c) */
-    uint64_t closed_ms;  /* when the client closed the connection; 0 = not closed */
-    uint64_t stalled_ms; /* when its client last had a reason to reconnect; 0 = never */
-    uint64_t serial_min; /* connections with a lower serial number are superseded */
+    uint64_t added_ms;      /* loop clock: when this primary first saw the session */
+    uint64_t last_frame_ms; /* loop clock; reset by a new primary */
+    uint64_t contact_ms;    /* loop clock: the last contact other than a frame (renewal.c) */
+    uint64_t closed_ms;     /* when the client closed the connection; 0 = not closed */
+    uint64_t stalled_ms;    /* when its client last had a reason to reconnect; 0 = never */
+    uint64_t serial_min;    /* connections with a lower serial number are superseded */
     uint32_t timeout_ms;
     struct vxc_grace grace; /* each period is cleared once its command has been applied */
     bool legacy;
@@ -89,7 +89,7 @@ struct vxc_lease {
         char *user; /* owned; NULL = no cached result */
         uint64_t user_index;
         const char *forbidden; /* if set, only a successful resume renews the lease */
-    } review;
+    } permission_check;
     /* Writes from the session's earlier connections that are still in flight. */
     struct {
         char *user; /* user of the last such connection; owned; NULL = unknown */
@@ -128,7 +128,7 @@ struct vxc_pending {
     const char *text;       /* error text; static, or points to `payload` */
     uint64_t round;         /* read round that the response awaits; 0 = none */
     uint64_t arrived_us;    /* from vxc_gateway_turn_us() */
-    uint64_t begun_us;      /* from vxc_gateway_turn_us() */
+    uint64_t proposed_us;   /* from vxc_gateway_turn_us() */
     uint32_t cost;          /* bytes counted against the in-flight limits */
     struct vxc_grace grace; /* from session_open or session_resume */
     uint8_t *payload; /* the request, its reply, or data for a later stage; owned, or `small` */
@@ -147,11 +147,11 @@ struct vxc_outbound {
     size_t last_group;                 /* offset of the last group in `replies` */
     bool last_group_merges;            /* the last group may wait for later events */
     bool reply_merges;                 /* the reply being encoded may wait for later events */
-    bool is_cut;                       /* events were dropped: nothing more may be sent */
-    bool awaits_room;                  /* the socket is full */
+    bool is_disconnected;              /* events were dropped: nothing more may be sent */
+    bool awaits_writable;              /* the socket is full */
     bool predates_identity;            /* queued events were authorized for a previous identity */
-    uint64_t taken_bytes;              /* output accepted by the client, as last sampled */
-    uint64_t taken_ms;                 /* when `progress_bytes` last changed */
+    uint64_t progress_bytes;           /* output accepted by the client, as last sampled */
+    uint64_t progress_ms;              /* when `progress_bytes` last changed */
     uint64_t slowest_ms; /* time spent as the slowest watcher since it last caught up */
     bool has_new_call;   /* a call has arrived since the last sample */
     /* A call whose response waits behind events. */
@@ -195,8 +195,8 @@ enum { VXC_EVENT_FRAMES = 2048 }; /* cache slots; a power of two */
 
 /* A caller's permissions in a namespace, as sets of VXC_LEVEL_BIT. */
 struct vxc_levels {
-    uint8_t may;      /* granted for all objects */
-    uint8_t may_some; /* granted for some name prefixes; the grants must be checked */
+    uint8_t namespace_wide; /* granted for all objects */
+    uint8_t by_prefix;      /* granted for some name prefixes; the grants must be checked */
 };
 
 /* Reasons to stop reading requests from a connection. It is paused while any is set. */
@@ -220,67 +220,68 @@ struct vxc_caller {
     uint8_t *namespace_name; /* owned; only while the namespace is VXC_NAMESPACE_NONE */
     uint32_t namespace_name_size;
     uint64_t pruned_namespace_id; /* namespace of the last audited prune, or VXC_NAMESPACE_NONE */
-    LIST_ENTRY(vxc_caller) of_gateway; /* valid while conn != NULL */
-    struct vxc_levels levels;          /* permissions in the selected namespace */
-    struct vxc_levels legacy;          /* permissions in the default namespace, for kinds 1-74 */
-    char *user;                        /* NULL = the local operator or the administrator */
-    const char *refusal;               /* why authentication failed; NULL = it succeeded */
+    LIST_ENTRY(vxc_caller) gateway_link; /* valid while conn != NULL */
+    struct vxc_levels levels;            /* permissions in the selected namespace */
+    struct vxc_levels legacy_levels;     /* permissions in the default namespace, for kinds 1-74 */
+    char *user;                          /* NULL = the local operator or the administrator */
+    const char *refusal;                 /* why authentication failed; NULL = it succeeded */
     /* index of the user's last change when it authenticated; 0 = no such user */
     uint64_t user_index;
     struct vxc_caller_certificate *certificate; /* owned; NULL = none presented */
-    LIST_ENTRY(vxc_caller) of_access;           /* valid while in_access_list */
+    LIST_ENTRY(vxc_caller) access_link;         /* valid while in_access_list */
     uint64_t close_due_ms;                      /* deadline if denied or outdated; 0 = none */
-    TAILQ_ENTRY(vxc_caller) of_denied;          /* valid while close_due_ms != 0 */
+    TAILQ_ENTRY(vxc_caller) denied_link;        /* valid while close_due_ms != 0 */
     struct vxc_lease *lease;                    /* NULL without a session */
     uint64_t last_session; /* last opened or resumed; for results that arrive after a detach */
-    struct vxc_caller *next_of_lease;
-    TAILQ_ENTRY(vxc_caller) of_waiting; /* valid while awaits_round */
+    struct vxc_caller *next_in_lease;
+    TAILQ_ENTRY(vxc_caller) waiting_link; /* valid while awaits_round */
     struct vxc_pending *head, *tail;
     uint32_t requests;
     uint32_t proposed; /* requests that await a result from the replica */
     uint32_t scans;    /* scans queued since the last proposal */
     uint64_t bytes;
-    struct vxc_buffer *early; /* receives a reply built out of order; NULL = write to `conn` */
+    struct vxc_buffer
+        *early_reply; /* receives a reply built out of order; NULL = write to `conn` */
     struct vxc_write_share share;
     struct vxc_cold_share cold;
     struct vxc_slot slot;
     struct vxc_connection_stats stats;
     struct vxc_reach_evidence reach;
     struct vxc_outbound outbound;
-    LIST_ENTRY(vxc_caller) of_subscribers; /* valid while outbound.subscriber != NULL */
-    uint64_t features;                     /* negotiated by hello */
-    uint64_t withheld_features;            /* features that the state format did not allow yet */
-    uint64_t epoch;                        /* sent in the last hello reply; 0 = no hello */
-    uint32_t max_staleness_ms;             /* limit for stale reads; 0 = none */
-    LIST_ENTRY(vxc_caller) of_topology;    /* valid while follows_members */
-    uint64_t produced_bytes;             /* event bytes caused while the backlog was over budget */
-    LIST_ENTRY(vxc_caller) of_producers; /* valid while produced_bytes > 0 */
-    uint64_t deferred;                   /* bytes of reads that wait for output space */
-    unsigned pause_reasons;              /* a set of enum vxc_pause_reason */
-    bool greeted;
-    bool has_announced;
-    bool is_dated;
+    LIST_ENTRY(vxc_caller) subscribers_link; /* valid while outbound.subscriber != NULL */
+    uint64_t features;                       /* negotiated by hello */
+    uint64_t withheld_features;              /* features that the state format did not allow yet */
+    uint64_t epoch;                          /* sent in the last hello reply; 0 = no hello */
+    uint32_t max_staleness_ms;               /* limit for stale reads; 0 = none */
+    LIST_ENTRY(vxc_caller) topology_link;    /* valid while follows_members */
+    uint64_t produced_bytes; /* event bytes caused while the backlog was over budget */
+    LIST_ENTRY(vxc_caller) producers_link; /* valid while produced_bytes > 0 */
+    uint64_t deferred_bytes;               /* bytes of reads that wait for output space */
+    unsigned pause_reasons;                /* a set of enum vxc_pause_reason */
+    bool has_received_frame;
+    bool has_announced_resume;
+    bool is_serial_final;
     bool lacks_cluster_id;    /* the last hello reply had no cluster id */
     bool awaits_restart;      /* a sequenced write was refused (order.c) */
-    bool operates;            /* a guest whose hello named the `vxc` tool */
+    bool claims_operator;     /* a guest whose hello named the `vxc` tool */
     uint8_t round_spacing_ms; /* nonzero if the last frame was an idle session's ping */
     bool awaits_round;        /* a request awaits a read round, a log entry or the next turn */
     bool waives_grace;        /* the client was promised that the close starts no grace period */
     bool is_admin;            /* has the administrator's certificate */
     bool has_token;           /* authenticates with the token of its hello */
-    bool is_refused;
-    bool is_listed;                     /* open, with a user or a certificate */
-    bool is_outdated;                   /* its identity has changed (revocation.c) */
-    bool follows_members;               /* subscribed to member list events */
-    bool may_be_probe;                  /* its anonymous hello was denied, but is not audited yet */
-    bool has_dumped;                    /* a dump has been audited */
-    bool has_listed_users;              /* a user list has been audited */
-    int leave_code;                     /* close code, with VXC_PAUSE_LEAVING */
-    const char *leave_reason;           /* static close reason, with VXC_PAUSE_LEAVING */
-    bool is_detached;                   /* no longer receives its session's events */
-    uint64_t detached_index;            /* applied index at the detach */
-    uint64_t withheld_index;            /* session events up to this index are hidden from it */
-    LIST_ENTRY(vxc_caller) of_renewals; /* valid while contact.is_tracked */
+    bool is_certificate_revoked;
+    bool in_access_list;      /* open, with a user or a certificate */
+    bool is_outdated;         /* its identity has changed (revocation.c) */
+    bool follows_members;     /* subscribed to member list events */
+    bool may_be_probe;        /* its anonymous hello was denied, but is not audited yet */
+    bool has_dumped;          /* a dump has been audited */
+    bool has_listed_users;    /* a user list has been audited */
+    int leave_code;           /* close code, with VXC_PAUSE_LEAVING */
+    const char *leave_reason; /* static close reason, with VXC_PAUSE_LEAVING */
+    bool is_detached;         /* no longer receives its session's events */
+    uint64_t detached_index;  /* applied index at the detach */
+    uint64_t withheld_index;  /* session events up to this index are hidden from it */
+    LIST_ENTRY(vxc_caller) renewals_link; /* valid while contact.is_tracked */
     struct vxc_contact contact;
 };
 
@@ -295,14 +296,14 @@ struct vxc_gateway {
     bool closed;                     /* refuses new requests */
     uint64_t proposed;               /* requests that await a result from the replica */
     uint64_t next_serial;
-    uint64_t heard_ms;    /* time of the last turn that had a request */
-    uint64_t heard_total; /* stats.requests_total at `last_request_ms` */
+    uint64_t last_request_ms;     /* time of the last turn that had a request */
+    uint64_t last_requests_total; /* stats.requests_total at `last_request_ms` */
 
     /* ReadIndex rounds. Each new replica numbers them from the start, so `base` is added. */
     struct {
         TAILQ_HEAD(, vxc_caller) callers; /* those with awaits_round set */
         uint64_t base;
-        uint64_t asked;      /* highest round that a read awaits */
+        uint64_t requested;  /* highest round that a read awaits */
         uint64_t confirmed;  /* reads up to this round may be answered */
         uint64_t refused;    /* unconfirmed reads up to this round are refused */
         int refusal;         /* error code for refused rounds */
@@ -327,8 +328,8 @@ struct vxc_gateway {
     struct vxc_slots slots;
     struct vxc_reach reach;
     struct vxc_slow slow;
-    struct vxc_logger_rate_limit cuts;
-    struct vxc_logger_rate_limit expired;
+    struct vxc_logger_rate_limit cut_log_limit;
+    struct vxc_logger_rate_limit expiry_log_limit;
     struct vxc_audit_client *denied; /* denial counters (audit/denial.c); owned */
     struct {
         LIST_HEAD(, vxc_caller) callers;       /* those with a user or a certificate */
@@ -350,7 +351,7 @@ struct vxc_gateway {
     struct {
         LIST_HEAD(, vxc_caller) producers;
         uint64_t queued_total; /* the feed's queued_total at the last result */
-        uint64_t looked_ms;    /* last check for slow watchers; 0 while within budget */
+        uint64_t checked_ms;   /* last check for slow watchers; 0 while within budget */
     } backlog;
     struct {
         LIST_HEAD(, vxc_caller) callers;
@@ -388,7 +389,7 @@ struct vxc_pending *vxc_pending_add(struct vxc_caller *caller, const struct vxc_
 struct vxc_pending *vxc_pending_add_waiting(struct vxc_caller *caller,
                                             const struct vxc_frame *frame, uint16_t kind);
 /* Replaces the request's payload with a copy of `bytes`. */
-int vxc_pending_keep(struct vxc_pending *request, struct vxc_slice bytes);
+int vxc_pending_save_payload(struct vxc_pending *request, struct vxc_slice bytes);
 /* Marks the request as refused; vxc_caller_drain() sends the error in order. `text` is static. */
 void vxc_pending_refuse(struct vxc_pending *request, int code, const char *text);
 /* Queues a refused request for a frame, and drains the FIFO. */
@@ -397,14 +398,14 @@ void vxc_pending_refuse_frame(struct vxc_caller *caller, const struct vxc_frame 
 /* Proposes the request's command. If that fails, the request is refused. */
 void vxc_pending_propose(struct vxc_pending *request, const struct vxc_command *command);
 /* Records that the replica has accepted the request and will return its result. */
-void vxc_pending_proposed(struct vxc_pending *request);
+void vxc_pending_mark_proposed(struct vxc_pending *request);
 /* Proposes the next command of a multi-stage request. On failure, sends the error and returns
  * false. */
 bool vxc_pending_continue(struct vxc_pending *request, const struct vxc_command *command);
 /* Handles a command's result. `reply` answers the request, or proposes its next stage and returns
  * true. */
-void vxc_pending_returned(struct vxc_pending *request, const struct vxc_result *result,
-                          bool (*reply)(struct vxc_pending *, const struct vxc_result *));
+void vxc_pending_on_result(struct vxc_pending *request, const struct vxc_result *result,
+                           bool (*reply)(struct vxc_pending *, const struct vxc_result *));
 /* Answers or begins requests from the front of the FIFO until one has to wait. */
 void vxc_caller_drain(struct vxc_caller *caller);
 /* Retries the requests of a caller that waited in rounds.callers. */
@@ -425,14 +426,14 @@ void vxc_caller_block(struct vxc_caller *caller);
 bool vxc_caller_admit_write(struct vxc_caller *caller, const struct vxc_message *message,
                             uint64_t size);
 /* vxc_caller_close_when_idle() with VXC_ENOTPRIMARY. */
-void vxc_caller_leave(struct vxc_caller *caller);
+void vxc_caller_close_on_step_down(struct vxc_caller *caller);
 /* Stops reading the connection, and closes it once all replies are sent. `reason` is static. */
-void vxc_caller_leave_because(struct vxc_caller *caller, int code, const char *reason);
+void vxc_caller_close_when_idle(struct vxc_caller *caller, int code, const char *reason);
 /* Caps a response's index at the point where the server detached the session. Clients resume their
  * events after that index, so a later one would skip events. */
-uint64_t vxc_caller_limit_index(const struct vxc_caller *caller, uint64_t index);
+uint64_t vxc_caller_cap_index(const struct vxc_caller *caller, uint64_t index);
 /* Frees a closed connection's requests, except the proposed ones. */
-void vxc_caller_close(struct vxc_caller *caller);
+void vxc_caller_on_close(struct vxc_caller *caller);
 
 /* ---- gateway.c ---- */
 
@@ -457,16 +458,16 @@ static inline bool vxc_gateway_find_user(const struct vxc_gateway *gateway, stru
 
 uint64_t vxc_gateway_now_ms(const struct vxc_gateway *gateway);
 /* Logs the counts of rate-limited events after a quiet period. */
-void vxc_gateway_log_rest(struct vxc_gateway *gateway, uint64_t now_ms);
+void vxc_gateway_log_suppressed(struct vxc_gateway *gateway, uint64_t now_ms);
 /* Returns 0 if this node accepts writes, otherwise VXC_EBUSY or VXC_ENOTPRIMARY. */
-int vxc_gateway_serves(const struct vxc_gateway *gateway);
+int vxc_gateway_check_primary(const struct vxc_gateway *gateway);
 /* Returns 0 while there is no state. */
 uint64_t vxc_gateway_applied_index(const struct vxc_gateway *gateway);
 /* `name` is valid until the next state query. Returns false for an unknown id. */
 bool vxc_gateway_namespace_name(const struct vxc_gateway *gateway, uint64_t id,
                                 struct vxc_slice *name);
 /* Proposes the latest state format that all members support and none holds back. */
-void vxc_gateway_upgrade(struct vxc_gateway *gateway);
+void vxc_gateway_upgrade_format(struct vxc_gateway *gateway);
 /* 0 if this caller's node_start may be proposed now; otherwise a code and its static text. */
 int vxc_node_start_admit(struct vxc_caller *caller, const char **text);
 /* Returns the caller's namespace id, and looks it up again if it is VXC_NAMESPACE_NONE. */
@@ -476,15 +477,15 @@ uint64_t vxc_caller_namespace(struct vxc_caller *caller);
 uint64_t vxc_caller_session(const struct vxc_caller *caller);
 /* True for requests that run alone at the front of the FIFO, because they affect later ones or take
  * several steps. */
-bool vxc_pending_begins(uint16_t kind);
+bool vxc_pending_is_blocking(uint16_t kind);
 void vxc_pending_begin(struct vxc_pending *request, const struct vxc_message *message);
 
 /* ---- identity.c ---- */
 
 /* Authenticates a new connection before its first frame is handled. */
-void vxc_identity_begin(struct vxc_caller *caller);
+void vxc_identity_authenticate(struct vxc_caller *caller);
 /* Authenticates the caller with the token of a hello, if it has one. */
-void vxc_identity_hello(struct vxc_caller *caller, struct vxc_slice token);
+void vxc_identity_on_hello(struct vxc_caller *caller, struct vxc_slice token);
 /* The user's name, "(admin)" or "(local)". */
 const char *vxc_identity_name(const struct vxc_caller *caller);
 /* Returns the user name in a token; size 0 = malformed. */
@@ -492,11 +493,11 @@ struct vxc_slice vxc_identity_token_user(struct vxc_slice token);
 /* True when a change of the user or certificate name `name` may change the caller's identity. */
 bool vxc_identity_depends_on(const struct vxc_caller *caller, struct vxc_slice name);
 /* Returns a static reason if the state now gives the caller another identity, otherwise NULL. */
-const char *vxc_identity_change(const struct vxc_caller *caller);
+const char *vxc_identity_change_reason(const struct vxc_caller *caller);
 /* True when a user_set or user_remove would restore the implicit access of the generic client
  * certificate, which is possible only before state format 3. */
-bool vxc_identity_change_widens(const struct vxc_gateway *gateway,
-                                const struct vxc_message *message);
+bool vxc_identity_change_widens_access(const struct vxc_gateway *gateway,
+                                       const struct vxc_message *message);
 /* Called on close. Keeps the user name for auditing requests that are still in flight. */
 void vxc_identity_disconnect(struct vxc_caller *caller);
 void vxc_identity_free(struct vxc_caller *caller);
@@ -507,7 +508,7 @@ void vxc_identity_free(struct vxc_caller *caller);
 void vxc_denied_add(struct vxc_caller *caller);
 void vxc_denied_remove(struct vxc_caller *caller);
 /* Closes a denied connection and gives its slot to the guest. False if none has a slot. */
-bool vxc_denied_yield_place(struct vxc_gateway *gateway, struct vxc_conn *guest);
+bool vxc_denied_yield_slot(struct vxc_gateway *gateway, struct vxc_conn *guest);
 /* Closes the denied connections that are due. Returns the ms until the next deadline. */
 uint64_t vxc_denied_turn(struct vxc_gateway *gateway);
 
@@ -519,30 +520,30 @@ static inline bool vxc_is_user_change(uint16_t kind)
 void vxc_user_change_propose(struct vxc_pending *request, const struct vxc_message *message,
                              const struct vxc_command *command);
 /* Call it with the change's result, before anything later is applied. */
-void vxc_user_change_returned(const struct vxc_pending *request);
+void vxc_user_change_on_result(const struct vxc_pending *request);
 /* True while a user change in flight forbids the caller to propose. `hello` is its request if that
  * is a hello, else NULL. rounds.callers is resumed when the result may change. */
-bool vxc_user_change_holds(const struct vxc_caller *caller, const struct vxc_message *hello);
-/* True while vxc_identity_change_widens() could miss a change in flight. */
+bool vxc_user_change_blocks(const struct vxc_caller *caller, const struct vxc_message *hello);
+/* True while vxc_identity_change_widens_access() could miss a change in flight. */
 bool vxc_user_change_must_wait(const struct vxc_gateway *gateway);
 /* Marks callers whose identity has changed as outdated. Must run between an apply and any
  * response. */
-void vxc_user_changes_review(struct vxc_gateway *gateway);
+void vxc_user_changes_enforce(struct vxc_gateway *gateway);
 void vxc_user_changes_free(struct vxc_gateway *gateway);
 
 /* ---- permission.c ---- */
 
 /* The caller's permissions in a namespace, by name (it need not exist) or by id. */
-struct vxc_levels vxc_levels_in(const struct vxc_caller *caller, struct vxc_slice name);
-struct vxc_levels vxc_levels_at(const struct vxc_caller *caller, uint64_t namespace_id);
+struct vxc_levels vxc_levels_by_name(const struct vxc_caller *caller, struct vxc_slice name);
+struct vxc_levels vxc_levels_by_id(const struct vxc_caller *caller, uint64_t namespace_id);
 /* True if the levels allow reading at least one object. */
-static inline bool vxc_levels_are_some(struct vxc_levels levels)
+static inline bool vxc_levels_may_read(struct vxc_levels levels)
 {
-    return ((levels.may | levels.may_some) & VXC_LEVEL_BIT(VXC_LEVEL_READ)) != 0;
+    return ((levels.namespace_wide | levels.by_prefix) & VXC_LEVEL_BIT(VXC_LEVEL_READ)) != 0;
 }
 static inline bool vxc_levels_may_write(struct vxc_levels levels)
 {
-    return ((levels.may | levels.may_some) & VXC_LEVEL_BIT(VXC_LEVEL_WRITE)) != 0;
+    return ((levels.namespace_wide | levels.by_prefix) & VXC_LEVEL_BIT(VXC_LEVEL_WRITE)) != 0;
 }
 /* Checks a request that the namespace-wide levels do not allow against the prefix grants. If those
  * fail too, refuses it and returns false. */
@@ -551,19 +552,19 @@ bool vxc_permissions_allow(struct vxc_caller *caller, const struct vxc_frame *fr
                            const struct vxc_message_schema *schema);
 /* Describes an item of the session that the caller lacks permission for ("a watch"); NULL =
  * none. */
-const char *vxc_permissions_forbid_session(struct vxc_caller *caller, uint64_t session);
+const char *vxc_permissions_find_forbidden(struct vxc_caller *caller, uint64_t session);
 /* True if the caller has only the permissions that every user has. */
 bool vxc_permissions_are_none(const struct vxc_caller *caller);
 /* True if the caller has this level in every namespace. */
-bool vxc_permissions_cover_all(const struct vxc_caller *caller, enum vxc_level level);
+bool vxc_permissions_cover_all_namespaces(const struct vxc_caller *caller, enum vxc_level level);
 /* Whether the caller may see this namespace, or its sessions. */
-bool vxc_permissions_show_namespace(const struct vxc_caller *caller, struct vxc_slice name);
-bool vxc_permissions_show_session(const struct vxc_caller *caller, uint64_t namespace_id);
+bool vxc_permissions_may_see_namespace(const struct vxc_caller *caller, struct vxc_slice name);
+bool vxc_permissions_may_see_session(const struct vxc_caller *caller, uint64_t namespace_id);
 
 /* ---- guest.c ---- */
 
 /* Whether a guest's frame is served despite the connection limit. If not, refuses it. */
-bool vxc_guest_is_served(struct vxc_caller *caller, const struct vxc_frame *frame);
+bool vxc_guest_admit(struct vxc_caller *caller, const struct vxc_frame *frame);
 
 /* ---- namespace.c ---- */
 
@@ -571,7 +572,7 @@ bool vxc_guest_is_served(struct vxc_caller *caller, const struct vxc_frame *fram
 int vxc_namespace_admit_removal(const struct vxc_pending *request, struct vxc_slice name,
                                 const char **text);
 /* Closes the connections whose namespace has been removed, once their replies are sent. */
-void vxc_namespaces_review(struct vxc_gateway *gateway);
+void vxc_namespaces_close_removed(struct vxc_gateway *gateway);
 
 /* ---- order.c ---- */
 
@@ -586,19 +587,19 @@ bool vxc_order_admits(struct vxc_caller *caller, const struct vxc_frame *frame);
 
 /* False while a paused entry or this turn's work limit delays this read or resume. The caller must
  * then wait in rounds.callers. */
-bool vxc_read_may_look(struct vxc_caller *caller, uint16_t kind, struct vxc_slice payload);
+bool vxc_read_may_execute(struct vxc_caller *caller, uint16_t kind, struct vxc_slice payload);
 /* Answers or queues a read. Returns false if the request is not a read. */
-bool vxc_read_request(struct vxc_caller *caller, const struct vxc_frame *frame,
-                      const struct vxc_message *message);
-/* Prefetches the row of a single-row read that will run about VXC_FSM_EXPECT_AHEAD requests
+bool vxc_read_dispatch(struct vxc_caller *caller, const struct vxc_frame *frame,
+                       const struct vxc_message *message);
+/* Prefetches the row of a single-row read that will run about VXC_FSM_LOOKAHEAD requests
  * later. */
-void vxc_read_expect(const struct vxc_caller *caller, uint16_t kind, struct vxc_slice payload);
+void vxc_read_prefetch(const struct vxc_caller *caller, uint16_t kind, struct vxc_slice payload);
 /* Returns 0 if the read at the front may be answered, otherwise its error code. */
 int vxc_read_refusal(const struct vxc_pending *request);
 void vxc_read_answer(struct vxc_pending *request);
 /* Requests a ReadIndex round. A read that arrived earlier may be answered once *round is confirmed.
  * See vxc_replica_read() for `spacing_ms` and the errors. */
-int vxc_rounds_ask(struct vxc_gateway *gateway, uint32_t spacing_ms, uint64_t *round);
+int vxc_rounds_request(struct vxc_gateway *gateway, uint32_t spacing_ms, uint64_t *round);
 /* Decides whether the read round for a session's frame may be delayed. `idle_ms` is the time since
  * its previous frame. */
 void vxc_rounds_on_frame(struct vxc_caller *caller, const struct vxc_frame *frame,
@@ -617,13 +618,13 @@ void vxc_rounds_end_turn(struct vxc_gateway *g);
 void vxc_reply_message(struct vxc_caller *caller, uint32_t request_id, uint8_t flags,
                        const struct vxc_message *message);
 /* Sends reply frames that were built out of order. Does nothing on a closed connection. */
-void vxc_reply_kept(struct vxc_caller *caller, struct vxc_slice frames);
+void vxc_reply_buffered(struct vxc_caller *caller, struct vxc_slice frames);
 /* Sends an error: kind 69 for legacy requests (leader_redirect for VXC_ENOTPRIMARY), otherwise
  * error_reply. VXC_ENOTPRIMARY names the primary. `text` NULL = the code's default text. */
 void vxc_reply_error(struct vxc_caller *caller, uint16_t kind, uint32_t request_id, int code,
                      const char *text);
 /* Reads a list from the state machine as pairs. VXC_EPROTO if malformed. */
-int vxc_state_pairs(struct vxc_slice encoded, struct vxc_list *pairs);
+int vxc_state_read_pairs(struct vxc_slice encoded, struct vxc_list *pairs);
 /* Encodes one address's registrations into `out` as pairs of node id and registration_info. */
 int vxc_reply_registrations(struct vxc_slice view, struct vxc_buffer *out, struct vxc_list *pairs);
 /* Builds a members_reply. `list` comes from a format 1 result; without it, one is built that is
@@ -657,11 +658,11 @@ void vxc_delivery_on_identity_change(struct vxc_caller *caller);
 /* Drops all queued events and replies of a connection that is closing. */
 void vxc_delivery_free(struct vxc_caller *caller);
 /* Drops the queue and closes the connection. The client catches up by resuming its session. */
-void vxc_delivery_cut(struct vxc_caller *caller, int code, const char *reason);
+void vxc_delivery_disconnect(struct vxc_caller *caller, int code, const char *reason);
 /* Drops all queues before the state is freed. */
 void vxc_delivery_reset(struct vxc_gateway *gateway);
 /* Called when the socket has accepted all output. */
-void vxc_delivery_on_room(struct vxc_caller *caller);
+void vxc_delivery_on_writable(struct vxc_caller *caller);
 
 /* True while events or replies are queued. */
 bool vxc_delivery_is_behind(const struct vxc_caller *caller);
@@ -706,7 +707,7 @@ void vxc_legacy_request(struct vxc_caller *caller, const struct vxc_frame *frame
                         const struct vxc_message *message);
 void vxc_legacy_join(struct vxc_pending *request, struct vxc_slice node_id);
 /* Answers the request, or proposes its next stage and returns true. */
-bool vxc_legacy_result(struct vxc_pending *request, const struct vxc_result *result);
+bool vxc_legacy_on_result(struct vxc_pending *request, const struct vxc_result *result);
 void vxc_legacy_read(struct vxc_caller *caller, uint32_t request_id,
                      const struct vxc_message *message);
 
@@ -719,18 +720,18 @@ uint64_t vxc_gateway_features(const struct vxc_gateway *gateway);
 /* Repeats the hello reply as an event if the cluster has since gained its id or a feature. */
 void vxc_session_repeat_hello(struct vxc_caller *caller);
 /* Answers a resume whose round is confirmed. */
-void vxc_session_resumed(struct vxc_pending *request);
+void vxc_session_finish_resume(struct vxc_pending *request);
 /* Handles the result of any non-legacy request. Returns true if it proposed another stage. */
-bool vxc_session_result(struct vxc_pending *request, const struct vxc_result *result);
+bool vxc_session_on_result(struct vxc_pending *request, const struct vxc_result *result);
 
 /* Whether `secret` is the session's. Compares in constant time. */
 bool vxc_session_has_secret(const struct vxc_session_view *view, struct vxc_slice secret);
 
 /* Records in the caller's lease which events it has been permitted so far. */
-void vxc_session_note_permitted(const struct vxc_caller *caller);
+void vxc_session_record_permitted(const struct vxc_caller *caller);
 
 /* Starts the lease of a new session, even if its connection has closed. */
-void vxc_session_opened(struct vxc_gateway *gateway, uint64_t session);
+void vxc_session_on_opened(struct vxc_gateway *gateway, uint64_t session);
 
 /* Looks up the namespace and selects it for the caller. False if it does not exist. */
 bool vxc_session_find_namespace(struct vxc_caller *caller, struct vxc_slice name);
@@ -762,10 +763,10 @@ bool vxc_membership_is_change(uint16_t kind);
 /* Proposes, holds or answers a change at the front of the FIFO. */
 void vxc_membership_begin(struct vxc_pending *request, const struct vxc_message *message);
 /* Answers the request, or proposes its next stage and returns true. Also runs after a close. */
-bool vxc_membership_result(struct vxc_pending *request, const struct vxc_result *result);
+bool vxc_membership_on_result(struct vxc_pending *request, const struct vxc_result *result);
 void vxc_membership_on_role(struct vxc_gateway *gateway);
 /* On a new primary, completes removals that the previous one left unfinished. */
-void vxc_membership_lead(struct vxc_gateway *gateway);
+void vxc_membership_finish_removals(struct vxc_gateway *gateway);
 /* Fails a primary transfer that has timed out. Returns the ms until the next call is due. */
 uint64_t vxc_membership_turn(struct vxc_gateway *gateway, uint64_t now_ms);
 void vxc_membership_list(struct vxc_caller *caller, uint32_t request_id, uint8_t flags);
@@ -798,11 +799,11 @@ void vxc_renewals_on_round(struct vxc_gateway *gateway);
 uint64_t vxc_lease_contact_ms(const struct vxc_lease *lease);
 struct vxc_lease *vxc_lease_find(struct vxc_gateway *gateway, uint64_t session);
 struct vxc_lease *vxc_lease_add(struct vxc_gateway *gateway, const struct vxc_session_view *view);
-void vxc_lease_forget_review(struct vxc_lease *lease);
+void vxc_lease_clear_permission_check(struct vxc_lease *lease);
 void vxc_lease_attach(struct vxc_lease *lease, struct vxc_caller *caller);
 void vxc_lease_detach(struct vxc_caller *caller);
 /* detaches the caller and starts any grace period */
-void vxc_lease_closed(struct vxc_caller *caller, int code);
+void vxc_lease_on_close(struct vxc_caller *caller, int code);
 /* Handles the result of a request whose `session` is set. */
 void vxc_lease_on_result(struct vxc_gateway *gateway, struct vxc_pending *request,
                          const struct vxc_result *result);
@@ -816,7 +817,7 @@ void vxc_leases_restart(struct vxc_gateway *gateway);
 /* Called when a hello announces a resume. */
 void vxc_leases_on_announcement(struct vxc_caller *caller);
 /* Drops all leases, and closes their connections once the replies are sent. */
-void vxc_leases_leave(struct vxc_gateway *gateway);
+void vxc_leases_on_step_down(struct vxc_gateway *gateway);
 void vxc_leases_free(struct vxc_gateway *gateway);
 
 #endif

@@ -24,8 +24,9 @@ static void check_requests(const struct vxc_caller *c)
     uint64_t requests = 0, proposed = 0, bytes = 0;
 
     for (const struct vxc_pending *r = c->head; r != NULL; r = r->next) {
-        const bool is_begun = r->state == VXC_PENDING_BEGUN || r->state == VXC_PENDING_HELD ||
-                              (r->state == VXC_PENDING_PROPOSED && vxc_pending_begins(r->kind));
+        const bool is_begun =
+            r->state == VXC_PENDING_BEGUN || r->state == VXC_PENDING_HELD ||
+            (r->state == VXC_PENDING_PROPOSED && vxc_pending_is_blocking(r->kind));
 
         vxc_check(r->caller == c);
         /* A blocking request runs alone. */
@@ -42,12 +43,12 @@ static void check_requests(const struct vxc_caller *c)
     vxc_check(requests == c->requests);
     vxc_check(proposed == c->proposed);
     vxc_check(bytes == c->bytes);
-    vxc_check(c->deferred <= c->bytes);
-    vxc_check(c->early == NULL);
+    vxc_check(c->deferred_bytes <= c->bytes);
+    vxc_check(c->early_reply == NULL);
 
     /* The first request must wait for something that will resume the connection. */
     vxc_check(c->head == NULL || c->head->state == VXC_PENDING_PROPOSED ||
-              c->head->state == VXC_PENDING_HELD || c->awaits_round || c->deferred > 0 ||
+              c->head->state == VXC_PENDING_HELD || c->awaits_round || c->deferred_bytes > 0 ||
               c->is_outdated);
 }
 
@@ -69,7 +70,8 @@ static void check_pause(const struct vxc_caller *c)
     vxc_check(!vxc_caller_is_paused(c, VXC_PAUSE_IN_FLIGHT) || c->head != NULL);
     vxc_check(!vxc_caller_is_paused(c, VXC_PAUSE_BLOCKED) || c->head != NULL || c->awaits_round);
 
-    vxc_check(vxc_conn_is_paused(c->conn) == (c->pause_reasons != 0) || c->outbound.is_cut);
+    vxc_check(vxc_conn_is_paused(c->conn) == (c->pause_reasons != 0) ||
+              c->outbound.is_disconnected);
 }
 
 static void check_session(const struct vxc_caller *c)
@@ -83,7 +85,7 @@ static void check_session(const struct vxc_caller *c)
     if (c->lease != NULL) {
         vxc_check(!c->is_detached);
         vxc_check(c->contact.is_tracked);
-        vxc_check(c->lease->legacy || o->subscriber != NULL || o->is_cut);
+        vxc_check(c->lease->legacy || o->subscriber != NULL || o->is_disconnected);
     }
 }
 
@@ -94,7 +96,7 @@ static struct totals check_callers(const struct vxc_gateway *g)
     struct totals sum = {0};
     const struct vxc_caller *c;
 
-    LIST_FOREACH(c, &g->callers, of_gateway)
+    LIST_FOREACH(c, &g->callers, gateway_link)
     {
         vxc_check(c->conn != NULL);
         vxc_check(vxc_conn_user(c->conn) == c);
@@ -108,7 +110,7 @@ static struct totals check_callers(const struct vxc_gateway *g)
         sum.requests += c->requests;
         sum.proposed += c->proposed;
         sum.bytes += c->bytes;
-        sum.deferred_bytes += c->deferred;
+        sum.deferred_bytes += c->deferred_bytes;
     }
     return sum;
 }
@@ -141,7 +143,7 @@ static void check_totals(const struct vxc_gateway *g, const struct totals *sum)
             vxc_check(c->conn != NULL && (is_member));                                             \
             length++;                                                                              \
         }                                                                                          \
-        LIST_FOREACH(c, &g->callers, of_gateway)                                                   \
+        LIST_FOREACH(c, &g->callers, gateway_link)                                                 \
         {                                                                                          \
             members += (is_member);                                                                \
         }                                                                                          \
@@ -153,23 +155,23 @@ static void check_lists(const struct vxc_gateway *g)
     const struct vxc_caller *c;
     uint64_t length, due_ms = 0;
 
-    CHECK_LIST(TAILQ_FOREACH, g->rounds.callers, of_waiting, c->awaits_round);
-    CHECK_LIST(TAILQ_FOREACH, g->cold.paused, cold.of_paused,
+    CHECK_LIST(TAILQ_FOREACH, g->rounds.callers, waiting_link, c->awaits_round);
+    CHECK_LIST(TAILQ_FOREACH, g->cold.paused, cold.paused_link,
                vxc_caller_is_paused(c, VXC_PAUSE_COLD));
-    CHECK_LIST(TAILQ_FOREACH, g->access.denied, of_denied, c->close_due_ms != 0);
-    CHECK_LIST(LIST_FOREACH, g->access.callers, of_access, c->is_listed);
-    CHECK_LIST(LIST_FOREACH, g->delivery.subscribers, of_subscribers,
+    CHECK_LIST(TAILQ_FOREACH, g->access.denied, denied_link, c->close_due_ms != 0);
+    CHECK_LIST(LIST_FOREACH, g->access.callers, access_link, c->in_access_list);
+    CHECK_LIST(LIST_FOREACH, g->delivery.subscribers, subscribers_link,
                c->outbound.subscriber != NULL);
-    CHECK_LIST(LIST_FOREACH, g->backlog.producers, of_producers, c->produced_bytes > 0);
-    CHECK_LIST(LIST_FOREACH, g->topology.callers, of_topology, c->follows_members);
-    CHECK_LIST(LIST_FOREACH, g->renewals.callers, of_renewals, c->contact.is_tracked);
+    CHECK_LIST(LIST_FOREACH, g->backlog.producers, producers_link, c->produced_bytes > 0);
+    CHECK_LIST(LIST_FOREACH, g->topology.callers, topology_link, c->follows_members);
+    CHECK_LIST(LIST_FOREACH, g->renewals.callers, renewals_link, c->contact.is_tracked);
     CHECK_LIST(LIST_FOREACH, g->reach.callers, reach.link, c->reach.until_ms != 0);
     vxc_check(length == g->reach.count);
-    CHECK_LIST(TAILQ_FOREACH, g->fairness.paused, share.of_paused, c->share.waiting_size != 0);
+    CHECK_LIST(TAILQ_FOREACH, g->fairness.paused, share.paused_link, c->share.waiting_size != 0);
     vxc_check(length == g->fairness.paused_count);
 
     /* Only the first deadline is polled. */
-    TAILQ_FOREACH(c, &g->access.denied, of_denied)
+    TAILQ_FOREACH(c, &g->access.denied, denied_link)
     {
         vxc_check(due_ms <= c->close_due_ms);
         due_ms = c->close_due_ms;
@@ -183,7 +185,7 @@ static void check_leases(const struct vxc_gateway *g, const struct totals *sum)
     uint64_t attached = 0, unsettled = 0;
 
     for (const struct vxc_lease *lease = g->leases; lease != NULL; lease = lease->by_session.next) {
-        for (const struct vxc_caller *c = lease->callers; c != NULL; c = c->next_of_lease) {
+        for (const struct vxc_caller *c = lease->callers; c != NULL; c = c->next_in_lease) {
             vxc_check(c->lease == lease);
             vxc_check(lease->legacy || c == lease->callers);
             attached++;

@@ -39,9 +39,9 @@ const char *vxc_conn_acts_as(const struct vxc_conn *conn)
     return conn->peer.acts_as;
 }
 
-const void *vxc_conn_shown(const struct vxc_conn *conn)
+const void *vxc_conn_peer_certificate(const struct vxc_conn *conn)
 {
-    return conn->peer.shown;
+    return conn->peer.certificate;
 }
 
 const char *vxc_conn_source(const struct vxc_conn *conn)
@@ -51,13 +51,13 @@ const char *vxc_conn_source(const struct vxc_conn *conn)
 
 /* ---- memory accounting ---- */
 
-void vxc_conn_count_held(struct vxc_conn *conn)
+void vxc_conn_update_held_bytes(struct vxc_conn *conn)
 {
     struct vxc_listener *l = conn->listener;
     uint64_t held = 0;
 
     /* Count capacity, which can be twice the size of the contents. */
-    if (conn->life != CONN_CLOSING) {
+    if (conn->state != CONN_CLOSING) {
         held += conn->pending.size > conn->pending_at ? conn->pending.capacity : 0;
         held += conn->out.size > 0 ? conn->out.capacity : 0;
         held += conn->writing ? conn->sending.capacity : 0;
@@ -67,7 +67,7 @@ void vxc_conn_count_held(struct vxc_conn *conn)
     l->held_bytes = l->held_bytes - conn->held_bytes + held;
     conn->held_bytes = held;
     if (l->held_bytes > l->held_bytes_max) {
-        vxc_listener_bound_held(l);
+        vxc_listener_enforce_memory_limit(l);
     }
 }
 
@@ -93,22 +93,22 @@ void vxc_conn_free(struct vxc_conn *conn)
     vxc_tls_stream_free(conn->tls);
     vxc_check(l->count > 0);
     l->count--;
-    l->uncounted -= conn->place != PLACE_TAKEN;
+    l->uncounted -= conn->slot != SLOT_REGULAR;
     vxc_free(conn);
-    vxc_listener_finish(l);
+    vxc_listener_free_if_closed(l);
 }
 
 void vxc_conn_on_closed(uv_handle_t *handle)
 {
     struct vxc_conn *conn = handle->data;
 
-    if (conn->user != NULL || conn->place == PLACE_DIALED) {
+    if (conn->user != NULL || conn->slot == SLOT_DIALED) {
         conn->hooks->on_close(conn->hooks->data, conn, conn->close_code, conn->close_reason);
     }
     if (vxc_conn_is_local(conn)) {
         conn->peer.on_close(conn->peer.data, conn->close_code, conn->close_reason);
     }
-    vxc_dial_end(conn);
+    vxc_dial_free(conn);
     vxc_conn_free(conn);
 }
 
@@ -137,12 +137,12 @@ void vxc_conn_close(struct vxc_conn *conn)
 {
     struct vxc_listener *l = conn->listener;
 
-    if (conn->life == CONN_CLOSING) {
+    if (conn->state == CONN_CLOSING) {
         return;
     }
-    conn->life = CONN_CLOSING;
-    if (conn->place == PLACE_GUEST) {
-        vxc_guests_leave(conn);
+    conn->state = CONN_CLOSING;
+    if (conn->slot == SLOT_GUEST) {
+        vxc_guests_remove(conn);
     }
     if (conn->dirty) {
         unlink_from(&l->dirty, conn, offsetof(struct vxc_conn, next_dirty));
@@ -160,9 +160,9 @@ void vxc_conn_close(struct vxc_conn *conn)
     if (conn->next != NULL) {
         conn->next->previous = conn->previous;
     }
-    vxc_secure_leave(conn);
+    vxc_secure_on_close(conn);
     vxc_buffer_free(&conn->out); /* it may be large, and will never be sent */
-    vxc_conn_count_held(conn);
+    vxc_conn_update_held_bytes(conn);
     if (conn->maybe_inherited) {
         vxc_tcp_shut_down(&conn->tcp);
     }
@@ -171,7 +171,7 @@ void vxc_conn_close(struct vxc_conn *conn)
     }
 }
 
-static void keep_reason(struct vxc_conn *conn, int code, const char *reason)
+static void set_close_reason(struct vxc_conn *conn, int code, const char *reason)
 {
     conn->close_code = code;
     (void)snprintf(conn->close_reason, sizeof conn->close_reason, "%s", reason);
@@ -179,8 +179,8 @@ static void keep_reason(struct vxc_conn *conn, int code, const char *reason)
 
 void vxc_conn_abort(struct vxc_conn *conn, int code, const char *reason)
 {
-    if (conn->life != CONN_CLOSING) {
-        keep_reason(conn, code, reason);
+    if (conn->state != CONN_CLOSING) {
+        set_close_reason(conn, code, reason);
         vxc_conn_close(conn);
     }
 }
@@ -199,16 +199,16 @@ void vxc_conn_fail(struct vxc_conn *conn, int status)
                    error == 0 ? "connection closed by the remote side" : uv_strerror(-error));
 }
 
-void vxc_conn_cut(struct vxc_conn *conn, int code, const char *reason, bool flush)
+void vxc_conn_disconnect(struct vxc_conn *conn, int code, const char *reason, bool flush)
 {
-    if (conn->life != CONN_OPEN) {
+    if (conn->state != CONN_OPEN) {
         return;
     }
-    keep_reason(conn, code, reason);
+    set_close_reason(conn, code, reason);
     if (flush && vxc_conn_outbound_bytes(conn) > 0) {
-        conn->life = CONN_DRAINING;
+        conn->state = CONN_DRAINING;
         vxc_conn_update_reading(conn);
-        vxc_conn_touch(conn);
+        vxc_conn_mark_dirty(conn);
         return;
     }
     vxc_conn_close(conn);
@@ -216,7 +216,7 @@ void vxc_conn_cut(struct vxc_conn *conn, int code, const char *reason, bool flus
 
 /* ---- opening and timeouts ---- */
 
-static void name_address(struct vxc_conn *conn)
+static void format_remote_address(struct vxc_conn *conn)
 {
     struct sockaddr_storage peer;
     int size = (int)sizeof peer;
@@ -262,14 +262,14 @@ struct vxc_conn *vxc_conn_add(struct vxc_listener *l)
     return conn;
 }
 
-void vxc_conn_tune(struct vxc_conn *conn)
+void vxc_conn_set_tcp_options(struct vxc_conn *conn)
 {
     (void)uv_tcp_nodelay(&conn->tcp, 1); /* a failure only costs latency */
     (void)uv_tcp_keepalive(&conn->tcp, 1, KEEPALIVE_SECONDS);
 }
 
 /* Calls on_open, and closes the connection if the owner refuses it. */
-static int open_up(struct vxc_conn *conn)
+static int offer_to_owner(struct vxc_conn *conn)
 {
     conn->user = conn->hooks->on_open(conn->hooks->data, conn);
     if (conn->user == NULL) {
@@ -293,7 +293,7 @@ static void close_on_fork(struct vxc_conn *conn)
     conn->maybe_inherited = conn->listener->forks != forks_before;
 }
 
-int vxc_conn_start(struct vxc_listener *l)
+int vxc_conn_accept(struct vxc_listener *l)
 {
     struct vxc_conn *conn = vxc_conn_add(l);
     int rv;
@@ -307,15 +307,15 @@ int vxc_conn_start(struct vxc_listener *l)
         return rv;
     }
     close_on_fork(conn);
-    if (vxc_listener_count(l) > l->connections_max && !vxc_guests_receive(conn)) {
+    if (vxc_listener_count(l) > l->connections_max && !vxc_guests_add(conn)) {
         return 0;
     }
     conn->id = ++l->next_id;
-    conn->channel = CHANNEL_NEW;
+    conn->channel = CHANNEL_UNKNOWN;
     conn->waiting_since_ms = vxc_loop_now_ms(l->loop);
-    vxc_conn_tune(conn);
-    name_address(conn);
-    (void)open_up(conn); /* closes the connection on failure */
+    vxc_conn_set_tcp_options(conn);
+    format_remote_address(conn);
+    (void)offer_to_owner(conn); /* closes the connection on failure */
     return 0;
 }
 
@@ -328,7 +328,7 @@ int vxc_conn_start_local(struct vxc_listener *l, const struct vxc_conn_peer *pee
     if (l->stopped) {
         return VXC_ECLOSED;
     }
-    if (!peer->takes_no_place && vxc_listener_count(l) >= l->connections_max) {
+    if (!peer->is_exempt_from_limit && vxc_listener_count(l) >= l->connections_max) {
         l->refused_total++;
         return VXC_ELIMIT;
     }
@@ -336,15 +336,15 @@ int vxc_conn_start_local(struct vxc_listener *l, const struct vxc_conn_peer *pee
     if (conn == NULL) {
         return VXC_ENOMEM;
     }
-    if (peer->takes_no_place) {
-        conn->place = PLACE_APART;
+    if (peer->is_exempt_from_limit) {
+        conn->slot = SLOT_EXEMPT;
         l->uncounted++;
     }
     conn->id = ++l->next_id;
     (void)snprintf(conn->address, sizeof conn->address, "%s",
                    peer->address != NULL ? peer->address : "local");
     conn->peer = *peer;
-    rv = open_up(conn);
+    rv = offer_to_owner(conn);
     if (rv == 0) {
         *out = conn;
     }
@@ -354,9 +354,9 @@ int vxc_conn_start_local(struct vxc_listener *l, const struct vxc_conn_peer *pee
 /* Each slice restarts the timeout of its direction, so a large frame can cross a slow link. */
 static void note_progress(struct vxc_conn *conn, uint64_t now_ms)
 {
-    const uint64_t in = vxc_conn_received_bytes(conn), out = vxc_conn_taken_bytes(conn);
+    const uint64_t in = vxc_conn_received_bytes(conn), out = vxc_conn_sent_bytes(conn);
 
-    if (in >= conn->swept_in + VXC_CONN_SLICE_BYTES && conn->greeted) {
+    if (in >= conn->swept_in + VXC_CONN_SLICE_BYTES && conn->has_first_frame) {
         conn->swept_in = in;
         conn->waiting_since_ms = conn->waiting_since_ms != 0 ? now_ms : 0;
     }
@@ -369,9 +369,9 @@ static void note_progress(struct vxc_conn *conn, uint64_t now_ms)
 void vxc_conn_sweep(struct vxc_conn *conn, uint64_t now_ms)
 {
     if (conn->out.size == 0) {
-        vxc_spares_give_back(conn, &conn->out); /* idle connections stay small */
+        vxc_spares_recycle(conn, &conn->out); /* idle connections stay small */
         if (conn->tls != NULL) {
-            vxc_tls_stream_rest(conn->tls);
+            vxc_tls_stream_release_buffers(conn->tls);
         }
     }
     if (conn->dial != NULL) {
@@ -386,19 +386,19 @@ void vxc_conn_sweep(struct vxc_conn *conn, uint64_t now_ms)
         conn->listener->silent_total++;
         vxc_conn_abort(conn, VXC_ETIMEOUT, "slow reader: timed out sending to the connection");
     } else if (conn->waiting_since_ms != 0 && conn->reading) {
-        bool first = !conn->greeted;
-        bool shakes = conn->place == PLACE_DIALED && conn->channel == CHANNEL_SHAKING;
-        uint64_t limit = shakes  ? VXC_PEER_HANDSHAKE_MS
-                         : first ? VXC_CONN_HELLO_MS
-                                 : VXC_CONN_FRAME_MS;
+        bool first = !conn->has_first_frame;
+        bool in_handshake = conn->slot == SLOT_DIALED && conn->channel == CHANNEL_HANDSHAKE;
+        uint64_t limit = in_handshake ? VXC_PEER_HANDSHAKE_MS
+                         : first      ? VXC_CONN_HELLO_MS
+                                      : VXC_CONN_FRAME_MS;
 
         if (now_ms - conn->waiting_since_ms > limit) {
             conn->listener->silent_total++;
-            vxc_conn_cut(conn, VXC_ETIMEOUT,
-                         shakes  ? "TLS handshake timed out"
-                         : first ? "timed out waiting for the first frame"
-                                 : "timed out waiting for the rest of a frame",
-                         false);
+            vxc_conn_disconnect(conn, VXC_ETIMEOUT,
+                                in_handshake ? "TLS handshake timed out"
+                                : first      ? "timed out waiting for the first frame"
+                                             : "timed out waiting for the rest of a frame",
+                                false);
         }
     }
 }

@@ -10,35 +10,35 @@
 #include <uv.h>
 
 /* A connection with more unsent output than this is not read until half of it has drained. */
-#define VXC_CONN_CHOKE_BYTES (VXC_CONN_OUTBOUND_BYTES_MAX / 16)
+#define VXC_CONN_BACKPRESSURE_BYTES (VXC_CONN_OUTBOUND_BYTES_MAX / 16)
 
 /* How a connection counts against the listener's limits. */
-enum vxc_conn_place {
-    PLACE_TAKEN,  /* counts against connections_max */
-    PLACE_DIALED, /* outgoing; not counted */
-    PLACE_GUEST,  /* counts against guests_max */
-    PLACE_APART   /* a member or monitoring; not counted */
+enum vxc_conn_slot {
+    SLOT_REGULAR, /* counts against connections_max */
+    SLOT_DIALED,  /* outgoing; not counted */
+    SLOT_GUEST,   /* counts against guests_max */
+    SLOT_EXEMPT   /* a member or monitoring; not counted */
 };
 
-enum vxc_conn_life {
+enum vxc_conn_state {
     CONN_OPEN,
     CONN_DRAINING, /* closes once its output has been written */
     CONN_CLOSING   /* its handle is closing; no further reads or writes */
 };
 
 /* Whether unsent output blocks the delivery of incoming frames. */
-enum vxc_conn_outflow {
-    OUTFLOW_FREE,
-    OUTFLOW_CHOKED,  /* too much unsent output; no frame is delivered */
-    OUTFLOW_RELIEVED /* the output has drained, and on_writable is due */
+enum vxc_conn_backpressure {
+    BACKPRESSURE_NONE,
+    BACKPRESSURE_ACTIVE,  /* too much unsent output; no frame is delivered */
+    BACKPRESSURE_RELIEVED /* the output has drained, and on_writable is due */
 };
 
 /* The transport of a connection (secure.h). */
 enum vxc_conn_channel {
-    CHANNEL_CLEAR,
-    CHANNEL_SEALED, /* frames inside TLS */
-    CHANNEL_NEW,    /* the first bytes will decide */
-    CHANNEL_SHAKING /* the TLS handshake is in progress */
+    CHANNEL_PLAINTEXT,
+    CHANNEL_TLS,      /* frames inside TLS */
+    CHANNEL_UNKNOWN,  /* the first bytes will decide */
+    CHANNEL_HANDSHAKE /* the TLS handshake is in progress */
 };
 
 /* Output that precedes `out` and is written in slices (conn_slices.c). */
@@ -64,34 +64,34 @@ struct vxc_conn {
     uint64_t waiting_since_ms; /* since when a first or partial frame is awaited; 0 = none */
     uint64_t writing_since_ms;
     uint64_t bbr_started_ms; /* 0 = BBR is not in use */
-    enum vxc_conn_place place;
-    enum vxc_conn_life life;
-    enum vxc_conn_outflow outflow;
+    enum vxc_conn_slot slot;
+    enum vxc_conn_state state;
+    enum vxc_conn_backpressure backpressure;
     enum vxc_conn_channel channel;
     bool paused; /* by the owner */
-    bool awaits_room;
-    bool is_put_back; /* on_frame has asked to get its frame again */
-    bool greeted;     /* a complete frame has arrived */
+    bool awaits_writable;
+    bool is_put_back;     /* on_frame has asked to get its frame again */
+    bool has_first_frame; /* a complete frame has arrived */
     bool reading;
     bool writing; /* `write` is in flight */
     int close_code;
     char close_reason[160];
 
-    struct vxc_buffer pending;    /* input not yet delivered */
-    size_t pending_at;            /* offset of the first undelivered byte in `pending` */
-    uint32_t need;                /* size of the first frame in `pending`, if known */
-    struct vxc_buffer out;        /* output collected in this turn */
-    struct vxc_buffer sending;    /* being written */
-    struct vxc_tls_stream *tls;   /* set after the handshake */
-    struct vxc_handshake *shake;  /* set during the handshake */
-    uint64_t held_bytes;          /* buffer capacity, as counted in the listener's total */
-    uint64_t written_bytes;       /* total, including the write in flight */
-    uint64_t handled_bytes;       /* total size of the delivered frames */
-    uint64_t swept_in, swept_out; /* bytes transferred, when the sweep last saw progress */
+    struct vxc_buffer pending;       /* input not yet delivered */
+    size_t pending_at;               /* offset of the first undelivered byte in `pending` */
+    uint32_t need;                   /* size of the first frame in `pending`, if known */
+    struct vxc_buffer out;           /* output collected in this turn */
+    struct vxc_buffer sending;       /* being written */
+    struct vxc_tls_stream *tls;      /* set after the handshake */
+    struct vxc_handshake *handshake; /* set during the handshake */
+    uint64_t held_bytes;             /* buffer capacity, as counted in the listener's total */
+    uint64_t written_bytes;          /* total, including the write in flight */
+    uint64_t handled_bytes;          /* total size of the delivered frames */
+    uint64_t swept_in, swept_out;    /* bytes transferred, when the sweep last saw progress */
     struct vxc_conn_slices slices;
 
     struct vxc_conn *next, *previous; /* the listener's list of all connections */
-    TAILQ_ENTRY(vxc_conn) of_guests;  /* valid while it is a guest and not closing */
+    TAILQ_ENTRY(vxc_conn) guest_link; /* valid while it is a guest and not closing */
     struct vxc_conn *next_dirty;      /* list of connections with output to flush */
     struct vxc_conn *next_resumed;    /* list of connections with buffered frames to deliver */
     bool dirty, resumed;
@@ -118,10 +118,10 @@ struct vxc_listener {
     uint64_t held_bytes_max;
     uint64_t swept_ms;
     bool reads_clients;
-    int handles;        /* the listener's own libuv handles that are still open */
-    bool refusing;      /* `refused` is closing */
-    bool another_waits; /* accept another connection once `refused` has closed */
-    unsigned forks;     /* vxc_fork_count() at the last accept */
+    int handles;             /* the listener's own libuv handles that are still open */
+    bool refusing;           /* `refused` is closing */
+    bool has_pending_accept; /* accept another connection once `refused` has closed */
+    unsigned forks;          /* vxc_fork_count() at the last accept */
     bool stopped;
     bool closing;
     uint16_t port;
@@ -139,22 +139,22 @@ struct vxc_listener {
     struct {
         const struct vxc_tls_context *server; /* borrowed; NULL = no TLS */
         const struct vxc_tls_context *client; /* for dialed connections */
-        bool takes_clear;                     /* accept plaintext in addition to TLS */
-        struct vxc_handshake_worker *shaker;
-        uint8_t *sealed;           /* VXC_CONN_READ_SIZE bytes, shared by all connections */
-        struct vxc_buffer sealing; /* shared by all connections */
+        bool allows_plaintext;                /* accept plaintext in addition to TLS */
+        struct vxc_handshake_worker *worker;
+        uint8_t *encrypted_in;           /* VXC_CONN_READ_SIZE bytes, shared by all connections */
+        struct vxc_buffer encrypted_out; /* shared by all connections */
         /* addresses whose TLS handshake failed, so that the next dial uses plaintext */
-        char clear[VXC_TLS_CLEAR_ADDRESSES_MAX][64];
-        char last_clear[64]; /* address of the last plaintext client */
+        char plaintext_addresses[VXC_TLS_PLAINTEXT_ADDRESSES_MAX][64];
+        char last_plaintext_address[64]; /* address of the last plaintext client */
     } tls;
 };
 
 /* Accepts a connection. Returns 0 or a libuv error; after UV_ENOMEM, it is still waiting. */
-int vxc_conn_start(struct vxc_listener *listener);
+int vxc_conn_accept(struct vxc_listener *listener);
 /* Adds a connection without socket or user pointer to the listener. Returns NULL without memory. */
 struct vxc_conn *vxc_conn_add(struct vxc_listener *listener);
 /* Sets the TCP options of a connected socket. */
-void vxc_conn_tune(struct vxc_conn *conn);
+void vxc_conn_set_tcp_options(struct vxc_conn *conn);
 /* Closes the connection after a read or write has failed with this libuv status. */
 void vxc_conn_fail(struct vxc_conn *conn, int status);
 /* Shuts the socket down for all processes that share it; close() drops only one reference. */
@@ -169,13 +169,13 @@ int vxc_conn_start_local(struct vxc_listener *listener, const struct vxc_conn_pe
 /* Cancels the attempt. Returns true if the connection's handle is already closing. */
 bool vxc_dial_stop(struct vxc_conn *conn);
 /* Frees the attempt, if there is one. */
-void vxc_dial_end(struct vxc_conn *conn);
+void vxc_dial_free(struct vxc_conn *conn);
 /* Reports the established connection to its owner. */
 void vxc_dial_open(struct vxc_conn *conn);
 
 /* ---- conn.c ---- */
 /* Updates the listener's total after the connection's buffers have changed. */
-void vxc_conn_count_held(struct vxc_conn *conn);
+void vxc_conn_update_held_bytes(struct vxc_conn *conn);
 /* Closes the connection immediately, with the reason that is already recorded. */
 void vxc_conn_close(struct vxc_conn *conn);
 /* Closes the connection immediately, even if it is draining. */
@@ -195,32 +195,33 @@ int vxc_slices_next(struct vxc_conn *conn, struct vxc_buffer **head, struct vxc_
 /* ---- conn_read.c ---- */
 /* Gets space for the next plaintext input, in the shared buffer or in `pending`. Empty without
  * memory. */
-void vxc_conn_room(struct vxc_conn *conn, uv_buf_t *room);
+void vxc_conn_reserve_input(struct vxc_conn *conn, uv_buf_t *space);
 /* Delivers the frames in the bytes that were stored in that space. */
-void vxc_conn_take(struct vxc_conn *conn, const uint8_t *at, size_t size);
+void vxc_conn_commit_input(struct vxc_conn *conn, const uint8_t *at, size_t size);
 /* These deliver the frames in an external buffer, or in `pending`. */
-void vxc_conn_take_in(struct vxc_conn *conn, struct vxc_slice bytes);
-void vxc_conn_take_pending(struct vxc_conn *conn);
+void vxc_conn_deliver_bytes(struct vxc_conn *conn, struct vxc_slice bytes);
+void vxc_conn_deliver_pending(struct vxc_conn *conn);
 /* Starts or stops reading according to the connection's state. */
 void vxc_conn_update_reading(struct vxc_conn *conn);
 /* Schedules the delivery of buffered frames from the event loop. */
-void vxc_conn_enqueue(struct vxc_conn *conn);
+void vxc_conn_schedule_delivery(struct vxc_conn *conn);
 void vxc_conn_run_resumed(struct vxc_listener *listener);
 
 /* ---- guests.c ---- */
 /* Makes a connection above connections_max a guest. If guests are disabled, closes it and returns
  * false. */
-bool vxc_guests_receive(struct vxc_conn *conn);
-void vxc_guests_leave(struct vxc_conn *conn);
+bool vxc_guests_add(struct vxc_conn *conn);
+void vxc_guests_remove(struct vxc_conn *conn);
 
 /* ---- spares.c ---- */
 /* Empties a buffer. A large one moves to the listener's spares. */
-void vxc_spares_give_back(struct vxc_conn *conn, struct vxc_buffer *buffer);
+void vxc_spares_recycle(struct vxc_conn *conn, struct vxc_buffer *buffer);
 void vxc_spares_take(struct vxc_listener *listener, struct vxc_buffer *buffer);
 void vxc_spares_free(struct vxc_listener *listener);
 
 /* ---- listener.c ---- */
-void vxc_listener_bound_held(struct vxc_listener *listener);
-void vxc_listener_finish(struct vxc_listener *listener); /* frees it once all handles have closed */
+void vxc_listener_enforce_memory_limit(struct vxc_listener *listener);
+void vxc_listener_free_if_closed(
+    struct vxc_listener *listener); /* frees it once all handles have closed */
 
 #endif

@@ -8,14 +8,14 @@
 #include <stdio.h>
 #include <string.h>
 
-bool vxc_conn_is_read(const struct vxc_conn *conn)
+bool vxc_conn_is_reading(const struct vxc_conn *conn)
 {
     return conn->reading;
 }
 
 bool vxc_conn_is_receiving(const struct vxc_conn *conn)
 {
-    return conn->life == CONN_OPEN && conn->pending.size > conn->pending_at;
+    return conn->state == CONN_OPEN && conn->pending.size > conn->pending_at;
 }
 
 uint64_t vxc_conn_received_bytes(const struct vxc_conn *conn)
@@ -24,28 +24,28 @@ uint64_t vxc_conn_received_bytes(const struct vxc_conn *conn)
            (vxc_conn_is_receiving(conn) ? conn->pending.size - conn->pending_at : 0);
 }
 
-static bool stopped(const struct vxc_conn *conn)
+static bool is_delivery_blocked(const struct vxc_conn *conn)
 {
-    return conn->life != CONN_OPEN || conn->paused || conn->outflow == OUTFLOW_CHOKED ||
+    return conn->state != CONN_OPEN || conn->paused || conn->backpressure == BACKPRESSURE_ACTIVE ||
            conn->dial != NULL;
 }
 
 /* The progress of on_prefetch through a batch of frames. */
-struct ahead {
+struct prefetch {
     struct vxc_slice bytes; /* input after the last previewed frame */
     unsigned frames;        /* previewed but not yet delivered */
 };
 
-static void look_ahead(struct vxc_conn *conn, struct ahead *ahead)
+static void prefetch_frames(struct vxc_conn *conn, struct prefetch *prefetch)
 {
     const struct vxc_conn_hooks *hooks = conn->hooks;
     struct vxc_frame frame;
 
-    while (ahead->frames < VXC_CONN_AHEAD && vxc_frame_peek(ahead->bytes, &frame)) {
-        ahead->bytes.data += frame.size;
-        ahead->bytes.size -= frame.size;
-        ahead->frames++;
-        hooks->on_ahead(hooks->data, conn, &frame);
+    while (prefetch->frames < VXC_CONN_PREFETCH_FRAMES && vxc_frame_peek(prefetch->bytes, &frame)) {
+        prefetch->bytes.data += frame.size;
+        prefetch->bytes.size -= frame.size;
+        prefetch->frames++;
+        hooks->on_prefetch(hooks->data, conn, &frame);
     }
 }
 
@@ -55,13 +55,13 @@ static uint32_t frame_size_max(const struct vxc_conn *conn)
 }
 
 /* Delivers the complete frames at the start of `bytes`, and returns their total size. */
-static size_t hand_out(struct vxc_conn *conn, struct vxc_slice bytes)
+static size_t deliver_frames(struct vxc_conn *conn, struct vxc_slice bytes)
 {
     struct vxc_listener *l = conn->listener;
-    struct ahead ahead = {.bytes = bytes};
+    struct prefetch prefetch = {.bytes = bytes};
     size_t used = 0;
 
-    while (!stopped(conn)) {
+    while (!is_delivery_blocked(conn)) {
         struct vxc_frame frame;
         struct vxc_slice rest = vxc_slice(bytes.data + used, bytes.size - used);
         int rv;
@@ -71,28 +71,28 @@ static size_t hand_out(struct vxc_conn *conn, struct vxc_slice bytes)
             conn->waiting_since_ms = 0;
             break;
         }
-        if (conn->hooks->on_ahead != NULL) {
-            look_ahead(conn, &ahead);
+        if (conn->hooks->on_prefetch != NULL) {
+            prefetch_frames(conn, &prefetch);
         }
         rv = vxc_frame_decode(rest, frame_size_max(conn), &frame, &conn->need);
         if (rv == VXC_EBUSY) {
             if (conn->waiting_since_ms == 0 || used > 0 || conn->hooks->allows_slow_link) {
                 conn->waiting_since_ms = vxc_loop_now_ms(l->loop);
             }
-            if (conn->hooks->on_part != NULL) {
-                conn->hooks->on_part(conn->hooks->data, conn);
+            if (conn->hooks->on_partial_frame != NULL) {
+                conn->hooks->on_partial_frame(conn->hooks->data, conn);
             }
             break;
         }
         if (rv != 0) {
             char reason[128];
             (void)snprintf(reason, sizeof reason, "invalid protocol frame: %s", vxc_strerror(rv));
-            vxc_conn_cut(conn, rv, reason, true);
+            vxc_conn_disconnect(conn, rv, reason, true);
             break;
         }
-        ahead.frames -= ahead.frames > 0;
+        prefetch.frames -= prefetch.frames > 0;
         conn->waiting_since_ms = 0;
-        conn->greeted = true;
+        conn->has_first_frame = true;
         conn->is_put_back = false;
         conn->hooks->on_frame(conn->hooks->data, conn, &frame);
         used += conn->is_put_back ? 0 : frame.size;
@@ -102,7 +102,7 @@ static size_t hand_out(struct vxc_conn *conn, struct vxc_slice bytes)
 }
 
 /* Moves the undelivered bytes to the start of `pending`. */
-static void compact(struct vxc_conn *conn)
+static void compact_pending(struct vxc_conn *conn)
 {
     if (conn->pending_at > 0) {
         conn->pending.size -= conn->pending_at;
@@ -122,29 +122,30 @@ static size_t read_size(const struct vxc_conn *conn)
     return size < VXC_LOG_BLOCK_SIZE ? VXC_LOG_BLOCK_SIZE : size;
 }
 
-void vxc_conn_room(struct vxc_conn *conn, uv_buf_t *buf)
+void vxc_conn_reserve_input(struct vxc_conn *conn, uv_buf_t *buf)
 {
     struct vxc_listener *l = conn->listener;
-    size_t kept = conn->pending.size - conn->pending_at;
-    size_t room = read_size(conn);
+    size_t buffered = conn->pending.size - conn->pending_at;
+    size_t space = read_size(conn);
 
-    if (conn->need <= VXC_CONN_READ_SIZE && kept < VXC_CONN_READ_SIZE / 2) {
+    if (conn->need <= VXC_CONN_READ_SIZE && buffered < VXC_CONN_READ_SIZE / 2) {
         /* Leave a gap for the buffered bytes, which vxc_conn_commit_input() copies in front. */
-        size_t most = VXC_CONN_READ_SIZE - kept;
-        *buf = uv_buf_init((char *)l->scratch + kept, (unsigned)(room < most ? room : most));
+        size_t space_max = VXC_CONN_READ_SIZE - buffered;
+        *buf = uv_buf_init((char *)l->scratch + buffered,
+                           (unsigned)(space < space_max ? space : space_max));
         return;
     }
-    compact(conn);
+    compact_pending(conn);
     /* Grow with the bytes received, so that a frame header alone cannot claim much memory. */
-    room = kept < VXC_CONN_READ_SIZE ? VXC_CONN_READ_SIZE : kept;
-    if (conn->need > kept && conn->need - kept < room) {
-        room = conn->need - kept;
+    space = buffered < VXC_CONN_READ_SIZE ? VXC_CONN_READ_SIZE : buffered;
+    if (conn->need > buffered && conn->need - buffered < space) {
+        space = conn->need - buffered;
     }
-    if (vxc_buffer_reserve(&conn->pending, room) != 0) {
+    if (vxc_buffer_reserve(&conn->pending, space) != 0) {
         *buf = uv_buf_init(NULL, 0); /* on_read() gets UV_ENOBUFS and closes the connection */
         return;
     }
-    *buf = uv_buf_init((char *)conn->pending.data + kept, (unsigned)room);
+    *buf = uv_buf_init((char *)conn->pending.data + buffered, (unsigned)space);
 }
 
 static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *buf)
@@ -152,17 +153,17 @@ static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *buf)
     struct vxc_conn *conn = handle->data;
 
     (void)suggested;
-    if (conn->channel == CHANNEL_CLEAR) {
-        vxc_conn_room(conn, buf);
+    if (conn->channel == CHANNEL_PLAINTEXT) {
+        vxc_conn_reserve_input(conn, buf);
     } else {
-        uint8_t *shared =
-            conn->channel == CHANNEL_NEW ? conn->listener->scratch : conn->listener->tls.sealed;
+        uint8_t *shared = conn->channel == CHANNEL_UNKNOWN ? conn->listener->scratch
+                                                           : conn->listener->tls.encrypted_in;
         *buf = uv_buf_init((char *)shared, (unsigned)read_size(conn));
     }
 }
 
 /* Replaces the contents of `pending` with the undelivered rest of the input. */
-static void keep(struct vxc_conn *conn, struct vxc_slice rest)
+static void buffer_rest(struct vxc_conn *conn, struct vxc_slice rest)
 {
     vxc_buffer_clear(&conn->pending);
     conn->pending_at = 0;
@@ -173,40 +174,40 @@ static void keep(struct vxc_conn *conn, struct vxc_slice rest)
         return;
     }
     if (vxc_buffer_append(&conn->pending, rest.data, rest.size) != 0) {
-        vxc_conn_cut(conn, VXC_ENOMEM, "out of memory", false);
+        vxc_conn_disconnect(conn, VXC_ENOMEM, "out of memory", false);
     }
 }
 
-void vxc_conn_take_pending(struct vxc_conn *conn)
+void vxc_conn_deliver_pending(struct vxc_conn *conn)
 {
     struct vxc_slice bytes =
         vxc_slice(conn->pending.data + conn->pending_at, conn->pending.size - conn->pending_at);
 
-    conn->pending_at += hand_out(conn, bytes);
+    conn->pending_at += deliver_frames(conn, bytes);
     if (conn->pending_at == conn->pending.size) {
-        keep(conn, vxc_slice(NULL, 0));
+        buffer_rest(conn, vxc_slice(NULL, 0));
     }
 }
 
-void vxc_conn_take(struct vxc_conn *conn, const uint8_t *at, size_t size)
+void vxc_conn_commit_input(struct vxc_conn *conn, const uint8_t *at, size_t size)
 {
     struct vxc_listener *l = conn->listener;
-    size_t kept = conn->pending.size - conn->pending_at;
+    size_t buffered = conn->pending.size - conn->pending_at;
 
-    if (at == l->scratch + kept) {
-        struct vxc_slice all = vxc_slice(l->scratch, kept + size);
+    if (at == l->scratch + buffered) {
+        struct vxc_slice all = vxc_slice(l->scratch, buffered + size);
         size_t used;
 
-        if (kept > 0) {
-            memcpy(l->scratch, conn->pending.data + conn->pending_at, kept);
+        if (buffered > 0) {
+            memcpy(l->scratch, conn->pending.data + conn->pending_at, buffered);
         }
-        used = hand_out(conn, all);
-        if (conn->life != CONN_CLOSING) {
-            keep(conn, vxc_slice(all.data + used, all.size - used));
+        used = deliver_frames(conn, all);
+        if (conn->state != CONN_CLOSING) {
+            buffer_rest(conn, vxc_slice(all.data + used, all.size - used));
         }
     } else {
         conn->pending.size += size;
-        vxc_conn_take_pending(conn);
+        vxc_conn_deliver_pending(conn);
     }
 }
 
@@ -221,30 +222,30 @@ static void on_read(uv_stream_t *stream, ssize_t count, const uv_buf_t *buf)
         vxc_conn_fail(conn, (int)count);
         return;
     }
-    if (conn->channel != CHANNEL_CLEAR) {
+    if (conn->channel != CHANNEL_PLAINTEXT) {
         vxc_secure_read(conn, vxc_slice(buf->base, (size_t)count));
         return;
     }
-    vxc_conn_take(conn, (const uint8_t *)buf->base, (size_t)count);
-    if (conn->life != CONN_CLOSING) {
-        vxc_conn_count_held(conn);
+    vxc_conn_commit_input(conn, (const uint8_t *)buf->base, (size_t)count);
+    if (conn->state != CONN_CLOSING) {
+        vxc_conn_update_held_bytes(conn);
     }
 }
 
-void vxc_conn_take_in(struct vxc_conn *conn, struct vxc_slice bytes)
+void vxc_conn_deliver_bytes(struct vxc_conn *conn, struct vxc_slice bytes)
 {
     if (conn->pending.size > conn->pending_at) { /* earlier input is still buffered */
-        compact(conn);
+        compact_pending(conn);
         if (vxc_buffer_append(&conn->pending, bytes.data, bytes.size) != 0) {
-            vxc_conn_cut(conn, VXC_ENOMEM, "out of memory", false);
+            vxc_conn_disconnect(conn, VXC_ENOMEM, "out of memory", false);
             return;
         }
-        vxc_conn_take_pending(conn);
+        vxc_conn_deliver_pending(conn);
     } else {
-        size_t used = hand_out(conn, bytes);
+        size_t used = deliver_frames(conn, bytes);
 
-        if (conn->life != CONN_CLOSING) {
-            keep(conn, vxc_slice(bytes.data + used, bytes.size - used));
+        if (conn->state != CONN_CLOSING) {
+            buffer_rest(conn, vxc_slice(bytes.data + used, bytes.size - used));
         }
     }
 }
@@ -252,24 +253,24 @@ void vxc_conn_take_in(struct vxc_conn *conn, struct vxc_slice bytes)
 void vxc_conn_feed(struct vxc_conn *conn, struct vxc_slice bytes)
 {
     vxc_check(vxc_conn_is_local(conn) && conn->reading);
-    vxc_conn_take_in(conn, bytes);
-    if (conn->life != CONN_CLOSING) {
-        vxc_conn_count_held(conn);
+    vxc_conn_deliver_bytes(conn, bytes);
+    if (conn->state != CONN_CLOSING) {
+        vxc_conn_update_held_bytes(conn);
     }
 }
 
 void vxc_conn_update_reading(struct vxc_conn *conn)
 {
     const bool is_client = conn->hooks == &conn->listener->hooks;
-    const bool want = !stopped(conn) && (!is_client || conn->listener->reads_clients);
+    const bool want = !is_delivery_blocked(conn) && (!is_client || conn->listener->reads_clients);
 
-    if (conn->life == CONN_CLOSING || want == conn->reading) {
+    if (conn->state == CONN_CLOSING || want == conn->reading) {
         return;
     }
     conn->reading = want;
     if (vxc_conn_is_local(conn)) {
         if (want) {
-            conn->peer.on_want(conn->peer.data);
+            conn->peer.on_can_feed(conn->peer.data);
         }
     } else if (want) {
         int rv;
@@ -280,14 +281,14 @@ void vxc_conn_update_reading(struct vxc_conn *conn)
         }
         rv = uv_read_start((uv_stream_t *)&conn->tcp, on_alloc, on_read);
         if (rv != 0) {
-            vxc_conn_cut(conn, VXC_EIO, uv_strerror(rv), false);
+            vxc_conn_disconnect(conn, VXC_EIO, uv_strerror(rv), false);
         }
     } else {
         (void)uv_read_stop((uv_stream_t *)&conn->tcp); /* always succeeds */
     }
 }
 
-void vxc_conn_hand_over(struct vxc_conn *conn, const struct vxc_conn_hooks *hooks, void *user)
+void vxc_conn_set_owner(struct vxc_conn *conn, const struct vxc_conn_hooks *hooks, void *user)
 {
     conn->hooks = hooks;
     conn->user = user;
@@ -324,7 +325,7 @@ static void on_idle(uv_idle_t *idle)
     vxc_conn_run_resumed(l);
 }
 
-void vxc_conn_enqueue(struct vxc_conn *conn)
+void vxc_conn_schedule_delivery(struct vxc_conn *conn)
 {
     struct vxc_listener *l = conn->listener;
 
@@ -338,8 +339,8 @@ void vxc_conn_enqueue(struct vxc_conn *conn)
 
 void vxc_conn_resume(struct vxc_conn *conn)
 {
-    if (conn->paused && conn->life != CONN_CLOSING) {
-        vxc_conn_enqueue(conn);
+    if (conn->paused && conn->state != CONN_CLOSING) {
+        vxc_conn_schedule_delivery(conn);
     }
     conn->paused = false;
 }
@@ -355,15 +356,16 @@ void vxc_conn_run_resumed(struct vxc_listener *l)
         list = conn->next_resumed;
         conn->resumed = false;
         conn->next_resumed = NULL;
-        if (conn->outflow == OUTFLOW_RELIEVED && conn->life != CONN_CLOSING) {
-            conn->outflow = OUTFLOW_FREE;
-            if (conn->hooks->on_room != NULL) {
-                conn->hooks->on_room(conn->hooks->data, conn); /* may apply backpressure again */
+        if (conn->backpressure == BACKPRESSURE_RELIEVED && conn->state != CONN_CLOSING) {
+            conn->backpressure = BACKPRESSURE_NONE;
+            if (conn->hooks->on_writable != NULL) {
+                conn->hooks->on_writable(conn->hooks->data,
+                                         conn); /* may apply backpressure again */
             }
         }
-        if (!stopped(conn) && conn->channel <= CHANNEL_SEALED &&
+        if (!is_delivery_blocked(conn) && conn->channel <= CHANNEL_TLS &&
             conn->pending.size > conn->pending_at) {
-            vxc_conn_take_pending(conn);
+            vxc_conn_deliver_pending(conn);
         }
         vxc_conn_update_reading(conn);
     }

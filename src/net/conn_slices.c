@@ -30,7 +30,7 @@ void vxc_conn_allow_fragments(struct vxc_conn *conn)
 
 struct vxc_buffer *vxc_conn_urgent_out(struct vxc_conn *conn)
 {
-    if (conn->life != CONN_OPEN) {
+    if (conn->state != CONN_OPEN) {
         return NULL;
     }
     if (!conn->writing || !conn->slices.enabled) {
@@ -54,7 +54,7 @@ static size_t whole_frames_size(struct vxc_slice rest)
     return size;
 }
 
-static int take_body(struct vxc_conn_slices *s, struct vxc_slice *body)
+static int next_slice_body(struct vxc_conn_slices *s, struct vxc_slice *body)
 {
     *body = vxc_slice(s->frames.data + s->taken, s->frames.size - s->taken);
     if (s->frame_left == 0 && vxc_frame_size(body->data) > VXC_CONN_SLICE_BYTES) {
@@ -74,11 +74,11 @@ static int take_body(struct vxc_conn_slices *s, struct vxc_slice *body)
 int vxc_slices_next(struct vxc_conn *conn, struct vxc_buffer **head, struct vxc_slice *body)
 {
     struct vxc_conn_slices *s = &conn->slices;
-    struct vxc_buffer *sealed = &conn->listener->tls.sealing;
+    struct vxc_buffer *encrypted = &conn->listener->tls.encrypted_out;
     int rv;
 
     if (s->taken == s->frames.size) {
-        vxc_spares_give_back(conn, &s->frames);
+        vxc_spares_recycle(conn, &s->frames);
         vxc_buffer_free(&s->frames);
         s->taken = 0;
         if (conn->out.size > 0) {
@@ -88,18 +88,18 @@ int vxc_slices_next(struct vxc_conn *conn, struct vxc_buffer **head, struct vxc_
     }
     *head = &s->head;
     *body = vxc_slice(NULL, 0);
-    rv = s->frames.size > 0 ? take_body(s, body) : 0;
-    if (rv != 0 || conn->channel != CHANNEL_SEALED) {
+    rv = s->frames.size > 0 ? next_slice_body(s, body) : 0;
+    if (rv != 0 || conn->channel != CHANNEL_TLS) {
         return rv;
     }
-    if (sealed->capacity == 0 && conn->listener->spare_count > 0) {
-        vxc_spares_take(conn->listener, sealed);
+    if (encrypted->capacity == 0 && conn->listener->spare_count > 0) {
+        vxc_spares_take(conn->listener, encrypted);
     }
-    vxc_buffer_clear(sealed);
-    rv = vxc_tls_seal(conn->tls, vxc_buffer_slice(&s->head), sealed, NULL);
-    rv = rv != 0 ? rv : vxc_tls_seal(conn->tls, *body, sealed, NULL);
+    vxc_buffer_clear(encrypted);
+    rv = vxc_tls_encrypt(conn->tls, vxc_buffer_slice(&s->head), encrypted, NULL);
+    rv = rv != 0 ? rv : vxc_tls_encrypt(conn->tls, *body, encrypted, NULL);
     vxc_buffer_clear(&s->head);
-    *head = sealed;
+    *head = encrypted;
     *body = vxc_slice(NULL, 0);
     return rv;
 }

@@ -18,7 +18,7 @@ enum {
 
 struct vxc_buffer *vxc_conn_out(struct vxc_conn *conn)
 {
-    if (conn->life == CONN_CLOSING) {
+    if (conn->state == CONN_CLOSING) {
         return NULL;
     }
     if (conn->out.capacity == 0 && conn->listener->spare_count > 0) {
@@ -27,9 +27,9 @@ struct vxc_buffer *vxc_conn_out(struct vxc_conn *conn)
     return &conn->out;
 }
 
-bool vxc_conn_is_choked(const struct vxc_conn *conn)
+bool vxc_conn_has_backpressure(const struct vxc_conn *conn)
 {
-    return conn->outflow == OUTFLOW_CHOKED;
+    return conn->backpressure == BACKPRESSURE_ACTIVE;
 }
 
 bool vxc_conn_is_writing(const struct vxc_conn *conn)
@@ -47,7 +47,7 @@ uint64_t vxc_conn_outbound_bytes(const struct vxc_conn *conn)
     return conn->out.size + conn->slices.frames.size - conn->slices.taken + unwritten_bytes(conn);
 }
 
-static bool others_hold_much(const struct vxc_conn *conn)
+static bool others_use_much_memory(const struct vxc_conn *conn)
 {
     const struct vxc_listener *l = conn->listener;
 
@@ -56,19 +56,19 @@ static bool others_hold_much(const struct vxc_conn *conn)
 
 size_t vxc_conn_output_space(const struct vxc_conn *conn)
 {
-    const uint64_t space = others_hold_much(conn) ? OUTPUT_SPACE_LOW : OUTPUT_SPACE;
+    const uint64_t space = others_use_much_memory(conn) ? OUTPUT_SPACE_LOW : OUTPUT_SPACE;
     const uint64_t outbound = vxc_conn_outbound_bytes(conn);
 
     return conn->writing || outbound >= space ? 0 : (size_t)(space - outbound);
 }
 
-void vxc_conn_await_room(struct vxc_conn *conn)
+void vxc_conn_await_writable(struct vxc_conn *conn)
 {
-    conn->awaits_room = true;
-    vxc_conn_touch(conn);
+    conn->awaits_writable = true;
+    vxc_conn_mark_dirty(conn);
 }
 
-uint64_t vxc_conn_taken_bytes(const struct vxc_conn *conn)
+uint64_t vxc_conn_sent_bytes(const struct vxc_conn *conn)
 {
     return conn->written_bytes - unwritten_bytes(conn);
 }
@@ -78,19 +78,19 @@ uint64_t vxc_conn_acknowledged_bytes(const struct vxc_conn *conn)
     int unacknowledged = 0;
     uv_os_fd_t fd;
 
-    if (conn->life != CONN_CLOSING && uv_fileno((const uv_handle_t *)&conn->tcp, &fd) == 0) {
+    if (conn->state != CONN_CLOSING && uv_fileno((const uv_handle_t *)&conn->tcp, &fd) == 0) {
         (void)ioctl(fd, SIOCOUTQ, &unacknowledged); /* on failure, all counts as acknowledged */
     }
-    return vxc_conn_taken_bytes(conn) - (uint64_t)unacknowledged;
+    return vxc_conn_sent_bytes(conn) - (uint64_t)unacknowledged;
 }
 
 /* Reads TCP_INFO. Returns the connection's descriptor, or -1 on failure. */
-static int ask_tcp(const struct vxc_conn *conn, struct tcp_info *info)
+static int read_tcp_info(const struct vxc_conn *conn, struct tcp_info *info)
 {
     socklen_t size = sizeof *info;
     uv_os_fd_t fd;
 
-    if (conn->life == CONN_CLOSING || uv_fileno((const uv_handle_t *)&conn->tcp, &fd) != 0 ||
+    if (conn->state == CONN_CLOSING || uv_fileno((const uv_handle_t *)&conn->tcp, &fd) != 0 ||
         getsockopt(fd, IPPROTO_TCP, TCP_INFO, info, &size) != 0) {
         return -1;
     }
@@ -101,7 +101,7 @@ bool vxc_conn_is_stalled(const struct vxc_conn *conn)
 {
     struct tcp_info info;
 
-    return ask_tcp(conn, &info) >= 0 && info.tcpi_retransmits > 0;
+    return read_tcp_info(conn, &info) >= 0 && info.tcpi_retransmits > 0;
 }
 
 static bool select_congestion_control(int fd, const char *name)
@@ -112,12 +112,12 @@ static bool select_congestion_control(int fd, const char *name)
 /* Loss-based algorithms cut their rate for each lost packet, and recover slowly on long round
  * trips. BBR measures the path's capacity instead. The kernel may lack it or restrict it to
  * administrators. */
-void vxc_conn_suit_distance(struct vxc_conn *conn)
+void vxc_conn_use_bbr_if_distant(struct vxc_conn *conn)
 {
     struct tcp_info info;
-    const int fd = ask_tcp(conn, &info);
+    const int fd = read_tcp_info(conn, &info);
 
-    if (fd >= 0 && info.tcpi_rtt >= VXC_PEER_FAR_US && select_congestion_control(fd, "bbr")) {
+    if (fd >= 0 && info.tcpi_rtt >= VXC_PEER_WAN_RTT_US && select_congestion_control(fd, "bbr")) {
         conn->bbr_started_ms = vxc_loop_now_ms(conn->listener->loop);
     }
 }
@@ -126,7 +126,7 @@ void vxc_conn_suit_distance(struct vxc_conn *conn)
  * measure the round trip (PROBE_RTT). That adds as much to the replication lag. A sender without a
  * backlog has no queue to drain, so it restarts BBR, which resets that timer and keeps the
  * congestion window. Selecting the current algorithm has no effect, and Reno is always allowed. */
-void vxc_conn_sustain_rate(struct vxc_conn *conn)
+void vxc_conn_avoid_bbr_pause(struct vxc_conn *conn)
 {
     const uint64_t now_ms = vxc_loop_now_ms(conn->listener->loop);
     struct tcp_info info;
@@ -135,7 +135,7 @@ void vxc_conn_sustain_rate(struct vxc_conn *conn)
     if (conn->bbr_started_ms == 0 || now_ms - conn->bbr_started_ms < BBR_RESTART_MS) {
         return;
     }
-    fd = ask_tcp(conn, &info);
+    fd = read_tcp_info(conn, &info);
     if (fd < 0 || info.tcpi_unacked >= info.tcpi_snd_cwnd ||
         ioctl(fd, SIOCOUTQNSD, &unsent_bytes) != 0 || unsent_bytes > 0) {
         return;
@@ -148,23 +148,23 @@ void vxc_conn_sustain_rate(struct vxc_conn *conn)
 static void after_flush(struct vxc_conn *conn)
 {
     if (conn->out.size == 0) {
-        vxc_spares_give_back(conn, &conn->out);
+        vxc_spares_recycle(conn, &conn->out);
     }
-    vxc_conn_count_held(conn);
-    if (conn->life == CONN_CLOSING) {
+    vxc_conn_update_held_bytes(conn);
+    if (conn->state == CONN_CLOSING) {
         return;
     }
-    if (conn->outflow == OUTFLOW_CHOKED &&
-        vxc_conn_outbound_bytes(conn) <= VXC_CONN_CHOKE_BYTES / 2) {
-        conn->outflow = OUTFLOW_RELIEVED;
-        vxc_conn_enqueue(conn);
+    if (conn->backpressure == BACKPRESSURE_ACTIVE &&
+        vxc_conn_outbound_bytes(conn) <= VXC_CONN_BACKPRESSURE_BYTES / 2) {
+        conn->backpressure = BACKPRESSURE_RELIEVED;
+        vxc_conn_schedule_delivery(conn);
     }
-    if (conn->awaits_room && vxc_conn_outbound_bytes(conn) == 0) {
-        conn->awaits_room = false;
-        conn->outflow = OUTFLOW_RELIEVED;
-        vxc_conn_enqueue(conn);
+    if (conn->awaits_writable && vxc_conn_outbound_bytes(conn) == 0) {
+        conn->awaits_writable = false;
+        conn->backpressure = BACKPRESSURE_RELIEVED;
+        vxc_conn_schedule_delivery(conn);
     }
-    if (conn->life == CONN_DRAINING && vxc_conn_outbound_bytes(conn) == 0) {
+    if (conn->state == CONN_DRAINING && vxc_conn_outbound_bytes(conn) == 0) {
         vxc_conn_close(conn);
     }
 }
@@ -174,15 +174,15 @@ static void on_written(uv_write_t *request, int status)
     struct vxc_conn *conn = request->data;
 
     conn->writing = false;
-    vxc_spares_give_back(conn, &conn->sending);
-    if (conn->life == CONN_CLOSING) {
+    vxc_spares_recycle(conn, &conn->sending);
+    if (conn->state == CONN_CLOSING) {
         return;
     }
     if (status != 0) {
         vxc_conn_fail(conn, status);
         return;
     }
-    vxc_conn_count_held(conn);
+    vxc_conn_update_held_bytes(conn);
     vxc_conn_flush(conn);
 }
 
@@ -196,13 +196,13 @@ static void swap_sending(struct vxc_conn *conn, struct vxc_buffer *out)
 
 /* Passes the output to the in-process peer frame by frame. The peer may close the connection
  * meanwhile. */
-static void give_to_peer(struct vxc_conn *conn)
+static void flush_to_peer(struct vxc_conn *conn)
 {
     size_t at = 0;
 
     swap_sending(conn, &conn->out);
     conn->written_bytes += conn->sending.size;
-    while (conn->life != CONN_CLOSING && at < conn->sending.size) {
+    while (conn->state != CONN_CLOSING && at < conn->sending.size) {
         const uint8_t *frame = conn->sending.data + at;
         size_t size = vxc_frame_size(frame);
 
@@ -210,7 +210,7 @@ static void give_to_peer(struct vxc_conn *conn)
         at += size;
         conn->peer.on_frame(conn->peer.data, vxc_slice(frame, size));
     }
-    vxc_spares_give_back(conn, &conn->sending);
+    vxc_spares_recycle(conn, &conn->sending);
     after_flush(conn);
 }
 
@@ -281,7 +281,7 @@ void vxc_conn_flush(struct vxc_conn *conn)
     const struct vxc_conn_slices *slices = &conn->slices;
     struct vxc_buffer *out = &conn->out; /* the buffer to write; encrypted with TLS */
 
-    if (conn->life == CONN_CLOSING || conn->writing) {
+    if (conn->state == CONN_CLOSING || conn->writing) {
         return;
     }
     if (slices->enabled &&
@@ -294,10 +294,10 @@ void vxc_conn_flush(struct vxc_conn *conn)
         return;
     }
     if (vxc_conn_is_local(conn)) {
-        give_to_peer(conn);
+        flush_to_peer(conn);
         return;
     }
-    if (conn->channel != CHANNEL_CLEAR && (out = vxc_secure_seal(conn)) == NULL) {
+    if (conn->channel != CHANNEL_PLAINTEXT && (out = vxc_secure_encrypt(conn)) == NULL) {
         return;
     }
     if (write_socket(conn, out, vxc_slice(NULL, 0))) {
@@ -308,21 +308,21 @@ void vxc_conn_flush(struct vxc_conn *conn)
 /* Sends large output immediately, while it is in the CPU cache. The threshold is low while memory
  * is short, so that one turn's output cannot exceed the budget. An in-process peer gets output only
  * at the end of the turn. */
-static void send_much(struct vxc_conn *conn)
+static void flush_if_large(struct vxc_conn *conn)
 {
-    const size_t much = others_hold_much(conn) ? OUTPUT_SPACE_LOW : VXC_CONN_SEND_BYTES;
+    const size_t threshold = others_use_much_memory(conn) ? OUTPUT_SPACE_LOW : VXC_CONN_SEND_BYTES;
 
-    if (conn->out.size >= much && !conn->writing && !vxc_conn_is_local(conn)) {
+    if (conn->out.size >= threshold && !conn->writing && !vxc_conn_is_local(conn)) {
         vxc_conn_flush(conn);
     }
 }
 
-void vxc_conn_touch(struct vxc_conn *conn)
+void vxc_conn_mark_dirty(struct vxc_conn *conn)
 {
     uint64_t outbound;
 
-    send_much(conn);
-    if (conn->life == CONN_CLOSING) {
+    flush_if_large(conn);
+    if (conn->state == CONN_CLOSING) {
         return;
     }
     outbound = vxc_conn_outbound_bytes(conn);
@@ -330,12 +330,12 @@ void vxc_conn_touch(struct vxc_conn *conn)
         vxc_conn_abort(conn, VXC_ELIMIT, "slow reader: too many unread replies");
         return;
     }
-    vxc_conn_count_held(conn);
-    if (outbound > VXC_CONN_CHOKE_BYTES && conn->outflow != OUTFLOW_CHOKED) {
-        conn->outflow = OUTFLOW_CHOKED;
+    vxc_conn_update_held_bytes(conn);
+    if (outbound > VXC_CONN_BACKPRESSURE_BYTES && conn->backpressure != BACKPRESSURE_ACTIVE) {
+        conn->backpressure = BACKPRESSURE_ACTIVE;
         vxc_conn_update_reading(conn);
     }
-    if (!conn->dirty && conn->life != CONN_CLOSING) {
+    if (!conn->dirty && conn->state != CONN_CLOSING) {
         conn->dirty = true;
         conn->next_dirty = conn->listener->dirty;
         conn->listener->dirty = conn;

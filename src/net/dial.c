@@ -24,41 +24,43 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-enum { TRY_MS_MIN = 250 }; /* least connect timeout per address: an intercontinental round trip */
+enum {
+    ATTEMPT_MS_MIN = 250
+}; /* least connect timeout per address: an intercontinental round trip */
 
 /* A DNS lookup, which outlives the attempt until its poll handle is closed. */
-struct search {
+struct resolution {
     struct vxc_lookup lookup;
     uv_poll_t poll; /* data = the connection */
 };
 
 struct vxc_dial {
     uv_connect_t connect;
-    struct search *search; /* NULL = no lookup in progress */
+    struct resolution *resolution; /* NULL = no lookup in progress */
     char port[6];
     struct vxc_addresses found;
     size_t next; /* index of the next address to try */
-    uint32_t patience_ms;
-    bool renewing; /* the handle is closing, to be reopened for the next address */
+    uint32_t ack_timeout_ms;
+    bool is_reopening; /* the handle is closing, to be reopened for the next address */
 };
 
-static void free_search(uv_handle_t *handle)
+static void free_resolution(uv_handle_t *handle)
 {
-    vxc_free((char *)handle - offsetof(struct search, poll));
+    vxc_free((char *)handle - offsetof(struct resolution, poll));
 }
 
-static int end_search(struct vxc_dial *dial, struct vxc_error *err)
+static int finish_resolution(struct vxc_dial *dial, struct vxc_error *err)
 {
-    struct search *search = dial->search;
+    struct resolution *resolution = dial->resolution;
     int rv;
 
-    dial->search = NULL;
-    uv_close((uv_handle_t *)&search->poll, free_search);     /* stops polling at once */
-    rv = vxc_lookup_end(&search->lookup, &dial->found, err); /* closes the descriptor */
+    dial->resolution = NULL;
+    uv_close((uv_handle_t *)&resolution->poll, free_resolution); /* stops polling at once */
+    rv = vxc_lookup_end(&resolution->lookup, &dial->found, err); /* closes the descriptor */
     return rv;
 }
 
-void vxc_dial_end(struct vxc_conn *conn)
+void vxc_dial_free(struct vxc_conn *conn)
 {
     vxc_free(conn->dial);
     conn->dial = NULL;
@@ -66,10 +68,10 @@ void vxc_dial_end(struct vxc_conn *conn)
 
 bool vxc_dial_stop(struct vxc_conn *conn)
 {
-    if (conn->dial->search != NULL) {
-        (void)end_search(conn->dial, NULL); /* discards the result */
+    if (conn->dial->resolution != NULL) {
+        (void)finish_resolution(conn->dial, NULL); /* discards the result */
     }
-    return conn->dial->renewing;
+    return conn->dial->is_reopening;
 }
 
 static void connect_to(struct vxc_conn *conn, const struct sockaddr *address);
@@ -78,16 +80,16 @@ static void connect_to_next(struct vxc_conn *conn)
 {
     union vxc_address *address = &conn->dial->found.list[conn->dial->next++];
 
-    (void)vxc_address_complete(address, conn->dial->port);
+    (void)vxc_address_set_port(address, conn->dial->port);
     connect_to(conn, &address->any);
 }
 
-static void on_renewed(uv_handle_t *handle)
+static void on_closed_for_retry(uv_handle_t *handle)
 {
     struct vxc_conn *conn = handle->data;
 
-    conn->dial->renewing = false;
-    if (conn->life == CONN_CLOSING) {
+    conn->dial->is_reopening = false;
+    if (conn->state == CONN_CLOSING) {
         vxc_conn_on_closed(handle);
         return;
     }
@@ -97,13 +99,13 @@ static void on_renewed(uv_handle_t *handle)
 }
 
 /* Tries the next address with a new handle, or closes the connection if none is left. */
-static void failed(struct vxc_conn *conn, int uv_code)
+static void on_connect_failed(struct vxc_conn *conn, int uv_code)
 {
     char reason[160];
 
     if (conn->dial->next < conn->dial->found.count) {
-        conn->dial->renewing = true;
-        uv_close((uv_handle_t *)&conn->tcp, on_renewed);
+        conn->dial->is_reopening = true;
+        uv_close((uv_handle_t *)&conn->tcp, on_closed_for_retry);
         return;
     }
     (void)snprintf(reason, sizeof reason, "cannot connect: %s", uv_strerror(uv_code));
@@ -111,33 +113,33 @@ static void failed(struct vxc_conn *conn, int uv_code)
 }
 
 /* Sets how long TCP waits for an acknowledgment, including that of the SYN. Best effort. */
-static void set_patience(int fd, uint32_t ms)
+static void set_ack_timeout(int fd, uint32_t ms)
 {
     const unsigned value = ms;
 
     (void)setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &value, sizeof value);
 }
 
-void vxc_conn_set_patience(const struct vxc_conn *conn, uint32_t ms)
+void vxc_conn_set_ack_timeout(const struct vxc_conn *conn, uint32_t ms)
 {
     uv_os_fd_t fd;
 
-    if (conn->life != CONN_CLOSING && uv_fileno((const uv_handle_t *)&conn->tcp, &fd) == 0) {
-        set_patience(fd, ms);
+    if (conn->state != CONN_CLOSING && uv_fileno((const uv_handle_t *)&conn->tcp, &fd) == 0) {
+        set_ack_timeout(fd, ms);
     }
 }
 
 /* Splits the connect timeout among several addresses, so that a silent one leaves time for the
  * others. */
-static uint32_t patience_to_connect(const struct vxc_dial *dial)
+static uint32_t connect_timeout_ms(const struct vxc_dial *dial)
 {
     const size_t count = dial->found.count;
     const uint32_t share = count > 1 ? VXC_CONN_CONNECT_MS / (uint32_t)count : UINT32_MAX;
 
-    if (share == UINT32_MAX || (dial->patience_ms != 0 && dial->patience_ms < share)) {
-        return dial->patience_ms;
+    if (share == UINT32_MAX || (dial->ack_timeout_ms != 0 && dial->ack_timeout_ms < share)) {
+        return dial->ack_timeout_ms;
     }
-    return share > TRY_MS_MIN ? share : TRY_MS_MIN;
+    return share > ATTEMPT_MS_MIN ? share : ATTEMPT_MS_MIN;
 }
 
 /* Creates the socket without libuv, so that the timeout can be set before the first packet. */
@@ -149,7 +151,7 @@ static int make_socket(struct vxc_conn *conn, int family)
     if (fd < 0) {
         return uv_translate_sys_error(errno);
     }
-    set_patience(fd, patience_to_connect(conn->dial));
+    set_ack_timeout(fd, connect_timeout_ms(conn->dial));
     rv = uv_tcp_open(&conn->tcp, fd);
     if (rv != 0) {
         (void)close(fd);
@@ -173,19 +175,19 @@ static void on_connected(uv_connect_t *connect, int status)
     struct vxc_conn *conn = connect->data;
     uv_os_fd_t fd;
 
-    if (conn->life == CONN_CLOSING) {
+    if (conn->state == CONN_CLOSING) {
         return;
     }
     if (status != 0) {
-        failed(conn, status);
+        on_connect_failed(conn, status);
         return;
     }
     if (conn->dial->found.count > 1 && uv_fileno((uv_handle_t *)&conn->tcp, &fd) == 0) {
-        set_patience(fd, conn->dial->patience_ms);
+        set_ack_timeout(fd, conn->dial->ack_timeout_ms);
     }
-    vxc_dial_end(conn);
+    vxc_dial_free(conn);
     conn->waiting_since_ms = vxc_loop_now_ms(conn->listener->loop);
-    vxc_conn_tune(conn);
+    vxc_conn_set_tcp_options(conn);
     if (vxc_secure_dial(conn)) {
         vxc_conn_update_reading(conn);
     } else {
@@ -203,11 +205,11 @@ static void connect_to(struct vxc_conn *conn, const struct sockaddr *address)
         rv = uv_tcp_connect(&conn->dial->connect, &conn->tcp, address, on_connected);
     }
     if (rv != 0) {
-        failed(conn, rv);
+        on_connect_failed(conn, rv);
     }
 }
 
-static void on_found(uv_poll_t *poll, int status, int events)
+static void on_lookup_ready(uv_poll_t *poll, int status, int events)
 {
     struct vxc_conn *conn = poll->data;
     struct vxc_error err = {0};
@@ -215,10 +217,10 @@ static void on_found(uv_poll_t *poll, int status, int events)
 
     (void)status; /* the lookup's result reports any error */
     (void)events;
-    if (!vxc_lookup_is_over(&conn->dial->search->lookup)) {
+    if (!vxc_lookup_is_done(&conn->dial->resolution->lookup)) {
         return;
     }
-    if (end_search(conn->dial, &err) != 0) {
+    if (finish_resolution(conn->dial, &err) != 0) {
         (void)snprintf(reason, sizeof reason, "cannot resolve the host name: %.120s", err.text);
         vxc_conn_abort(conn, VXC_EADDRESS, reason);
         return;
@@ -227,40 +229,42 @@ static void on_found(uv_poll_t *poll, int status, int events)
 }
 
 /* Starts the lookup, and connects immediately if its result is already known. */
-static int look_up(struct vxc_conn *conn, const char *host, struct vxc_error *err)
+static int resolve_host(struct vxc_conn *conn, const char *host, struct vxc_error *err)
 {
-    struct search *search = vxc_calloc(1, sizeof *search);
+    struct resolution *resolution = vxc_calloc(1, sizeof *resolution);
     int rv;
 
-    if (search == NULL) {
+    if (resolution == NULL) {
         return vxc_error_set(err, VXC_ENOMEM, "out of memory");
     }
-    rv = vxc_lookup_begin(&search->lookup, host, err);
-    if (rv == 0 && search->lookup.fd < 0) {
-        rv = vxc_lookup_end(&search->lookup, &conn->dial->found, err);
-        vxc_free(search);
+    rv = vxc_lookup_begin(&resolution->lookup, host, err);
+    if (rv == 0 && resolution->lookup.fd < 0) {
+        rv = vxc_lookup_end(&resolution->lookup, &conn->dial->found, err);
+        vxc_free(resolution);
         if (rv == 0) {
             connect_to_next(conn);
         }
         return rv;
     }
     if (rv != 0) {
-        vxc_free(search);
+        vxc_free(resolution);
         return rv;
     }
-    rv = uv_poll_init(vxc_loop_handle(conn->listener->loop), &search->poll, search->lookup.fd);
+    rv = uv_poll_init(vxc_loop_handle(conn->listener->loop), &resolution->poll,
+                      resolution->lookup.fd);
     if (rv != 0) {
-        (void)vxc_lookup_end(&search->lookup, NULL, NULL); /* discards the result */
-        vxc_free(search);
+        (void)vxc_lookup_end(&resolution->lookup, NULL, NULL); /* discards the result */
+        vxc_free(resolution);
         return vxc_error_set(err, VXC_EIO, "%s", uv_strerror(rv));
     }
-    search->poll.data = conn;
-    conn->dial->search = search;
-    (void)uv_poll_start(&search->poll, UV_READABLE, on_found); /* fails on a closing handle only */
+    resolution->poll.data = conn;
+    conn->dial->resolution = resolution;
+    (void)uv_poll_start(&resolution->poll, UV_READABLE,
+                        on_lookup_ready); /* fails on a closing handle only */
     return 0;
 }
 
-void vxc_conn_dialed_number(const struct vxc_conn *conn, char text[VXC_DIALED_TEXT_MAX])
+void vxc_conn_dialed_address(const struct vxc_conn *conn, char text[VXC_DIALED_TEXT_MAX])
 {
     union vxc_address peer;
     char host[INET6_ADDRSTRLEN];
@@ -268,12 +272,12 @@ void vxc_conn_dialed_number(const struct vxc_conn *conn, char text[VXC_DIALED_TE
 
     text[0] = '\0';
     if (uv_tcp_getpeername(&conn->tcp, &peer.any, &size) != 0 ||
-        (peer.any.sa_family == AF_INET6 ? uv_ip6_name(&peer.six, host, sizeof host)
-                                        : uv_ip4_name(&peer.four, host, sizeof host)) != 0) {
+        (peer.any.sa_family == AF_INET6 ? uv_ip6_name(&peer.ipv6, host, sizeof host)
+                                        : uv_ip4_name(&peer.ipv4, host, sizeof host)) != 0) {
         return;
     }
     (void)snprintf(text, VXC_DIALED_TEXT_MAX, peer.any.sa_family == AF_INET6 ? "[%s]:%u" : "%s:%u",
-                   host, ntohs(peer.four.sin_port)); /* same offset in IPv4 and IPv6 */
+                   host, ntohs(peer.ipv4.sin_port)); /* same offset in IPv4 and IPv6 */
 }
 
 static bool is_numeric(const struct vxc_endpoint *endpoint, struct sockaddr_storage *address)
@@ -285,7 +289,7 @@ static bool is_numeric(const struct vxc_endpoint *endpoint, struct sockaddr_stor
            uv_ip6_addr(endpoint->host, port, (struct sockaddr_in6 *)address) == 0;
 }
 
-int vxc_listener_dial(struct vxc_listener *l, const char *address, uint32_t patience_ms,
+int vxc_listener_dial(struct vxc_listener *l, const char *address, uint32_t ack_timeout_ms,
                       const struct vxc_conn_hooks *hooks, struct vxc_conn **out,
                       struct vxc_error *err)
 {
@@ -306,7 +310,7 @@ int vxc_listener_dial(struct vxc_listener *l, const char *address, uint32_t pati
     if (conn == NULL) {
         return vxc_error_set(err, VXC_ENOMEM, "out of memory");
     }
-    conn->place = PLACE_DIALED;
+    conn->slot = SLOT_DIALED;
     l->uncounted++;
     conn->id = ++l->next_id;
     conn->hooks = hooks;
@@ -318,11 +322,11 @@ int vxc_listener_dial(struct vxc_listener *l, const char *address, uint32_t pati
         vxc_conn_abort(conn, VXC_ENOMEM, "out of memory");
         return 0;
     }
-    conn->dial->patience_ms = patience_ms;
+    conn->dial->ack_timeout_ms = ack_timeout_ms;
     memcpy(conn->dial->port, endpoint.port, sizeof conn->dial->port);
     if (is_numeric(&endpoint, &numeric)) {
         connect_to(conn, (const struct sockaddr *)&numeric);
-    } else if ((rv = look_up(conn, endpoint.host, &failure)) != 0) {
+    } else if ((rv = resolve_host(conn, endpoint.host, &failure)) != 0) {
         vxc_conn_abort(conn, rv, failure.text);
     }
     return 0;

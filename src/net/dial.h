@@ -9,6 +9,6 @@
 enum { VXC_DIALED_TEXT_MAX = 64 }; /* bytes with NUL */
 
 /* Writes the numeric remote address, such as "10.0.0.1:7400", or "" if disconnected. */
-void vxc_conn_dialed_number(const struct vxc_conn *conn, char text[VXC_DIALED_TEXT_MAX]);
+void vxc_conn_dialed_address(const struct vxc_conn *conn, char text[VXC_DIALED_TEXT_MAX]);
 
 #endif

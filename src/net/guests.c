@@ -7,66 +7,66 @@
 
 bool vxc_conn_is_guest(const struct vxc_conn *conn)
 {
-    return conn->place == PLACE_GUEST;
+    return conn->slot == SLOT_GUEST;
 }
 
-void vxc_guests_leave(struct vxc_conn *conn)
+void vxc_guests_remove(struct vxc_conn *conn)
 {
-    TAILQ_REMOVE(&conn->listener->guests, conn, of_guests);
+    TAILQ_REMOVE(&conn->listener->guests, conn, guest_link);
     conn->listener->guest_count--;
 }
 
-bool vxc_conn_take_place(struct vxc_conn *conn)
+bool vxc_conn_take_slot(struct vxc_conn *conn)
 {
     struct vxc_listener *l = conn->listener;
 
-    vxc_check(conn->place == PLACE_GUEST && conn->life != CONN_CLOSING);
+    vxc_check(conn->slot == SLOT_GUEST && conn->state != CONN_CLOSING);
     if (vxc_listener_count(l) >= l->connections_max) {
         l->refused_total++; /* the caller refuses the guest */
         return false;
     }
-    vxc_guests_leave(conn);
-    conn->place = PLACE_TAKEN;
+    vxc_guests_remove(conn);
+    conn->slot = SLOT_REGULAR;
     l->uncounted--;
     return true;
 }
 
-void vxc_conn_set_apart(struct vxc_conn *conn)
+void vxc_conn_exempt_from_limit(struct vxc_conn *conn)
 {
-    vxc_check(conn->place == PLACE_TAKEN || conn->place == PLACE_GUEST);
-    if (conn->life == CONN_CLOSING) {
+    vxc_check(conn->slot == SLOT_REGULAR || conn->slot == SLOT_GUEST);
+    if (conn->state == CONN_CLOSING) {
         return;
     }
-    if (conn->place == PLACE_GUEST) {
-        vxc_guests_leave(conn);
+    if (conn->slot == SLOT_GUEST) {
+        vxc_guests_remove(conn);
     } else {
         conn->listener->uncounted++;
     }
-    conn->place = PLACE_APART;
+    conn->slot = SLOT_EXEMPT;
 }
 
 /* Closes the oldest guest that has sent no frame. If the others take more than half of the guest
  * slots, or there is no such guest, closes the oldest of the others: a member needs time for its
  * first frame. */
-static void make_room_for_guest(struct vxc_listener *l)
+static void evict_guest(struct vxc_listener *l)
 {
     struct vxc_conn *oldest[2] = {NULL, NULL}; /* indexed by has_first_frame */
-    uint32_t greeted = 0;
+    uint32_t active_count = 0;
     struct vxc_conn *c;
 
-    TAILQ_FOREACH(c, &l->guests, of_guests)
+    TAILQ_FOREACH(c, &l->guests, guest_link)
     {
-        greeted += c->greeted;
-        if (oldest[c->greeted] == NULL) {
-            oldest[c->greeted] = c;
+        active_count += c->has_first_frame;
+        if (oldest[c->has_first_frame] == NULL) {
+            oldest[c->has_first_frame] = c;
         }
     }
     l->refused_total++;
-    vxc_conn_abort(oldest[oldest[0] == NULL || greeted > l->guests_max / 2], VXC_ELIMIT,
+    vxc_conn_abort(oldest[oldest[0] == NULL || active_count > l->guests_max / 2], VXC_ELIMIT,
                    "connection limit reached; closed to admit a newer connection");
 }
 
-bool vxc_guests_receive(struct vxc_conn *conn)
+bool vxc_guests_add(struct vxc_conn *conn)
 {
     struct vxc_listener *l = conn->listener;
 
@@ -76,11 +76,11 @@ bool vxc_guests_receive(struct vxc_conn *conn)
         return false;
     }
     if (l->guest_count == l->guests_max) {
-        make_room_for_guest(l);
+        evict_guest(l);
     }
-    TAILQ_INSERT_TAIL(&l->guests, conn, of_guests);
+    TAILQ_INSERT_TAIL(&l->guests, conn, guest_link);
     l->guest_count++;
     l->uncounted++;
-    conn->place = PLACE_GUEST;
+    conn->slot = SLOT_GUEST;
     return true;
 }

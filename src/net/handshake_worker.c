@@ -9,168 +9,171 @@
 
 #include <pthread.h>
 
-TAILQ_HEAD(shakes, vxc_handshake);
+TAILQ_HEAD(handshake_list, vxc_handshake);
 
 struct vxc_handshake_worker {
     struct vxc_handshake_worker_hooks hooks;
-    uv_async_t back; /* wakes the loop to collect and submit steps */
+    uv_async_t wakeup; /* wakes the loop to collect and submit steps */
     pthread_t thread;
-    struct shakes waiting[HANDSHAKE_PRIORITIES]; /* loop thread only */
-    unsigned working[HANDSHAKE_PRIORITIES];      /* submitted and not yet collected */
+    struct handshake_list waiting[HANDSHAKE_PRIORITIES]; /* loop thread only */
+    unsigned submitted_count[HANDSHAKE_PRIORITIES];      /* submitted and not yet collected */
     pthread_mutex_t lock;
     pthread_cond_t changed;
     /* under the lock: */
-    struct shakes given[HANDSHAKE_PRIORITIES];
+    struct handshake_list submitted[HANDSHAKE_PRIORITIES];
     bool member_was_last; /* the last new handshake was a member's */
-    struct shakes done;
-    bool ends;
+    struct handshake_list done;
+    bool stopping;
 };
 
-static void free_shake(struct vxc_handshake *shake)
+static void free_handshake(struct vxc_handshake *handshake)
 {
-    vxc_tls_stream_free(shake->stream);
-    vxc_buffer_free(&shake->in);
-    vxc_buffer_free(&shake->out);
-    vxc_free(shake);
+    vxc_tls_stream_free(handshake->stream);
+    vxc_buffer_free(&handshake->in);
+    vxc_buffer_free(&handshake->out);
+    vxc_free(handshake);
 }
 
 /* ---- the thread ---- */
 
-static void take_step(struct vxc_handshake *shake)
+static void run_step(struct vxc_handshake *handshake)
 {
-    struct vxc_slice in = vxc_buffer_slice(&shake->in);
+    struct vxc_slice in = vxc_buffer_slice(&handshake->in);
 
-    shake->code = vxc_tls_handshake(shake->stream, &in, &shake->out, &shake->err);
-    shake->used = shake->in.size - in.size;
+    handshake->code = vxc_tls_handshake(handshake->stream, &in, &handshake->out, &handshake->err);
+    handshake->used = handshake->in.size - in.size;
 }
 
-static struct vxc_handshake *choose(struct vxc_handshake_worker *shaker)
+static struct vxc_handshake *next_step(struct vxc_handshake_worker *worker)
 {
-    struct vxc_handshake *begun = TAILQ_FIRST(&shaker->given[HANDSHAKE_BEGUN]);
-    struct vxc_handshake *member = TAILQ_FIRST(&shaker->given[HANDSHAKE_MEMBER]);
-    struct vxc_handshake *client = TAILQ_FIRST(&shaker->given[HANDSHAKE_CLIENT]);
+    struct vxc_handshake *begun = TAILQ_FIRST(&worker->submitted[HANDSHAKE_BEGUN]);
+    struct vxc_handshake *member = TAILQ_FIRST(&worker->submitted[HANDSHAKE_MEMBER]);
+    struct vxc_handshake *client = TAILQ_FIRST(&worker->submitted[HANDSHAKE_CLIENT]);
 
     if (begun != NULL && !(VXC_PLANTED(handshake_queued_twice) && client != NULL)) {
         return begun;
     }
-    shaker->member_was_last = member != NULL && (client == NULL || !shaker->member_was_last);
-    return shaker->member_was_last ? member : client;
+    worker->member_was_last = member != NULL && (client == NULL || !worker->member_was_last);
+    return worker->member_was_last ? member : client;
 }
 
-static void *run(void *data)
+static void *worker_main(void *data)
 {
-    struct vxc_handshake_worker *shaker = data;
-    struct vxc_handshake *shake;
+    struct vxc_handshake_worker *worker = data;
+    struct vxc_handshake *handshake;
 
     (void)pthread_setname_np(pthread_self(), "vxc-tls");
-    (void)pthread_mutex_lock(&shaker->lock);
-    while (!shaker->ends) {
-        shake = choose(shaker);
-        if (shake == NULL) {
-            (void)pthread_cond_wait(&shaker->changed, &shaker->lock);
+    (void)pthread_mutex_lock(&worker->lock);
+    while (!worker->stopping) {
+        handshake = next_step(worker);
+        if (handshake == NULL) {
+            (void)pthread_cond_wait(&worker->changed, &worker->lock);
             continue;
         }
-        TAILQ_REMOVE(&shaker->given[shake->priority], shake, link);
-        shake->is_taken = true;
-        (void)pthread_mutex_unlock(&shaker->lock);
-        take_step(shake);
-        (void)pthread_mutex_lock(&shaker->lock);
-        TAILQ_INSERT_TAIL(&shaker->done, shake, link);
-        (void)uv_async_send(&shaker->back); /* fails on a closing handle only */
+        TAILQ_REMOVE(&worker->submitted[handshake->priority], handshake, link);
+        handshake->is_started = true;
+        (void)pthread_mutex_unlock(&worker->lock);
+        run_step(handshake);
+        (void)pthread_mutex_lock(&worker->lock);
+        TAILQ_INSERT_TAIL(&worker->done, handshake, link);
+        (void)uv_async_send(&worker->wakeup); /* fails on a closing handle only */
     }
-    (void)pthread_mutex_unlock(&shaker->lock);
+    (void)pthread_mutex_unlock(&worker->lock);
     return NULL;
 }
 
 /* ---- the loop ---- */
 
 /* Submits waiting steps of this priority to the thread, up to VXC_TLS_JOBS_MAX. */
-static void give(struct vxc_handshake_worker *shaker, enum vxc_handshake_priority priority)
+static void submit_waiting(struct vxc_handshake_worker *worker,
+                           enum vxc_handshake_priority priority)
 {
-    struct shakes *waiting = &shaker->waiting[priority];
-    struct vxc_handshake *shake;
+    struct handshake_list *waiting = &worker->waiting[priority];
+    struct vxc_handshake *handshake;
 
-    while (shaker->working[priority] < VXC_TLS_JOBS_MAX && (shake = TAILQ_FIRST(waiting)) != NULL) {
-        TAILQ_REMOVE(waiting, shake, link);
-        shake->place = HANDSHAKE_IDLE;
-        if (!shaker->hooks.on_begin(shaker->hooks.data, shake)) {
+    while (worker->submitted_count[priority] < VXC_TLS_JOBS_MAX &&
+           (handshake = TAILQ_FIRST(waiting)) != NULL) {
+        TAILQ_REMOVE(waiting, handshake, link);
+        handshake->state = HANDSHAKE_IDLE;
+        if (!worker->hooks.on_begin(worker->hooks.data, handshake)) {
             continue;
         }
-        shake->place = HANDSHAKE_WORKS;
-        shaker->working[priority]++;
-        (void)pthread_mutex_lock(&shaker->lock);
-        shake->is_taken = false;
-        TAILQ_INSERT_TAIL(&shaker->given[priority], shake, link);
-        (void)pthread_cond_signal(&shaker->changed);
-        (void)pthread_mutex_unlock(&shaker->lock);
+        handshake->state = HANDSHAKE_SUBMITTED;
+        worker->submitted_count[priority]++;
+        (void)pthread_mutex_lock(&worker->lock);
+        handshake->is_started = false;
+        TAILQ_INSERT_TAIL(&worker->submitted[priority], handshake, link);
+        (void)pthread_cond_signal(&worker->changed);
+        (void)pthread_mutex_unlock(&worker->lock);
     }
 }
 
 /* Withdraws a submitted step. Returns false if the thread has already started it. */
-static bool recall(struct vxc_handshake_worker *shaker, struct vxc_handshake *shake)
+static bool withdraw_step(struct vxc_handshake_worker *worker, struct vxc_handshake *handshake)
 {
-    (void)pthread_mutex_lock(&shaker->lock);
-    const bool is_recalled = !shake->is_taken && !VXC_PLANTED(handshake_of_closed_connection);
+    (void)pthread_mutex_lock(&worker->lock);
+    const bool is_withdrawn =
+        !handshake->is_started && !VXC_PLANTED(handshake_of_closed_connection);
 
-    if (is_recalled) {
-        TAILQ_REMOVE(&shaker->given[shake->priority], shake, link);
-        shaker->working[shake->priority]--;
-        if (!shaker->ends) {
-            (void)uv_async_send(&shaker->back); /* a waiting step can take its slot */
+    if (is_withdrawn) {
+        TAILQ_REMOVE(&worker->submitted[handshake->priority], handshake, link);
+        worker->submitted_count[handshake->priority]--;
+        if (!worker->stopping) {
+            (void)uv_async_send(&worker->wakeup); /* a waiting step can take its slot */
         }
     }
-    (void)pthread_mutex_unlock(&shaker->lock);
-    return is_recalled;
+    (void)pthread_mutex_unlock(&worker->lock);
+    return is_withdrawn;
 }
 
-static void on_back(uv_async_t *async)
+static void on_wakeup(uv_async_t *async)
 {
-    struct vxc_handshake_worker *shaker = async->data;
-    struct vxc_handshake *shake;
+    struct vxc_handshake_worker *worker = async->data;
+    struct vxc_handshake *handshake;
 
     for (;;) {
-        (void)pthread_mutex_lock(&shaker->lock);
-        shake = TAILQ_FIRST(&shaker->done);
-        if (shake != NULL) {
-            TAILQ_REMOVE(&shaker->done, shake, link);
+        (void)pthread_mutex_lock(&worker->lock);
+        handshake = TAILQ_FIRST(&worker->done);
+        if (handshake != NULL) {
+            TAILQ_REMOVE(&worker->done, handshake, link);
         }
-        (void)pthread_mutex_unlock(&shaker->lock);
-        if (shake == NULL) {
+        (void)pthread_mutex_unlock(&worker->lock);
+        if (handshake == NULL) {
             break;
         }
-        shaker->working[shake->priority]--;
-        shake->priority = HANDSHAKE_BEGUN;
-        shake->place = HANDSHAKE_IDLE;
-        if (shake->conn == NULL) {
-            free_shake(shake);
+        worker->submitted_count[handshake->priority]--;
+        handshake->priority = HANDSHAKE_BEGUN;
+        handshake->state = HANDSHAKE_IDLE;
+        if (handshake->conn == NULL) {
+            free_handshake(handshake);
         } else {
-            shaker->hooks.on_step(shaker->hooks.data, shake);
+            worker->hooks.on_step(worker->hooks.data, handshake);
         }
     }
     for (enum vxc_handshake_priority priority = 0; priority < HANDSHAKE_PRIORITIES; priority++) {
-        give(shaker, priority);
+        submit_waiting(worker, priority);
     }
 }
 
-void vxc_handshake_worker_add(struct vxc_handshake_worker *shaker, struct vxc_handshake *shake)
+void vxc_handshake_worker_add(struct vxc_handshake_worker *worker, struct vxc_handshake *handshake)
 {
-    vxc_check(shake->place == HANDSHAKE_IDLE);
-    shake->place = HANDSHAKE_WAITS;
-    TAILQ_INSERT_TAIL(&shaker->waiting[shake->priority], shake, link);
+    vxc_check(handshake->state == HANDSHAKE_IDLE);
+    handshake->state = HANDSHAKE_WAITING;
+    TAILQ_INSERT_TAIL(&worker->waiting[handshake->priority], handshake, link);
     /* Submit from the loop, not inside this call, because on_begin may close the connection. */
-    (void)uv_async_send(&shaker->back);
+    (void)uv_async_send(&worker->wakeup);
 }
 
-void vxc_handshake_worker_drop(struct vxc_handshake_worker *shaker, struct vxc_handshake *shake)
+void vxc_handshake_worker_drop(struct vxc_handshake_worker *worker, struct vxc_handshake *handshake)
 {
-    shake->conn = NULL;
-    if (shake->place == HANDSHAKE_WORKS && !recall(shaker, shake)) {
+    handshake->conn = NULL;
+    if (handshake->state == HANDSHAKE_SUBMITTED && !withdraw_step(worker, handshake)) {
         return;
     }
-    if (shake->place == HANDSHAKE_WAITS) {
-        TAILQ_REMOVE(&shaker->waiting[shake->priority], shake, link);
+    if (handshake->state == HANDSHAKE_WAITING) {
+        TAILQ_REMOVE(&worker->waiting[handshake->priority], handshake, link);
     }
-    free_shake(shake);
+    free_handshake(handshake);
 }
 
 /* ---- creation and teardown ---- */
@@ -178,65 +181,65 @@ void vxc_handshake_worker_drop(struct vxc_handshake_worker *shaker, struct vxc_h
 int vxc_handshake_worker_start(uv_loop_t *loop, const struct vxc_handshake_worker_hooks *hooks,
                                struct vxc_handshake_worker **out, struct vxc_error *err)
 {
-    struct vxc_handshake_worker *shaker = vxc_calloc(1, sizeof *shaker);
+    struct vxc_handshake_worker *worker = vxc_calloc(1, sizeof *worker);
     int rv;
 
-    if (shaker == NULL) {
+    if (worker == NULL) {
         return vxc_error_set(err, VXC_ENOMEM, "TLS: out of memory");
     }
-    shaker->hooks = *hooks;
+    worker->hooks = *hooks;
     for (size_t i = 0; i < HANDSHAKE_PRIORITIES; i++) {
-        TAILQ_INIT(&shaker->waiting[i]);
-        TAILQ_INIT(&shaker->given[i]);
+        TAILQ_INIT(&worker->waiting[i]);
+        TAILQ_INIT(&worker->submitted[i]);
     }
-    TAILQ_INIT(&shaker->done);
-    vxc_check(pthread_mutex_init(&shaker->lock, NULL) == 0);
-    vxc_check(pthread_cond_init(&shaker->changed, NULL) == 0);
-    rv = vxc_thread_create(&shaker->thread, run, shaker);
+    TAILQ_INIT(&worker->done);
+    vxc_check(pthread_mutex_init(&worker->lock, NULL) == 0);
+    vxc_check(pthread_cond_init(&worker->changed, NULL) == 0);
+    rv = vxc_thread_create(&worker->thread, worker_main, worker);
     if (rv != 0) {
-        vxc_free(shaker);
+        vxc_free(worker);
         return vxc_error_set(err, vxc_error_from_errno(rv),
                              "TLS: cannot start the handshake thread");
     }
-    vxc_check(uv_async_init(loop, &shaker->back, on_back) == 0); /* needs no new descriptor */
-    shaker->back.data = shaker;
-    *out = shaker;
+    vxc_check(uv_async_init(loop, &worker->wakeup, on_wakeup) == 0); /* needs no new descriptor */
+    worker->wakeup.data = worker;
+    *out = worker;
     return 0;
 }
 
 static void on_closed(uv_handle_t *handle)
 {
-    struct vxc_handshake_worker *shaker = handle->data;
+    struct vxc_handshake_worker *worker = handle->data;
 
-    shaker->hooks.on_closed(shaker->hooks.data);
+    worker->hooks.on_closed(worker->hooks.data);
 }
 
-void vxc_handshake_worker_end(struct vxc_handshake_worker *shaker)
+void vxc_handshake_worker_stop(struct vxc_handshake_worker *worker)
 {
-    (void)pthread_mutex_lock(&shaker->lock);
-    shaker->ends = true;
-    (void)pthread_cond_signal(&shaker->changed);
-    (void)pthread_mutex_unlock(&shaker->lock);
-    (void)pthread_join(shaker->thread, NULL);
-    uv_close((uv_handle_t *)&shaker->back, on_closed);
+    (void)pthread_mutex_lock(&worker->lock);
+    worker->stopping = true;
+    (void)pthread_cond_signal(&worker->changed);
+    (void)pthread_mutex_unlock(&worker->lock);
+    (void)pthread_join(worker->thread, NULL);
+    uv_close((uv_handle_t *)&worker->wakeup, on_closed);
 }
 
-static void free_all(struct shakes *list)
+static void free_all(struct handshake_list *list)
 {
-    struct vxc_handshake *shake;
+    struct vxc_handshake *handshake;
 
-    while ((shake = TAILQ_FIRST(list)) != NULL) {
-        TAILQ_REMOVE(list, shake, link);
-        free_shake(shake);
+    while ((handshake = TAILQ_FIRST(list)) != NULL) {
+        TAILQ_REMOVE(list, handshake, link);
+        free_handshake(handshake);
     }
 }
 
-void vxc_handshake_worker_free(struct vxc_handshake_worker *shaker)
+void vxc_handshake_worker_free(struct vxc_handshake_worker *worker)
 {
-    if (shaker != NULL) {
-        free_all(&shaker->done); /* their connections have closed */
-        (void)pthread_cond_destroy(&shaker->changed);
-        (void)pthread_mutex_destroy(&shaker->lock);
-        vxc_free(shaker);
+    if (worker != NULL) {
+        free_all(&worker->done); /* their connections have closed */
+        (void)pthread_cond_destroy(&worker->changed);
+        (void)pthread_mutex_destroy(&worker->lock);
+        vxc_free(worker);
     }
 }

@@ -24,7 +24,7 @@
 struct vxc_conn;
 struct vxc_handshake_worker;
 
-enum vxc_handshake_place { HANDSHAKE_IDLE, HANDSHAKE_WAITS, HANDSHAKE_WORKS };
+enum vxc_handshake_state { HANDSHAKE_IDLE, HANDSHAKE_WAITING, HANDSHAKE_SUBMITTED };
 
 enum vxc_handshake_priority {
     HANDSHAKE_BEGUN,
@@ -35,10 +35,10 @@ enum vxc_handshake_priority {
 
 struct vxc_handshake {
     TAILQ_ENTRY(vxc_handshake) link;
-    enum vxc_handshake_place place;
+    enum vxc_handshake_state state;
     struct vxc_conn *conn;                /* NULL: the connection has closed */
     enum vxc_handshake_priority priority; /* may change only while it is idle */
-    bool is_taken;                        /* the thread has started this step; under the lock */
+    bool is_started;                      /* the thread has started this step; under the lock */
     uint64_t queued_ms;                   /* when this step was added */
     bool is_refused;                      /* the remote side sent a plaintext alert */
     unsigned steps;                       /* completed steps */
@@ -56,20 +56,21 @@ struct vxc_handshake_worker_hooks {
     void *data;
     /* Called before a step is submitted to the thread. Returns false if it has closed the
      * connection. */
-    bool (*on_begin)(void *data, struct vxc_handshake *shake);
-    void (*on_step)(void *data, struct vxc_handshake *shake); /* a step has completed */
+    bool (*on_begin)(void *data, struct vxc_handshake *handshake);
+    void (*on_step)(void *data, struct vxc_handshake *handshake); /* a step has completed */
     void (*on_closed)(void *data); /* after the stop; the worker may now be freed */
 };
 
 /* Starts the thread. VXC_ENOMEM, VXC_EIO. */
 int vxc_handshake_worker_start(uv_loop_t *loop, const struct vxc_handshake_worker_hooks *hooks,
-                               struct vxc_handshake_worker **shaker, struct vxc_error *err);
-void vxc_handshake_worker_end(struct vxc_handshake_worker *shaker);
-void vxc_handshake_worker_free(struct vxc_handshake_worker *shaker); /* accepts NULL */
+                               struct vxc_handshake_worker **worker, struct vxc_error *err);
+void vxc_handshake_worker_stop(struct vxc_handshake_worker *worker);
+void vxc_handshake_worker_free(struct vxc_handshake_worker *worker); /* accepts NULL */
 
 /* Queues the next step, whose input is handshake->in. */
-void vxc_handshake_worker_add(struct vxc_handshake_worker *shaker, struct vxc_handshake *shake);
+void vxc_handshake_worker_add(struct vxc_handshake_worker *worker, struct vxc_handshake *handshake);
 /* Frees the handshake, immediately or when the thread has finished its step. */
-void vxc_handshake_worker_drop(struct vxc_handshake_worker *shaker, struct vxc_handshake *shake);
+void vxc_handshake_worker_drop(struct vxc_handshake_worker *worker,
+                               struct vxc_handshake *handshake);
 
 #endif

@@ -17,12 +17,12 @@
 enum { BACKLOG = 16384 };
 enum { SWEEP_MS = VXC_LISTENER_PAUSE_MS / 2 };
 
-static void refuse(struct vxc_listener *l);
+static void accept_and_close(struct vxc_listener *l);
 
 static void accept_one(struct vxc_listener *l)
 {
-    if (vxc_conn_start(l) == UV_ENOMEM) { /* other errors affect only that connection */
-        refuse(l);
+    if (vxc_conn_accept(l) == UV_ENOMEM) { /* other errors affect only that connection */
+        accept_and_close(l);
     }
 }
 
@@ -32,19 +32,19 @@ static void on_refused_closed(uv_handle_t *handle)
 
     l->handles--;
     l->refusing = false;
-    if (l->another_waits && !l->stopped) {
-        l->another_waits = false;
+    if (l->has_pending_accept && !l->stopped) {
+        l->has_pending_accept = false;
         accept_one(l);
     }
-    vxc_listener_finish(l);
+    vxc_listener_free_if_closed(l);
 }
 
 /* libuv reports no further connection until this one is accepted. So without memory, a preallocated
  * handle accepts and closes it. */
-static void refuse(struct vxc_listener *l)
+static void accept_and_close(struct vxc_listener *l)
 {
     if (l->refusing) {
-        l->another_waits = true;
+        l->has_pending_accept = true;
         return;
     }
     if (uv_tcp_init(vxc_loop_handle(l->loop), &l->refused) != 0) {
@@ -212,7 +212,7 @@ uint64_t vxc_listener_held_bytes(const struct vxc_listener *l)
 
 /* Closes connections until the total is within held_bytes_max. Among those that hold at least the
  * average, it picks the one blocked longest, so stalled connections go before busy ones. */
-void vxc_listener_bound_held(struct vxc_listener *l)
+void vxc_listener_enforce_memory_limit(struct vxc_listener *l)
 {
     while (l->held_bytes > l->held_bytes_max) {
         struct vxc_conn *stuck = NULL;
@@ -255,7 +255,7 @@ void vxc_listener_flush(struct vxc_listener *l)
     }
 }
 
-void vxc_listener_admit(struct vxc_listener *l, bool reads_clients)
+void vxc_listener_set_reading(struct vxc_listener *l, bool reads_clients)
 {
     if (l->reads_clients != reads_clients) {
         l->reads_clients = reads_clients;
@@ -281,7 +281,7 @@ static void on_handle_closed(uv_handle_t *handle)
     struct vxc_listener *l = handle->data;
 
     l->handles--;
-    vxc_listener_finish(l);
+    vxc_listener_free_if_closed(l);
 }
 
 void vxc_listener_stop(struct vxc_listener *l)
@@ -293,10 +293,10 @@ void vxc_listener_stop(struct vxc_listener *l)
     }
 }
 
-static void cut_one(void *data, struct vxc_conn *conn)
+static void disconnect_one(void *data, struct vxc_conn *conn)
 {
     (void)data;
-    vxc_conn_cut(conn, VXC_ECLOSED, "the node is shutting down", false);
+    vxc_conn_disconnect(conn, VXC_ECLOSED, "the node is shutting down", false);
 }
 
 void vxc_listener_close(struct vxc_listener *l)
@@ -306,13 +306,13 @@ void vxc_listener_close(struct vxc_listener *l)
     }
     l->closing = true;
     vxc_listener_stop(l);
-    vxc_listener_each(l, cut_one, NULL);
-    vxc_secure_end(l);
+    vxc_listener_each(l, disconnect_one, NULL);
+    vxc_secure_stop(l);
     uv_close((uv_handle_t *)&l->sweep, on_handle_closed);
     uv_close((uv_handle_t *)&l->idle, on_handle_closed);
 }
 
-void vxc_listener_finish(struct vxc_listener *l)
+void vxc_listener_free_if_closed(struct vxc_listener *l)
 {
     if (l->closing && l->handles == 0 && l->count == 0) {
         vxc_secure_free(l);

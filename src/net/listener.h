@@ -37,17 +37,17 @@ int vxc_listener_open(struct vxc_loop *loop, const struct vxc_listener_options *
 struct vxc_listener_tls {
     const struct vxc_tls_context *server; /* for incoming connections */
     const struct vxc_tls_context *client; /* for dialed connections */
-    bool takes_clear;                     /* also serve plaintext connections */
+    bool allows_plaintext;                /* also serve plaintext connections */
 };
 
 /* Enables TLS for new connections. Both contexts are borrowed until the next call or the listener's
  * close. VXC_ENOMEM, VXC_EIO: the handshake thread cannot be started. */
-int vxc_listener_secure(struct vxc_listener *listener, const struct vxc_listener_tls *tls,
-                        struct vxc_error *err);
+int vxc_listener_enable_tls(struct vxc_listener *listener, const struct vxc_listener_tls *tls,
+                            struct vxc_error *err);
 
 /* The number of open incoming plaintext connections of a TLS listener. *last is the address of the
  * latest one, or "". */
-uint32_t vxc_listener_clear_count(const struct vxc_listener *listener, const char **last);
+uint32_t vxc_listener_plaintext_count(const struct vxc_listener *listener, const char **last);
 
 uint16_t vxc_listener_port(const struct vxc_listener *listener);
 /* Open accepted connections, excluding guests and exempt ones. */
@@ -74,7 +74,7 @@ int vxc_listener_attach(struct vxc_listener *listener, const struct vxc_conn_pee
  * against connections_max. VXC_EINVAL: invalid address. VXC_ECLOSED: the listener is closed.
  * VXC_ENOMEM, VXC_EIO.
  */
-int vxc_listener_dial(struct vxc_listener *listener, const char *address, uint32_t patience_ms,
+int vxc_listener_dial(struct vxc_listener *listener, const char *address, uint32_t ack_timeout_ms,
                       const struct vxc_conn_hooks *hooks, struct vxc_conn **conn,
                       struct vxc_error *err);
 
@@ -86,7 +86,7 @@ void vxc_listener_flush(struct vxc_listener *listener);
 
 /* Starts or stops reading from all clients. Output, and connections with another owner, are not
  * affected. */
-void vxc_listener_admit(struct vxc_listener *listener, bool reads_clients);
+void vxc_listener_set_reading(struct vxc_listener *listener, bool reads_clients);
 
 /* Calls `each` for every live connection. */
 void vxc_listener_each(struct vxc_listener *listener,

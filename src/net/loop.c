@@ -33,7 +33,7 @@ struct vxc_loop {
     void *turn_data;
     uint64_t wait_began_ms;
     int wait_ms; /* timeout of the current wait; -1 = none */
-    bool looked_again;
+    bool polled_again;
     struct source *sources;
 };
 
@@ -70,12 +70,12 @@ static void on_check(uv_check_t *check)
         loop->wait_ms >= 0 && vxc_loop_gap_pause(loop->wait_began_ms, now_ms,
                                                  (uint64_t)loop->wait_ms + VXC_LOOP_PAUSE_MS) != 0;
 
-    if (overslept && !loop->looked_again) {
-        loop->looked_again = true;
+    if (overslept && !loop->polled_again) {
+        loop->polled_again = true;
         (void)uv_idle_start(&loop->idle, on_idle);
         return;
     }
-    loop->looked_again = false;
+    loop->polled_again = false;
     run_turn(loop);
 }
 
@@ -114,7 +114,7 @@ int vxc_loop_create(struct vxc_loop **out, struct vxc_error *err)
     if (loop == NULL) {
         return vxc_error_set(err, VXC_ENOMEM, "event loop: out of memory");
     }
-    vxc_descriptors_fill(); /* libuv refuses to close descriptors 0 to 2 */
+    vxc_descriptors_reserve_standard(); /* libuv refuses to close descriptors 0 to 2 */
     rv = uv_loop_init(&loop->uv);
     if (rv != 0) {
         vxc_free(loop);
@@ -177,7 +177,7 @@ void vxc_loop_on_turn(struct vxc_loop *loop, vxc_loop_turn_cb cb, void *data)
     (void)uv_idle_start(&loop->idle, on_idle); /* runs the first turn immediately */
 }
 
-static struct source *add_source(struct vxc_loop *loop, void (*cb)(void *data), void *data)
+static struct source *create_source(struct vxc_loop *loop, void (*cb)(void *data), void *data)
 {
     struct source *s = vxc_calloc(1, sizeof *s);
 
@@ -190,7 +190,7 @@ static struct source *add_source(struct vxc_loop *loop, void (*cb)(void *data), 
 }
 
 /* Links a source whose handle is live, or frees it after a failed init. */
-static int keep_source(struct vxc_loop *loop, struct source *s, int rv)
+static int link_source(struct vxc_loop *loop, struct source *s, int rv)
 {
     if (rv != 0) {
         vxc_free(s);
@@ -213,13 +213,13 @@ static void on_readable(uv_poll_t *poll, int status, int events)
 
 int vxc_loop_watch(struct vxc_loop *loop, int descriptor, void (*cb)(void *data), void *data)
 {
-    struct source *s = add_source(loop, cb, data);
+    struct source *s = create_source(loop, cb, data);
     int rv;
 
     if (s == NULL) {
         return VXC_ENOMEM;
     }
-    rv = keep_source(loop, s, uv_poll_init(&loop->uv, &s->uv.poll, descriptor));
+    rv = link_source(loop, s, uv_poll_init(&loop->uv, &s->uv.poll, descriptor));
     return rv != 0 ? rv : uv_poll_start(&s->uv.poll, UV_READABLE, on_readable) == 0 ? 0 : VXC_EIO;
 }
 
@@ -253,13 +253,13 @@ static void on_signal(uv_signal_t *signal, int number)
 
 int vxc_loop_signal(struct vxc_loop *loop, int signal_number, void (*cb)(void *data), void *data)
 {
-    struct source *s = add_source(loop, cb, data);
+    struct source *s = create_source(loop, cb, data);
     int rv;
 
     if (s == NULL) {
         return VXC_ENOMEM;
     }
-    rv = keep_source(loop, s, uv_signal_init(&loop->uv, &s->uv.signal));
+    rv = link_source(loop, s, uv_signal_init(&loop->uv, &s->uv.signal));
     if (rv == 0 && uv_signal_start(&s->uv.signal, on_signal, signal_number) != 0) {
         rv = VXC_EIO;
     }
@@ -279,13 +279,13 @@ static void on_interval(uv_timer_t *timer)
 
 int vxc_loop_every(struct vxc_loop *loop, uint64_t interval_ms, void (*cb)(void *data), void *data)
 {
-    struct source *s = add_source(loop, cb, data);
+    struct source *s = create_source(loop, cb, data);
     int rv;
 
     if (s == NULL) {
         return VXC_ENOMEM;
     }
-    rv = keep_source(loop, s, uv_timer_init(&loop->uv, &s->uv.timer));
+    rv = link_source(loop, s, uv_timer_init(&loop->uv, &s->uv.timer));
     if (rv != 0) {
         return rv;
     }

@@ -16,14 +16,14 @@
 void vxc_secure_read(struct vxc_conn *conn, struct vxc_slice bytes);
 /* Encrypts `out`. Returns the buffer to write, or NULL before the handshake is complete or on
  * failure. */
-struct vxc_buffer *vxc_secure_seal(struct vxc_conn *conn);
+struct vxc_buffer *vxc_secure_encrypt(struct vxc_conn *conn);
 /* Drops the handshake of a closing connection. */
-void vxc_secure_leave(struct vxc_conn *conn);
+void vxc_secure_on_close(struct vxc_conn *conn);
 
 /* Starts TLS on a dialed connection. Returns false if it uses plaintext instead. */
 bool vxc_secure_dial(struct vxc_conn *conn);
 
-void vxc_secure_end(struct vxc_listener *listener); /* stops the handshake worker */
+void vxc_secure_stop(struct vxc_listener *listener); /* stops the handshake worker */
 void vxc_secure_free(struct vxc_listener *listener);
 
 /* Whether the connection's handshake waits for this node. That time does not count toward its

@@ -9,7 +9,7 @@ enum { KEEP_BUFFER_MIN = 512, KEEP_BUFFER_MAX = 64 * 1024, KEEP_TOTAL_MAX = 8 * 
 
 /* Allocating and freeing the memory for a large reply takes longer than sending it. A small buffer
  * stays with its connection. */
-void vxc_spares_give_back(struct vxc_conn *conn, struct vxc_buffer *buffer)
+void vxc_spares_recycle(struct vxc_conn *conn, struct vxc_buffer *buffer)
 {
     struct vxc_listener *l = conn->listener;
 

@@ -27,29 +27,29 @@ static bool read_own_entry(const struct vxc_node *n, struct vxc_endpoint *endpoi
     struct vxc_member_view member;
 
     return n->fsm != NULL && vxc_fsm_member(n->fsm, n->options.node_id, &member) == 0 &&
-           !member.gone && member.address.size > 0 &&
+           !member.is_removed && member.address.size > 0 &&
            vxc_endpoint_parse((const char *)member.address.data, member.address.size, endpoint) ==
                0;
 }
 
-static bool has_others(const struct vxc_node *n)
+static bool has_peers(const struct vxc_node *n)
 {
     return n->founding.spec.count > 0 || n->founding.stored.members.count > 1;
 }
 
 uint16_t vxc_node_port(const struct vxc_node *n)
 {
-    const char *told = vxc_cluster_spec_address(&n->founding.spec, n->options.node_id);
+    const char *configured = vxc_cluster_spec_address(&n->founding.spec, n->options.node_id);
     struct vxc_endpoint own;
     uint16_t port;
 
     if (n->options.port != 0) {
         return (uint16_t)n->options.port;
     }
-    if (told != NULL && vxc_endpoint_parse(told, strlen(told), &own) == 0) {
+    if (configured != NULL && vxc_endpoint_parse(configured, strlen(configured), &own) == 0) {
         return (uint16_t)strtoul(own.port, NULL, 10);
     }
-    if (!has_others(n)) {
+    if (!has_peers(n)) {
         return 0;
     }
     port = vxc_identity_read_port(&n->identity);
@@ -80,18 +80,18 @@ static void read_default_interface(char name[IF_NAMESIZE])
 
 /* Formats an IP address. Returns false for a link-local one, which is useless without its
  * interface. */
-static bool write_host(const struct sockaddr *address, char host[INET6_ADDRSTRLEN])
+static bool format_host(const struct sockaddr *address, char host[INET6_ADDRSTRLEN])
 {
     if (address->sa_family == AF_INET) {
-        const struct in_addr *four = &((const struct sockaddr_in *)(const void *)address)->sin_addr;
-        return ntohl(four->s_addr) >> 16 != 0xa9fe && /* 169.254.0.0/16 */
-               inet_ntop(AF_INET, four, host, INET6_ADDRSTRLEN) != NULL;
+        const struct in_addr *ipv4 = &((const struct sockaddr_in *)(const void *)address)->sin_addr;
+        return ntohl(ipv4->s_addr) >> 16 != 0xa9fe && /* 169.254.0.0/16 */
+               inet_ntop(AF_INET, ipv4, host, INET6_ADDRSTRLEN) != NULL;
     }
     if (address->sa_family == AF_INET6) {
-        const struct in6_addr *six =
+        const struct in6_addr *ipv6 =
             &((const struct sockaddr_in6 *)(const void *)address)->sin6_addr;
-        return !IN6_IS_ADDR_LINKLOCAL(six) &&
-               inet_ntop(AF_INET6, six, host, INET6_ADDRSTRLEN) != NULL;
+        return !IN6_IS_ADDR_LINKLOCAL(ipv6) &&
+               inet_ntop(AF_INET6, ipv6, host, INET6_ADDRSTRLEN) != NULL;
     }
     return false;
 }
@@ -105,14 +105,14 @@ struct networks {
     bool is_preferred;
 };
 
-static void look_at(struct networks *n, const struct ifaddrs *at)
+static void consider_interface(struct networks *n, const struct ifaddrs *at)
 {
     char host[INET6_ADDRSTRLEN];
     bool preferred;
 
     if (at->ifa_addr == NULL || at->ifa_addr->sa_family != n->family ||
         (at->ifa_flags & IFF_UP) == 0 || (at->ifa_flags & IFF_LOOPBACK) != 0 ||
-        !write_host(at->ifa_addr, host)) {
+        !format_host(at->ifa_addr, host)) {
         return;
     }
     n->count++;
@@ -124,7 +124,7 @@ static void look_at(struct networks *n, const struct ifaddrs *at)
 }
 
 /* Sets `host` to "" if there are several networks and none has the default route. */
-static void guess_host(const char *all, char host[INET6_ADDRSTRLEN])
+static void guess_host(const char *wildcard, char host[INET6_ADDRSTRLEN])
 {
     struct networks n = {.family = AF_INET}; /* a socket on :: also accepts IPv4 */
     struct ifaddrs *list = NULL;
@@ -135,12 +135,12 @@ static void guess_host(const char *all, char host[INET6_ADDRSTRLEN])
     }
     read_default_interface(n.preferred);
     for (const struct ifaddrs *at = list; at != NULL; at = at->ifa_next) {
-        look_at(&n, at);
+        consider_interface(&n, at);
     }
-    if (n.count == 0 && strchr(all, ':') != NULL) {
+    if (n.count == 0 && strchr(wildcard, ':') != NULL) {
         n.family = AF_INET6;
         for (const struct ifaddrs *at = list; at != NULL; at = at->ifa_next) {
-            look_at(&n, at);
+            consider_interface(&n, at);
         }
     }
     freeifaddrs(list);
@@ -153,7 +153,7 @@ static void guess_host(const char *all, char host[INET6_ADDRSTRLEN])
 }
 
 /* Whether this machine has the numeric address. */
-static bool is_here(const char *host)
+static bool is_local_address(const char *host)
 {
     struct ifaddrs *list = NULL;
     char own[INET6_ADDRSTRLEN];
@@ -163,13 +163,13 @@ static bool is_here(const char *host)
         return false;
     }
     for (const struct ifaddrs *at = list; at != NULL && !found; at = at->ifa_next) {
-        found = at->ifa_addr != NULL && write_host(at->ifa_addr, own) && strcmp(own, host) == 0;
+        found = at->ifa_addr != NULL && format_host(at->ifa_addr, own) && strcmp(own, host) == 0;
     }
     freeifaddrs(list);
     return found;
 }
 
-static void put(const char *host, uint16_t port, char address[VXC_ADDRESS_TEXT_MAX])
+static void format_address(const char *host, uint16_t port, char address[VXC_ADDRESS_TEXT_MAX])
 {
     (void)snprintf(address, VXC_ADDRESS_TEXT_MAX,
                    strchr(host, ':') != NULL ? "[%.260s]:%u" : "%.260s:%u", host, port);
@@ -180,22 +180,22 @@ static void guess_address(struct vxc_node *n, uint16_t port)
     struct vxc_endpoint own;
     char host[INET6_ADDRSTRLEN];
 
-    n->reached_is_guess = true;
+    n->advertised_is_guess = true;
     if (read_own_entry(n, &own) && strtoul(own.port, NULL, 10) == port &&
-        (!vxc_host_is_numeric(own.host) || is_here(own.host))) {
-        put(own.host, port, n->reached);
+        (!vxc_host_is_numeric(own.host) || is_local_address(own.host))) {
+        format_address(own.host, port, n->advertised);
         return;
     }
     guess_host(n->options.host, host);
     if (host[0] != '\0') {
-        put(host, port, n->reached);
+        format_address(host, port, n->advertised);
         vxc_logger_event(&n->logger, VXC_LOGGED_ADDRESS_GUESSED,
                          "address=%s why=\"the node listens on all interfaces\" do=\"to advertise "
                          "a different address, pass --advertise HOST\"",
-                         n->reached);
+                         n->advertised);
         return;
     }
-    n->reached[0] = '\0';
+    n->advertised[0] = '\0';
     vxc_logger_event(
         &n->logger, VXC_LOGGED_ADDRESS_UNKNOWN,
         "why=\"the node listens on all interfaces, and this machine is on several networks\" "
@@ -204,11 +204,11 @@ static void guess_address(struct vxc_node *n, uint16_t port)
 
 /* Warns if the node is registered at a network address but listens on loopback: most likely --host
  * was forgotten. */
-static void warn_if_hidden(struct vxc_node *n)
+static void warn_if_unreachable(struct vxc_node *n)
 {
     struct vxc_endpoint own;
 
-    if (has_others(n) && vxc_host_is_loopback(n->options.host) && read_own_entry(n, &own) &&
+    if (has_peers(n) && vxc_host_is_loopback(n->options.host) && read_own_entry(n, &own) &&
         vxc_host_is_numeric(own.host) && !vxc_host_is_loopback(own.host)) {
         vxc_logger_event(&n->logger, VXC_LOGGED_ADDRESS_HIDDEN,
                          "why=\"node %" PRIu64 " is registered at %s, but listens on %s, which "
@@ -222,26 +222,26 @@ static void warn_if_hidden(struct vxc_node *n)
 void vxc_node_find_address(struct vxc_node *n)
 {
     const char *host = n->options.host;
-    const char *told = vxc_cluster_spec_address(&n->founding.spec, n->options.node_id);
+    const char *configured = vxc_cluster_spec_address(&n->founding.spec, n->options.node_id);
     const uint16_t port = vxc_listener_port(n->listener);
 
     (void)snprintf(n->address, sizeof n->address,
                    strchr(host, ':') != NULL ? "[%.100s]:%u" : "%.100s:%u", host, port);
     if (n->options.advertise[0] != '\0') {
-        char advertised[VXC_ADDRESS_TEXT_MAX] = ""; /* an IPv6 address is in brackets */
+        char advertised_host[VXC_ADDRESS_TEXT_MAX] = ""; /* an IPv6 address is in brackets */
         uint16_t advertised_port = 0;
 
         /* validated when it was set */
-        (void)vxc_cluster_parse_advertised(n->options.advertise, advertised, &advertised_port,
+        (void)vxc_cluster_parse_advertised(n->options.advertise, advertised_host, &advertised_port,
                                            NULL);
-        (void)snprintf(n->reached, sizeof n->reached, "%.260s:%u", advertised,
+        (void)snprintf(n->advertised, sizeof n->advertised, "%.260s:%u", advertised_host,
                        advertised_port != 0 ? advertised_port : port);
-    } else if (told != NULL) {
-        (void)snprintf(n->reached, sizeof n->reached, "%s", told);
+    } else if (configured != NULL) {
+        (void)snprintf(n->advertised, sizeof n->advertised, "%s", configured);
     } else if (vxc_host_is_wildcard(host)) {
         guess_address(n, port);
     } else {
-        put(host, port, n->reached);
-        warn_if_hidden(n);
+        format_address(host, port, n->advertised);
+        warn_if_unreachable(n);
     }
 }

@@ -61,7 +61,7 @@ static void on_peer(void *data, struct vxc_conn *conn, const struct vxc_frame *f
     }
 }
 
-static void give_status(void *data, struct vxc_buffer *out)
+static void write_status(void *data, struct vxc_buffer *out)
 {
     vxc_node_status(data, out);
 }
@@ -80,16 +80,16 @@ static uint8_t version_of(void *data, uint64_t node_id)
     return n->cluster != NULL ? vxc_cluster_version_of(n->cluster, node_id) : 0;
 }
 
-static bool members_speak(void *data, uint8_t version)
+static bool members_support_version(void *data, uint8_t version)
 {
     const struct vxc_node *n = data;
 
     return n->cluster != NULL && vxc_cluster_version(n->cluster) >= version;
 }
 
-static bool certificate_of(void *data, struct vxc_conn *conn, struct vxc_certificate_shown *shown)
+static bool certificate_of(void *data, struct vxc_conn *conn, struct vxc_client_certificate *shown)
 {
-    const struct vxc_certificate_shown *given = vxc_conn_shown(conn);
+    const struct vxc_client_certificate *given = vxc_conn_peer_certificate(conn);
     const struct vxc_tls_stream *tls = vxc_conn_tls(conn);
 
     (void)data;
@@ -103,7 +103,7 @@ static bool certificate_of(void *data, struct vxc_conn *conn, struct vxc_certifi
     vxc_tls_stream_names(tls, shown->names, sizeof shown->names);
     shown->problem = vxc_tls_stream_problem(tls);
     if (!vxc_tls_stream_fingerprint(tls, shown->fingerprint) ||
-        !vxc_tls_stream_key(tls, shown->key)) {
+        !vxc_tls_stream_key_fingerprint(tls, shown->key)) {
         shown->problem = "the node ran out of memory while checking it";
     }
     return true;
@@ -116,17 +116,17 @@ int vxc_node_create_gateway(struct vxc_node *n, struct vxc_error *err)
         .clock = n->clock,
         .logger = &n->logger,
         .node_id = n->options.node_id,
-        .address = n->reached,
+        .address = n->advertised,
         .timeout_ms = (uint32_t)n->options.timeout_ms,
         .ping_interval_ms = (uint32_t)n->options.ping_interval_ms,
         .election_timeout_ms = (uint32_t)n->options.election_timeout_ms,
         .data = n,
-        .status = give_status,
+        .status = write_status,
         .snapshots = n->snapshots,
         .address_of = vxc_node_address_of,
         .on_peer = n->options.peers_refusal == NULL ? on_peer : NULL,
         .peers_refusal = n->options.peers_refusal,
-        .members_speak = members_speak,
+        .members_support_version = members_support_version,
         .held_format = vxc_node_held_format(n),
         .version_of = version_of,
         .site_of = vxc_node_site_of,
@@ -135,7 +135,7 @@ int vxc_node_create_gateway(struct vxc_node *n, struct vxc_error *err)
         .slow_request_ms = n->options.slow_request_ms,
         .client_name = "client.vxc.internal",
         .node_name = "node.vxc.internal",
-        .refuses_strangers = vxc_node_refuses_anonymous(n),
+        .refuses_anonymous = vxc_node_refuses_anonymous(n),
         .require_auth = n->options.require_auth,
         .budget = &n->budget,
     };
@@ -166,12 +166,12 @@ static void log_role(struct vxc_node *n)
         return;
     }
     vxc_replica_status(n->replica, &status);
-    if ((status.term == n->told.term && status.primary_id == n->told.primary_id) ||
+    if ((status.term == n->logged.term && status.primary_id == n->logged.primary_id) ||
         (status.primary_id == 0 && strcmp(status.role, "candidate") != 0)) {
         return; /* unchanged, or no primary is known and this node is no candidate */
     }
-    n->told.term = status.term;
-    n->told.primary_id = status.primary_id;
+    n->logged.term = status.term;
+    n->logged.primary_id = status.primary_id;
     if (status.primary_id == 0) {
         vxc_logger_event_at(&n->logger, VXC_LOG_WARN, VXC_LOGGED_ROLE,
                             "role=%s term=%" PRIu64 " primary=0; no primary is known", status.role,
@@ -202,7 +202,7 @@ static void on_failover(void *data, const struct vxc_error *err,
 }
 
 /* Gets a member's --site and --expect. A sole voter becomes primary before n->cluster exists. */
-static void options_of(void *data, uint64_t node_id, const char **site, uint32_t *expect)
+static void member_options(void *data, uint64_t node_id, const char **site, uint32_t *expect)
 {
     const struct vxc_node *n = data;
     struct vxc_member_view row;
@@ -251,15 +251,15 @@ int vxc_node_start_replica(struct vxc_node *n, struct vxc_error *err)
         .retention_bytes = n->options.log_retention_mib * VXC_MIB,
         .has_backups = n->backups != NULL,
         .data = n,
-        .options_of = options_of,
+        .get_member_options = member_options,
         .on_result = on_result,
         .on_event = on_event,
         .on_role = on_role,
         .on_reads = on_reads,
-        .on_image_wanted = vxc_node_on_snapshot_wanted,
+        .on_snapshot_needed = vxc_node_on_snapshot_wanted,
         .on_install = vxc_node_on_install,
         .on_discard = vxc_node_on_discard,
-        .on_damaged = vxc_node_on_corrupt_state,
+        .on_corrupt_state = vxc_node_on_corrupt_state,
         .on_failover = on_failover,
         .budget = &n->budget,
     };
@@ -285,7 +285,7 @@ void vxc_node_attach_replica(struct vxc_node *n)
 {
     vxc_node_forget_discarded_state(n);
     vxc_snapshot_jobs_attach(n->snapshots, n->replica, n->fsm, n->store);
-    vxc_snapshot_sender_set_replica(n->supply, n->replica, n->fsm, n->store, n->log);
+    vxc_snapshot_sender_set_replica(n->snapshot_sender, n->replica, n->fsm, n->store, n->log);
     vxc_cluster_set_replica(n->cluster, n->replica, n->fsm);
 }
 
@@ -296,8 +296,8 @@ void vxc_node_stop_replica(struct vxc_node *n)
     vxc_loop_unwatch(n->loop, vxc_log_fd(n->log));
     vxc_loop_unwatch(n->loop, vxc_store_fd(n->store));
     if (n->cluster != NULL) {
-        vxc_cluster_set_stand_in(n->cluster, vxc_log_last_index(n->log),
-                                 &n->founding.stored.members);
+        vxc_cluster_clear_replica(n->cluster, vxc_log_last_index(n->log),
+                                  &n->founding.stored.members);
     }
 }
 
@@ -305,7 +305,7 @@ void vxc_node_stop_replica(struct vxc_node *n)
 
 /* Reserves file descriptors for the log, the state and the peers. Under a very low limit, the
  * reserve and the guests' share of it shrink together. */
-static void bound_connections(struct vxc_node *n, uint32_t *guests_max)
+static void limit_connections(struct vxc_node *n, uint32_t *guests_max)
 {
     struct rlimit limit;
     uint64_t reserved;
@@ -337,7 +337,7 @@ int vxc_node_listen(struct vxc_node *n, const struct vxc_conn_hooks *hooks, stru
     };
     int rv;
 
-    bound_connections(n, &options.guests_max);
+    limit_connections(n, &options.guests_max);
     options.connections_max = (uint32_t)n->options.connections_max;
     rv = vxc_listener_open(n->loop, &options, &n->listener, err);
     rv = rv != 0 ? rv : vxc_node_secure_listener(n, err);
@@ -355,9 +355,9 @@ int vxc_node_listen(struct vxc_node *n, const struct vxc_conn_hooks *hooks, stru
     return 0;
 }
 
-static void keep_places(void *data, const char *places)
+static void save_peer_addresses(void *data, const char *addresses)
 {
-    vxc_identity_write_peers(&((const struct vxc_node *)data)->identity, places);
+    vxc_identity_write_peers(&((const struct vxc_node *)data)->identity, addresses);
 }
 
 static const uint8_t *cluster_id(void *data)
@@ -377,16 +377,16 @@ static void read_founders(void *data, struct vxc_configuration *founders)
 
 static int create_cluster(struct vxc_node *n, struct vxc_error *err)
 {
-    struct vxc_cluster_spec kept = {0};
-    char places[VXC_PLACES_TEXT_MAX];
+    struct vxc_cluster_spec saved = {0};
+    char addresses[VXC_MEMBER_ADDRESSES_TEXT_MAX];
     uint8_t pinned_id[VXC_CLUSTER_ID_SIZE];
     struct vxc_cluster_options options = {
         .election_timeout_ms = (uint32_t)n->options.election_timeout_ms,
         .node_id = n->options.node_id,
         .incarnation = n->identity.incarnation,
-        .life = n->life,
-        .address = n->reached,
-        .address_is_guess = n->reached_is_guess,
+        .run_id = n->run_id,
+        .address = n->advertised,
+        .address_is_guess = n->advertised_is_guess,
         .site = n->options.site,
         .expect = (uint32_t)n->options.expect,
         .held_format = vxc_node_held_format(n),
@@ -398,22 +398,22 @@ static int create_cluster(struct vxc_node *n, struct vxc_error *err)
         .clock = n->clock,
         .logger = &n->logger,
         .data = n,
-        .on_image_message = vxc_node_on_snapshot_message,
-        .on_places = keep_places,
+        .on_snapshot_message = vxc_node_on_snapshot_message,
+        .on_addresses_changed = save_peer_addresses,
         .read_founders = read_founders,
-        .kept = &kept,
+        .cached_addresses = &saved,
         .cluster_id = cluster_id,
         .pinned_id = vxc_founding_pinned_id(&n->founding, pinned_id) ? pinned_id : NULL,
     };
     int rv;
 
-    vxc_identity_read_peers(&n->identity, places, sizeof places);
+    vxc_identity_read_peers(&n->identity, addresses, sizeof addresses);
     /* on failure, peers supply the addresses */
-    (void)vxc_cluster_parse_initial(places, &kept, NULL);
+    (void)vxc_cluster_parse_initial(addresses, &saved, NULL);
     rv = vxc_cluster_create(&options, &n->cluster, err);
     if (rv == 0) {
-        vxc_cluster_set_stand_in(n->cluster, vxc_log_last_index(n->log),
-                                 &n->founding.stored.members);
+        vxc_cluster_clear_replica(n->cluster, vxc_log_last_index(n->log),
+                                  &n->founding.stored.members);
         rv = vxc_node_open_member_discovery(n, err);
     }
     vxc_secret_free(&n->secret); /* the cluster and the discovery have copies */
@@ -425,8 +425,8 @@ int vxc_node_open_network(struct vxc_node *n, struct vxc_error *err)
     const struct vxc_conn_hooks hooks = {.data = n->gateway,
                                          .on_open = vxc_gateway_on_open,
                                          .on_frame = vxc_gateway_on_frame,
-                                         .on_ahead = vxc_gateway_on_ahead,
-                                         .on_room = vxc_gateway_on_room,
+                                         .on_prefetch = vxc_gateway_on_prefetch,
+                                         .on_writable = vxc_gateway_on_writable,
                                          .on_close = vxc_gateway_on_close};
     int rv = vxc_node_listen(n, &hooks, err);
 

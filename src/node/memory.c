@@ -16,14 +16,14 @@
 #include <inttypes.h>
 
 enum {
-    LOOK_MS = 5,         /* a measurement takes about 10 us */
-    SHRINK_PERCENT = 90, /* of the limit; the rest absorbs growth while the cache shrinks */
+    MEASURE_INTERVAL_MS = 5, /* a measurement takes about 10 us */
+    SHRINK_PERCENT = 90,     /* of the limit; the rest absorbs growth while the cache shrinks */
     GROW_PERCENT = 85,
     GROW_STEPS = 256, /* measurements in which an empty cache regains its size */
 };
 
 enum {
-    HISTORY_LOOK_MS = 1000,       /* between expiry checks; short compared to a session timeout */
+    HISTORY_CHECK_MS = 1000,      /* between expiry checks; short compared to a session timeout */
     HISTORY_TRIM_BYTES = VXC_MIB, /* a smaller history is not worth trimming the heap for */
 };
 
@@ -46,7 +46,7 @@ static void log_limit(const struct vxc_node *n)
                      n->budget.all >> 20);
 }
 
-void vxc_node_share_memory(struct vxc_node *n)
+void vxc_node_init_budget(struct vxc_node *n)
 {
     if (n->options.is_vxcd && n->options.memory_mib != 0) {
         /* --memory defaults to half the limit */
@@ -65,7 +65,7 @@ void vxc_node_share_memory(struct vxc_node *n)
 
 static void trim(struct vxc_node *n, uint64_t now_ms)
 {
-    static const struct vxc_duty_cycle cycle = {.pause_ratio = VXC_TRIM_PAUSE_TIMES};
+    static const struct vxc_duty_cycle cycle = {.pause_ratio = VXC_TRIM_PAUSE_FACTOR};
     uint64_t end_ms;
 
     vxc_memory_trim();
@@ -80,7 +80,7 @@ static void shrink_cache(struct vxc_node *n)
     vxc_table_stats(n->table, &stats);
     n->memory.cache_bytes =
         vxc_max_u64(vxc_min_u64(n->memory.cache_bytes, stats.clean_bytes) / 2, VXC_MIB);
-    n->memory.evicts = true;
+    n->memory.is_evicting = true;
 }
 
 static bool is_far_below(uint64_t bytes, uint64_t peak)
@@ -116,7 +116,7 @@ static void release_freed_rows(struct vxc_node *n, uint64_t now_ms)
     if (!is_far_below(bytes, n->memory.untrimmed_peak)) {
         n->memory.untrimmed_peak = vxc_max_u64(n->memory.untrimmed_peak, bytes);
         n->memory.dense_ms = now_ms;
-    } else if (now_ms - n->memory.dense_ms >= VXC_STORE_KEPT_MS) {
+    } else if (now_ms - n->memory.dense_ms >= VXC_STORE_RETAINED_MS) {
         n->memory.untrimmed_peak = bytes;
         trim(n, now_ms);
     }
@@ -131,12 +131,12 @@ static uint64_t adjust_cache(struct vxc_node *n)
     if (!n->options.is_vxcd) {
         return UINT64_MAX;
     }
-    n->memory.evicts = n->memory.evicts && vxc_table_is_evicting(n->table);
+    n->memory.is_evicting = n->memory.is_evicting && vxc_table_is_evicting(n->table);
     now_ms = vxc_clock_ms(n->clock);
-    if (n->memory.evicts || now_ms - n->memory.looked_ms < LOOK_MS) {
-        return n->memory.evicts ? 0 : UINT64_MAX;
+    if (n->memory.is_evicting || now_ms - n->memory.checked_ms < MEASURE_INTERVAL_MS) {
+        return n->memory.is_evicting ? 0 : UINT64_MAX;
     }
-    n->memory.looked_ms = now_ms;
+    n->memory.checked_ms = now_ms;
     release_freed_rows(n, now_ms);
     used = vxc_machine_memory_used();
     if (used > SHRINK_PERCENT * percent && now_ms >= n->memory.trim_ms) {
@@ -150,7 +150,7 @@ static uint64_t adjust_cache(struct vxc_node *n)
             vxc_min_u64(n->memory.cache_bytes + n->budget.clean / GROW_STEPS, n->budget.clean);
     }
     vxc_table_limit_cache(n->table, n->memory.cache_bytes);
-    return n->memory.evicts ? 0 : UINT64_MAX;
+    return n->memory.is_evicting ? 0 : UINT64_MAX;
 }
 
 static uint64_t expire_history(struct vxc_node *n)
@@ -177,13 +177,13 @@ static uint64_t expire_history(struct vxc_node *n)
         n->memory.history_peak = 0;
         trim(n, now_ms);
     }
-    n->memory.history_due_ms = now_ms + HISTORY_LOOK_MS;
-    return HISTORY_LOOK_MS;
+    n->memory.history_due_ms = now_ms + HISTORY_CHECK_MS;
+    return HISTORY_CHECK_MS;
 }
 
 uint64_t vxc_node_turn_memory(struct vxc_node *n)
 {
-    const uint64_t settle_ms = vxc_table_is_settling(n->table) ? SETTLE_MS : UINT64_MAX;
+    const uint64_t settle_ms = vxc_table_needs_cleanup(n->table) ? SETTLE_MS : UINT64_MAX;
     const uint64_t wait_ms = vxc_min_u64(settle_ms, expire_history(n));
 
     return vxc_min_u64(wait_ms, adjust_cache(n));

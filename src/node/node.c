@@ -18,7 +18,7 @@ static void free_parts(struct vxc_node *n)
     vxc_free(n);
 }
 
-static int make_parts(struct vxc_node *n, const struct vxc_config *config, struct vxc_error *err)
+static int create_parts(struct vxc_node *n, const struct vxc_config *config, struct vxc_error *err)
 {
     int rv = vxc_config_check(config, &n->founding.spec, err);
 
@@ -63,7 +63,7 @@ int vxc_node_create_from_config(const struct vxc_config *config, struct vxc_node
     n->founding.options = &n->options;
     vxc_config_warnings(config, &n->logger, log_config_warning);
     vxc_probe_init(&n->probe, n);
-    rv = make_parts(n, config, err);
+    rv = create_parts(n, config, err);
     if (rv != 0) {
         free_parts(n);
         return rv;
@@ -74,10 +74,10 @@ int vxc_node_create_from_config(const struct vxc_config *config, struct vxc_node
 
 int vxc_node_ended(const struct vxc_node *n, struct vxc_error *err)
 {
-    if (n->state != VXC_STATE_STOPPED || n->ended.code == 0) {
+    if (n->state != VXC_STATE_STOPPED || n->failure.code == 0) {
         return 0;
     }
-    return vxc_error_set(err, n->ended.code, "%s", n->ended.text);
+    return vxc_error_set(err, n->failure.code, "%s", n->failure.text);
 }
 
 const char *vxc_node_address(const struct vxc_node *n)
@@ -94,19 +94,19 @@ int vxc_node_connect(struct vxc_node *n, const struct vxc_connection_options *op
 int vxc_node_connect_as(struct vxc_node *n, const struct vxc_connection_options *options,
                         const char *user, struct vxc_connection **connection, struct vxc_error *err)
 {
-    const struct vxc_connection_who who = {.user = user};
+    const struct vxc_connection_principal principal = {.user = user};
 
-    return vxc_node_connect_for(n, options, &who, connection, err);
+    return vxc_node_connect_for(n, options, &principal, connection, err);
 }
 
 int vxc_node_connect_for(struct vxc_node *n, const struct vxc_connection_options *options,
-                         const struct vxc_connection_who *who, struct vxc_connection **connection,
-                         struct vxc_error *err)
+                         const struct vxc_connection_principal *principal,
+                         struct vxc_connection **connection, struct vxc_error *err)
 {
     if (!vxc_node_is_started(n)) {
         return vxc_error_set(err, VXC_EINVAL, "the node is not started");
     }
-    return vxc_connection_open(n->mailbox, n->listener, options, who, connection, err);
+    return vxc_connection_open(n->mailbox, n->listener, options, principal, connection, err);
 }
 
 void vxc_node_free(struct vxc_node *n)
@@ -124,9 +124,9 @@ void vxc_node_free(struct vxc_node *n)
     vxc_pipe_guard_begin(&guard);
     vxc_mailbox_close(n->mailbox); /* calls that are already posted still run */
     vxc_backups_free(n->backups);
-    vxc_snapshot_jobs_cancel(n->snapshots);
+    vxc_snapshot_jobs_cancel_save(n->snapshots);
     vxc_node_close_transfers(n); /* the snapshot sender holds the replica's log */
-    vxc_health_end(n);
+    vxc_health_stop(n);
     if (vxc_node_has_replica(n)) {
         vxc_node_stop_replica(n);
         vxc_gateway_forget_replica(n->gateway);

@@ -38,7 +38,7 @@
 #include "vxc/node.h"
 
 /* The steps of VXC_STATE_STOPPING; see lifecycle/stop.c. */
-enum vxc_stop_step { VXC_STOP_NOT, VXC_STOP_ANSWERS, VXC_STOP_HANDS_OVER, VXC_STOP_REFUSES };
+enum vxc_stop_step { VXC_STOP_NONE, VXC_STOP_DRAINING, VXC_STOP_HANDOVER, VXC_STOP_REJECTING };
 
 struct vxc_stop {
     enum vxc_stop_step step;
@@ -72,14 +72,14 @@ struct vxc_node {
     struct vxc_founding founding;
     struct vxc_candidate *candidate; /* in VXC_STATE_DISCOVERING */
     struct vxc_installer installer;
-    struct vxc_corruption_report damage;
+    struct vxc_corruption_report corruption_report;
     struct vxc_config options; /* the complete configuration; owns its strings */
     struct vxc_logger logger;
     const struct vxc_clock *clock;
     struct vxc_identity identity;
     struct vxc_clock_file *clock_file;
     atomic_bool has_path; /* identity.path is set, and other threads may read it */
-    uint64_t life;        /* identifies this run, even among copies of the directory */
+    uint64_t run_id;      /* identifies this run, even among copies of the directory */
     struct vxc_loop *loop;
     struct vxc_mailbox *mailbox;
     struct vxc_probe probe;
@@ -95,9 +95,9 @@ struct vxc_node {
     uint64_t endpoint_retry_ms; /* when to write DIR/endpoint again; 0 = not needed */
     struct vxc_budget budget;   /* set at startup */
     struct {
-        bool evicts;          /* the cache has yet to shrink to cache_bytes */
+        bool is_evicting;     /* the cache has yet to shrink to cache_bytes */
         uint64_t cache_bytes; /* current cache limit, at most budget.clean */
-        uint64_t looked_ms;
+        uint64_t checked_ms;
         uint64_t trim_ms;        /* earliest time of the next trim */
         uint64_t history_due_ms; /* time of the next history expiry check */
         uint64_t history_peak;   /* peak bytes of history since its last trim */
@@ -110,50 +110,50 @@ struct vxc_node {
     struct {
         bool enabled;
         struct vxc_tls_context *server;
-        struct vxc_tls_context *client;  /* for connections to other members */
-        uint64_t looked_ms;              /* last check for changed files */
-        uint64_t told_ms;                /* last check for expiry and other warnings */
-        char misfit[VXC_ERROR_TEXT_MAX]; /* the reload error logged last */
-        atomic_bool asked;               /* set from any thread */
-        void (*on_reload)(void *data);   /* see visitor.h; may be NULL */
+        struct vxc_tls_context *client;      /* for connections to other members */
+        uint64_t checked_ms;                 /* last check for changed files */
+        uint64_t warned_ms;                  /* last check for expiry and other warnings */
+        char last_error[VXC_ERROR_TEXT_MAX]; /* the reload error logged last */
+        atomic_bool reload_requested;        /* set from any thread */
+        void (*on_reload)(void *data);       /* see visitor.h; may be NULL */
         void *on_reload_data;
     } tls;
-    bool warned_of_access;
+    bool warned_about_auth;
     struct vxc_buffer secret;
     struct vxc_cluster *cluster;
     struct vxc_discovery *discovery;
-    struct vxc_known_answers known_answers;
+    struct vxc_discovery_reuse discovery_reuse;
     bool discover_misses_cluster;           /* in the last round, --discover led to no member */
     struct vxc_cluster_spec discover_names; /* count 0 = no --discover */
-    struct vxc_snapshot_sender *supply;
+    struct vxc_snapshot_sender *snapshot_sender;
     struct vxc_fetch *fetch;       /* downloads a snapshot from a peer */
     uint64_t lost_writes_retry_ms; /* 0 = the last attempt to save lost writes succeeded */
     struct vxc_corruption corruption;
-    struct vxc_health *health;          /* NULL while the node starts or stops */
-    char address[160];                  /* listen address; "" = not listening */
-    char reached[VXC_ADDRESS_TEXT_MAX]; /* the address that others connect to; "" = unknown */
-    bool reached_is_guess;
+    struct vxc_health *health;             /* NULL while the node starts or stops */
+    char address[160];                     /* listen address; "" = not listening */
+    char advertised[VXC_ADDRESS_TEXT_MAX]; /* the address that others connect to; "" = unknown */
+    bool advertised_is_guess;
     uint64_t started_ns; /* when startup began */
     uint64_t ready_ms;   /* how long startup took */
     uint64_t recovered_index;
     uint64_t verified_rows;
-    unsigned logged_format;   /* the state format last seen; see data/state_format.c */
-    bool awaits_first_format; /* the next format change is not a migration */
-    uint64_t compact_told_ms; /* when compaction progress was last logged */
+    unsigned logged_format;     /* the state format last seen; see data/state_format.c */
+    bool awaits_first_format;   /* the next format change is not a migration */
+    uint64_t compact_logged_ms; /* when compaction progress was last logged */
     /* idle connections and expired sessions already counted by vxc_node_process_timeouts() */
-    uint64_t silent_told;
+    uint64_t timeouts_reported;
     struct {
         uint64_t term, primary_id, epoch;
-    } told;          /* as of the last role and failover log lines */
+    } logged;        /* as of the last role and failover log lines */
     pid_t pid;       /* the process that started the node; 0 before that */
     bool vote_bound; /* the vote file is bound to the cluster id */
     struct vxc_stop stop;
     bool is_displaced; /* the data directory was moved or deleted */
     /* why the node could not continue; code 0 = running, or stopped on request */
-    struct vxc_error ended;
+    struct vxc_error failure;
     struct vxc_backups *backups; /* NULL = no scheduled backups */
     bool dispatching;
-    atomic_uint stops_asked; /* incremented from any thread */
+    atomic_uint stops_requested; /* incremented from any thread */
     unsigned stops_seen;
     bool spawned; /* `thread` was started and not yet joined */
     pthread_t thread;
@@ -212,7 +212,7 @@ int vxc_node_open_tls(struct vxc_node *node, struct vxc_error *err);
 void vxc_node_close_tls(struct vxc_node *node);
 bool vxc_node_is_secure(const struct vxc_node *node);
 /* Formats the certificate's expiry time, as 2036-12-21T21:12:00Z. */
-void vxc_node_certificate_until(const struct vxc_node *node, char text[VXC_UTC_TEXT]);
+void vxc_node_certificate_expiry(const struct vxc_node *node, char text[VXC_UTC_TEXT_SIZE]);
 int vxc_node_secure_listener(struct vxc_node *node, struct vxc_error *err);
 /* Called each turn: reloads the TLS files when due. */
 void vxc_node_turn_tls(struct vxc_node *node);
@@ -220,7 +220,7 @@ void vxc_node_turn_tls(struct vxc_node *node);
 /* ---- memory.c ---- */
 
 /* Divides the memory limit into the node's budget. */
-void vxc_node_share_memory(struct vxc_node *node);
+void vxc_node_init_budget(struct vxc_node *node);
 /* Adapts the row cache to the process's memory use. Returns the ms until the next call. */
 uint64_t vxc_node_turn_memory(struct vxc_node *node);
 
@@ -258,7 +258,7 @@ void vxc_node_forget_discarded_state(const struct vxc_node *node);
 /* Deletes the corrupt state that is kept for diagnosis. False if there is none. */
 bool vxc_node_discard_corrupt(struct vxc_node *node);
 /* Closes the store and renames its directory, which replaces any earlier corrupt state. */
-int vxc_node_move_state_aside(struct vxc_node *node, struct vxc_error *err);
+int vxc_node_quarantine_state(struct vxc_node *node, struct vxc_error *err);
 
 /* ---- lifecycle/ ---- */
 
@@ -290,11 +290,12 @@ void vxc_pipe_guard_end(const struct vxc_pipe_guard *guard);
  * complete. */
 bool vxc_node_stop_turn(struct vxc_node *node, uint64_t *wait_ms);
 /* Whether the node still reads requests. */
-bool vxc_node_takes_requests(const struct vxc_node *node);
+bool vxc_node_accepts_requests(const struct vxc_node *node);
 
 /* ---- monitor/stats.c ---- */
 
-void vxc_node_gather(struct vxc_node *node, struct vxc_node_stats *stats); /* driver thread only */
+void vxc_node_collect_stats(struct vxc_node *node,
+                            struct vxc_node_stats *stats); /* driver thread only */
 
 /* ---- monitor/status.c ---- */
 
@@ -304,7 +305,7 @@ void vxc_node_status(struct vxc_node *node, struct vxc_buffer *out);
 /* ---- access.c ---- */
 
 /* Called each turn. Logs at most one authentication warning per run. */
-void vxc_node_warn_of_access(struct vxc_node *n);
+void vxc_node_warn_about_auth(struct vxc_node *n);
 
 /* ---- data/endpoint_file.c ---- */
 

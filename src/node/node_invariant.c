@@ -30,8 +30,8 @@ void vxc_node_invariant(const struct vxc_node *n)
     }
     check_parts(n, state);
     vxc_check(state == VXC_STATE_STOPPED ||
-              (state == VXC_STATE_STOPPING) == (n->stop.step != VXC_STOP_NOT));
-    vxc_check(n->ended.code == 0 || state == VXC_STATE_STOPPED);
+              (state == VXC_STATE_STOPPING) == (n->stop.step != VXC_STOP_NONE));
+    vxc_check(n->failure.code == 0 || state == VXC_STATE_STOPPED);
     vxc_lifecycle_invariant(&(struct vxc_lifecycle_view){
         .state = state,
         .founding = &n->founding,

@@ -55,13 +55,13 @@ void vxc_node_close_tls(struct vxc_node *n)
     free_contexts(&c);
 }
 
-void vxc_node_certificate_until(const struct vxc_node *n, char text[VXC_UTC_TEXT])
+void vxc_node_certificate_expiry(const struct vxc_node *n, char text[VXC_UTC_TEXT_SIZE])
 {
     vxc_utc_text(vxc_tls_context_until_s(n->tls.server), text);
 }
 
 /* Runs once a day, and whenever the files are loaded. */
-static void tell_worries(struct vxc_node *n)
+static void log_certificate_warnings(struct vxc_node *n)
 {
     const struct vxc_tls_expiry *expiry = vxc_tls_context_expiry(n->tls.server);
     const int64_t left_s = expiry->until_s - (int64_t)time(NULL);
@@ -77,7 +77,7 @@ static void tell_worries(struct vxc_node *n)
     if (vxc_tls_context_check(n->tls.server, &err) != 0) {
         vxc_logger_event(&n->logger, VXC_LOGGED_CERTIFICATE_INVALID, "why=\"%s\"", err.text);
     }
-    if (!vxc_tls_context_is_private(n->tls.server)) {
+    if (!vxc_tls_context_key_is_private(n->tls.server)) {
         vxc_logger_event(
             &n->logger, VXC_LOGGED_KEY_NOT_PRIVATE,
             "file=%s/tls.key why=\"the file is readable by all users of this machine\"",
@@ -87,32 +87,32 @@ static void tell_worries(struct vxc_node *n)
 
 int vxc_node_secure_listener(struct vxc_node *n, struct vxc_error *err)
 {
-    const char *clear = n->options.accept_plaintext_on;
+    const char *plaintext_host = n->options.accept_plaintext_on;
     const struct vxc_listener_tls tls = {
         .server = n->tls.server,
         .client = n->tls.client,
-        .takes_clear = n->options.host != NULL && strcmp(n->options.host, clear) == 0,
+        .allows_plaintext = n->options.host != NULL && strcmp(n->options.host, plaintext_host) == 0,
     };
 
     if (!vxc_node_is_secure(n)) {
         return 0;
     }
-    n->tls.looked_ms = n->tls.told_ms = vxc_clock_ms(n->clock);
-    tell_worries(n);
-    return vxc_listener_secure(n->listener, &tls, err);
+    n->tls.checked_ms = n->tls.warned_ms = vxc_clock_ms(n->clock);
+    log_certificate_warnings(n);
+    return vxc_listener_enable_tls(n->listener, &tls, err);
 }
 
 /* Logs a repeated error only once. */
-static void tell_misfit(struct vxc_node *n, const struct vxc_error *err)
+static void log_reload_error(struct vxc_node *n, const struct vxc_error *err)
 {
-    if (strcmp(n->tls.misfit, err->text) != 0) {
-        (void)snprintf(n->tls.misfit, sizeof n->tls.misfit, "%s", err->text);
+    if (strcmp(n->tls.last_error, err->text) != 0) {
+        (void)snprintf(n->tls.last_error, sizeof n->tls.last_error, "%s", err->text);
         vxc_logger_event(&n->logger, VXC_LOGGED_TLS_FILES_REFUSED,
                          "why=\"%s\" go_on=\"with the previous files\"", err->text);
     }
 }
 
-static void renew(struct vxc_node *n)
+static void reload_contexts(struct vxc_node *n)
 {
     struct contexts old = {n->tls.server, n->tls.client};
     struct contexts c = {0};
@@ -123,7 +123,7 @@ static void renew(struct vxc_node *n)
         return;
     }
     if (rv != 0 || vxc_tls_context_create_dialer(c.server, &c.client, &err) != 0) {
-        tell_misfit(n, &err);
+        log_reload_error(n, &err);
         free_contexts(&c);
         return;
     }
@@ -134,7 +134,7 @@ static void renew(struct vxc_node *n)
     }
     vxc_logger_event(&n->logger, VXC_LOGGED_TLS_FILES_READ, "folder=%s", n->options.tls);
     (void)vxc_node_secure_listener(n, &err); /* cannot fail: the handshake worker exists */
-    n->tls.misfit[0] = '\0';
+    n->tls.last_error[0] = '\0';
     free_contexts(&old);
 }
 
@@ -146,22 +146,24 @@ void vxc_node_turn_tls(struct vxc_node *n)
         return;
     }
     now_ms = vxc_clock_ms(n->clock);
-    if (!atomic_exchange(&n->tls.asked, false) && now_ms - n->tls.looked_ms < VXC_TLS_LOOK_MS &&
-        !vxc_tls_context_is_due(n->tls.server)) {
+    if (!atomic_exchange(&n->tls.reload_requested, false) &&
+        now_ms - n->tls.checked_ms < VXC_TLS_RELOAD_MS &&
+        !vxc_tls_context_reload_is_due(n->tls.server)) {
         return;
     }
-    n->tls.looked_ms = now_ms;
-    renew(n);
-    if (now_ms - n->tls.told_ms >= (uint64_t)DAY_S * 1000) {
-        n->tls.told_ms = now_ms;
-        tell_worries(n);
+    n->tls.checked_ms = now_ms;
+    reload_contexts(n);
+    if (now_ms - n->tls.warned_ms >= (uint64_t)DAY_S * 1000) {
+        n->tls.warned_ms = now_ms;
+        log_certificate_warnings(n);
     }
 }
 
 bool vxc_node_reload(struct vxc_node *n)
 {
     if (vxc_node_is_secure(n)) {
-        atomic_store(&n->tls.asked, true); /* the periodic connection sweep wakes the loop */
+        atomic_store(&n->tls.reload_requested,
+                     true); /* the periodic connection sweep wakes the loop */
     }
     return vxc_node_is_secure(n);
 }

@@ -76,16 +76,16 @@ void vxc_node_log_failover(struct vxc_node *n)
 {
     const struct vxc_failover *f;
 
-    if (vxc_fsm_epoch(n->fsm) == n->told.epoch) {
+    if (vxc_fsm_epoch(n->fsm) == n->logged.epoch) {
         return;
     }
     f = vxc_fsm_last_failover(n->fsm);
-    if (f != NULL && n->told.epoch != 0) {
+    if (f != NULL && n->logged.epoch != 0) {
         vxc_logger_event(&n->logger, VXC_LOGGED_FAILOVER,
                          "epoch=%" PRIu64 " site=%s index=%" PRIu64 " removed=%" PRIu32, f->epoch,
                          f->site, f->index, f->removed_count);
     }
-    n->told.epoch = vxc_fsm_epoch(n->fsm);
+    n->logged.epoch = vxc_fsm_epoch(n->fsm);
 }
 
 void vxc_node_record_fence(const struct vxc_node *n)

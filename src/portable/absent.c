@@ -44,23 +44,23 @@ int vxc_log_ring_create(struct vxc_log_device **device)
 
 /* ---- peers ---- */
 
-int vxc_listener_dial(struct vxc_listener *listener, const char *address, uint32_t patience_ms,
+int vxc_listener_dial(struct vxc_listener *listener, const char *address, uint32_t ack_timeout_ms,
                       const struct vxc_conn_hooks *hooks, struct vxc_conn **conn,
                       struct vxc_error *err)
 {
     return vxc_error_set(err, VXC_EUNSUPPORTED, "the portable node does not support peers");
 }
 
-NO_EFFECT(void vxc_dial_end(struct vxc_conn *conn))
+NO_EFFECT(void vxc_dial_free(struct vxc_conn *conn))
 UNREACHABLE(void vxc_dial_open(struct vxc_conn *conn))
 UNREACHABLE(bool vxc_dial_stop(struct vxc_conn *conn))
-UNREACHABLE(void vxc_conn_set_patience(const struct vxc_conn *conn, uint32_t ms))
+UNREACHABLE(void vxc_conn_set_ack_timeout(const struct vxc_conn *conn, uint32_t ms))
 UNREACHABLE(int vxc_lookup_begin(struct vxc_lookup *l, const char *host, struct vxc_error *err))
-UNREACHABLE(bool vxc_lookup_is_over(const struct vxc_lookup *l))
+UNREACHABLE(bool vxc_lookup_is_done(const struct vxc_lookup *l))
 UNREACHABLE(int vxc_lookup_end(struct vxc_lookup *l, struct vxc_addresses *found,
                                struct vxc_error *err))
-UNREACHABLE(socklen_t vxc_address_complete(union vxc_address *address, const char *port))
-UNREACHABLE(void vxc_conn_dialed_number(const struct vxc_conn *c, char text[VXC_DIALED_TEXT_MAX]))
+UNREACHABLE(socklen_t vxc_address_set_port(union vxc_address *address, const char *port))
+UNREACHABLE(void vxc_conn_dialed_address(const struct vxc_conn *c, char text[VXC_DIALED_TEXT_MAX]))
 UNREACHABLE(uint8_t *SHA256(const uint8_t *bytes, size_t size, uint8_t *out))
 UNREACHABLE(uint8_t *HMAC(const void *type, const void *key, int key_size, const uint8_t *bytes,
                           size_t size, uint8_t *out, unsigned *out_size))
@@ -79,32 +79,32 @@ UNREACHABLE(int vxc_tls_context_reload(struct vxc_tls_context *c, struct vxc_tls
 UNREACHABLE(int vxc_tls_context_check(const struct vxc_tls_context *c, struct vxc_error *err))
 UNREACHABLE(const struct vxc_tls_expiry *vxc_tls_context_expiry(const struct vxc_tls_context *c))
 UNREACHABLE(int64_t vxc_tls_context_until_s(const struct vxc_tls_context *c))
-UNREACHABLE(bool vxc_tls_context_is_due(const struct vxc_tls_context *c))
-UNREACHABLE(bool vxc_tls_context_is_private(const struct vxc_tls_context *c))
+UNREACHABLE(bool vxc_tls_context_reload_is_due(const struct vxc_tls_context *c))
+UNREACHABLE(bool vxc_tls_context_key_is_private(const struct vxc_tls_context *c))
 UNREACHABLE(int vxc_tls_stream_create(const struct vxc_tls_context *c, const char *name,
                                       struct vxc_tls_stream **s, struct vxc_error *err))
 UNREACHABLE(int vxc_tls_handshake(struct vxc_tls_stream *s, struct vxc_slice *in,
                                   struct vxc_buffer *out, struct vxc_error *err))
-UNREACHABLE(int vxc_tls_open(struct vxc_tls_stream *s, struct vxc_slice *in, void *out,
-                             size_t capacity, size_t *size, struct vxc_error *err))
-UNREACHABLE(int vxc_tls_seal(struct vxc_tls_stream *s, struct vxc_slice in, struct vxc_buffer *out,
-                             struct vxc_error *err))
-UNREACHABLE(bool vxc_tls_stream_rest(struct vxc_tls_stream *s))
+UNREACHABLE(int vxc_tls_decrypt(struct vxc_tls_stream *s, struct vxc_slice *in, void *out,
+                                size_t capacity, size_t *size, struct vxc_error *err))
+UNREACHABLE(int vxc_tls_encrypt(struct vxc_tls_stream *s, struct vxc_slice in,
+                                struct vxc_buffer *out, struct vxc_error *err))
+UNREACHABLE(bool vxc_tls_stream_release_buffers(struct vxc_tls_stream *s))
 UNREACHABLE(bool vxc_tls_stream_has_peer(const struct vxc_tls_stream *s))
 UNREACHABLE(const char *vxc_tls_stream_problem(const struct vxc_tls_stream *s))
 UNREACHABLE(const char *vxc_tls_stream_node_problem(const struct vxc_tls_stream *s))
 UNREACHABLE(void vxc_tls_stream_names(const struct vxc_tls_stream *s, char *text, size_t size))
 UNREACHABLE(bool vxc_tls_stream_fingerprint(const struct vxc_tls_stream *s,
-                                            char text[VXC_TLS_FINGERPRINT_TEXT]))
-UNREACHABLE(bool vxc_tls_stream_key(const struct vxc_tls_stream *s,
-                                    char text[VXC_TLS_FINGERPRINT_TEXT]))
+                                            char text[VXC_TLS_FINGERPRINT_TEXT_SIZE]))
+UNREACHABLE(bool vxc_tls_stream_key_fingerprint(const struct vxc_tls_stream *s,
+                                                char text[VXC_TLS_FINGERPRINT_TEXT_SIZE]))
 UNREACHABLE(bool vxc_tls_stream_binding(const struct vxc_tls_stream *s,
                                         uint8_t binding[VXC_TLS_BINDING_SIZE]))
 
 /* ---- snapshot files outside the data directory, and snapshots from peers ---- */
 
-UNREACHABLE(int vxc_destination_find(const char *path, struct vxc_destination *destination,
-                                     struct vxc_error *err))
+UNREACHABLE(int vxc_destination_resolve(const char *path, struct vxc_destination *destination,
+                                        struct vxc_error *err))
 UNREACHABLE(int vxc_owner_inherit(const char *path, struct vxc_error *err))
 UNREACHABLE(const char *vxc_temporary_directory(void))
 UNREACHABLE(int vxc_unnamed_open(const char *directory))

@@ -79,7 +79,7 @@ int access(const char *path, int mode)
     return faccessat(AT_FDCWD, path, mode, 0);
 }
 
-static int measure_space(int directory, const char *path, struct statvfs *status)
+static int get_space(int directory, const char *path, struct statvfs *status)
 {
     int64_t bytes[2] = {0};
     const int rc = vxc_host_space(directory, path, bytes);
@@ -91,12 +91,12 @@ static int measure_space(int directory, const char *path, struct statvfs *status
 
 int statvfs(const char *path, struct statvfs *status)
 {
-    return measure_space(AT_FDCWD, path, status);
+    return get_space(AT_FDCWD, path, status);
 }
 
 int fstatvfs(int fd, struct statvfs *status)
 {
-    return measure_space(fd, "", status);
+    return get_space(fd, "", status);
 }
 
 int mkdir(const char *path, mode_t mode)

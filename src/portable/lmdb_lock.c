@@ -60,7 +60,7 @@ int flock(int fd, int operation)
 
 /* ---- no-ops: no other process holds a mutex, and a full disk raises no SIGBUS ---- */
 
-void vxc_lmdb_lock_preserve(const struct vxc_lmdb_lock *lock)
+void vxc_lmdb_lock_preserve_mutexes(const struct vxc_lmdb_lock *lock)
 {
 }
 
@@ -87,10 +87,10 @@ void vxc_store_unguard_lock(const char *path)
 {
 }
 
-void vxc_store_wait_no_more(const char *path)
+void vxc_store_cancel_space_waits(const char *path)
 {
 }
 
-void vxc_store_heed_guard(void)
+void vxc_store_unblock_sigbus(void)
 {
 }

@@ -41,7 +41,7 @@ static const struct {
 
 /* ---- options ---- */
 
-static int refuse(const char *name, const char *feature, struct vxc_error *err)
+static int refuse_option(const char *name, const char *feature, struct vxc_error *err)
 {
     const struct vxc_option *option = vxc_option_find(name, strlen(name));
     char variable[64];
@@ -60,18 +60,18 @@ static int check_options(const struct vxc_config *config, struct vxc_error *err)
         const struct vxc_option *option = vxc_option_find(name, strlen(name));
 
         if (!vxc_option_has_default(config, option)) {
-            return refuse(name, unsupported[i].feature, err);
+            return refuse_option(name, unsupported[i].feature, err);
         }
     }
     if (!vxc_host_is_loopback(config->host)) {
-        return refuse("host", "addresses other than loopback", err);
+        return refuse_option("host", "addresses other than loopback", err);
     }
     if (config->connections_max > CONNECTIONS_MAX &&
-        vxc_config_source(config, "connections-max") != NOWHERE) {
-        return refuse("connections-max", "more than 5000 connections", err);
+        vxc_config_source(config, "connections-max") != NOT_GIVEN) {
+        return refuse_option("connections-max", "more than 5000 connections", err);
     }
     return config->clean_cache_mib > MEMORY_MIB_MAX
-               ? refuse("clean-cache-mib", "a cache of more than 256 MiB", err)
+               ? refuse_option("clean-cache-mib", "a cache of more than 256 MiB", err)
                : 0;
 }
 
@@ -112,11 +112,11 @@ int prepare_process(const struct vxc_config *config, struct vxc_error *err)
     return 0;
 }
 
-bool was_started_again(void)
+bool was_reexecuted(void)
 {
     return false;
 }
 
-void have_huge_pages(char **argv)
+void enable_huge_pages(char **argv)
 {
 }

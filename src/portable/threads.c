@@ -20,7 +20,7 @@ struct waitable {
     bool locked;
 };
 
-static bool await(struct waitable *w, int64_t wait_ns)
+static bool sleep_on(struct waitable *w, int64_t wait_ns)
 {
     bool woken;
 
@@ -48,7 +48,7 @@ int *vxc_portable_errno_address(void)
 }
 
 /* May run on the stack that it frees, which stays valid until the next blocking call. */
-static void release(struct thread *t)
+static void free_thread(struct thread *t)
 {
     char *stack = t->stack_top - STACK_SIZE;
 
@@ -63,7 +63,7 @@ void vxc_portable_run_thread(struct thread *t)
     t->finished = true;
     vxc_host_wake(t);
     if (t->detached) {
-        release(t);
+        free_thread(t);
     }
 }
 
@@ -79,7 +79,7 @@ int pthread_create(pthread_t *thread, const pthread_attr_t *attributes, void *(*
     }
     *t = (struct thread){(char *)(intptr_t)stack + STACK_SIZE, run, data, false, false};
     if (vxc_host_start_thread(t) != 0) {
-        release(t);
+        free_thread(t);
         return EAGAIN;
     }
     *thread = (pthread_t)t;
@@ -93,7 +93,7 @@ int pthread_join(pthread_t thread, void **result)
     while (!t->finished) {
         (void)vxc_host_sleep(t, -1);
     }
-    release(t);
+    free_thread(t);
     return 0;
 }
 
@@ -165,7 +165,7 @@ int pthread_mutex_trylock(pthread_mutex_t *mutex)
 int pthread_mutex_lock(pthread_mutex_t *mutex)
 {
     while (pthread_mutex_trylock(mutex) != 0) {
-        (void)await((struct waitable *)mutex, -1);
+        (void)sleep_on((struct waitable *)mutex, -1);
     }
     return 0;
 }
@@ -199,19 +199,19 @@ int pthread_cond_signal(pthread_cond_t *condition)
     return pthread_cond_broadcast(condition); /* POSIX allows spurious wakeups */
 }
 
-static int wait_for(pthread_cond_t *condition, pthread_mutex_t *mutex, int64_t wait_ns)
+static int wait_on_condition(pthread_cond_t *condition, pthread_mutex_t *mutex, int64_t wait_ns)
 {
     bool woken;
 
     (void)pthread_mutex_unlock(mutex);
-    woken = await((struct waitable *)condition, wait_ns);
+    woken = sleep_on((struct waitable *)condition, wait_ns);
     (void)pthread_mutex_lock(mutex);
     return woken ? 0 : ETIMEDOUT;
 }
 
 int pthread_cond_wait(pthread_cond_t *condition, pthread_mutex_t *mutex)
 {
-    return wait_for(condition, mutex, -1);
+    return wait_on_condition(condition, mutex, -1);
 }
 
 int pthread_cond_clockwait(pthread_cond_t *condition, pthread_mutex_t *mutex, clockid_t clock,
@@ -220,5 +220,5 @@ int pthread_cond_clockwait(pthread_cond_t *condition, pthread_mutex_t *mutex, cl
     const int64_t left_ns = deadline->tv_sec * 1000000000 + deadline->tv_nsec -
                             vxc_host_time_ns(clock == CLOCK_REALTIME);
 
-    return wait_for(condition, mutex, left_ns > 0 ? left_ns : 0);
+    return wait_on_condition(condition, mutex, left_ns > 0 ? left_ns : 0);
 }

@@ -6,7 +6,7 @@
 
 enum { READ_SIZE = 64 * 1024 }; /* bytes; libuv's suggestion */
 
-static int watch(uv_tcp_t *tcp)
+static int update_watched_events(uv_tcp_t *tcp)
 {
     if (!tcp->closing) {
         vxc_host_watch(
@@ -30,7 +30,7 @@ int uv_ip6_addr(const char *host, int port, struct sockaddr_in6 *address)
 }
 
 /* Returns the IP address field. The port is at the same offset in both families. */
-static void *bytes_of(const struct sockaddr *address)
+static void *ip_address_bytes(const struct sockaddr *address)
 {
     return address->sa_family == AF_INET ? (void *)&((struct sockaddr_in *)address)->sin_addr
                                          : (void *)&((struct sockaddr_in6 *)address)->sin6_addr;
@@ -44,7 +44,7 @@ static int get_address(const uv_tcp_t *tcp, bool of_peer, struct sockaddr *addre
     if (rc == 0) {
         address->sa_family = found.size == sizeof(struct in_addr) ? AF_INET : AF_INET6;
         ((struct sockaddr_in *)address)->sin_port = htons((uint16_t)found.port);
-        memcpy(bytes_of(address), found.bytes, (size_t)found.size);
+        memcpy(ip_address_bytes(address), found.bytes, (size_t)found.size);
     }
     return rc;
 }
@@ -75,7 +75,7 @@ int uv_tcp_bind(uv_tcp_t *tcp, const struct sockaddr *address, unsigned flags)
         .port = ntohs(((const struct sockaddr_in *)address)->sin_port),
     };
 
-    memcpy(wanted.bytes, bytes_of(address), (size_t)wanted.size);
+    memcpy(wanted.bytes, ip_address_bytes(address), (size_t)wanted.size);
     return vxc_host_listen(tcp->fd, &wanted);
 }
 
@@ -83,7 +83,7 @@ int uv_listen(uv_stream_t *listener, int backlog, void (*on_connection)(uv_strea
 {
     listener->on_connection = on_connection;
     listener->active = true;
-    return watch(listener);
+    return update_watched_events(listener);
 }
 
 int uv_accept(uv_stream_t *listener, uv_stream_t *client)
@@ -101,13 +101,13 @@ int uv_read_start(uv_stream_t *stream, void (*on_alloc)(uv_handle_t *, size_t, u
     stream->on_alloc = on_alloc;
     stream->on_read = on_read;
     stream->active = true;
-    return watch(stream);
+    return update_watched_events(stream);
 }
 
 int uv_read_stop(uv_stream_t *stream)
 {
     stream->active = false;
-    return watch(stream);
+    return update_watched_events(stream);
 }
 
 int uv_try_write(uv_stream_t *stream, const uv_buf_t *buffer, unsigned count)
@@ -137,7 +137,7 @@ int uv_write(uv_write_t *request, uv_stream_t *stream, const uv_buf_t *buffer, u
     request->rest[1] = count == 2 ? buffer[1] : (uv_buf_t){0};
     request->on_written = on_written;
     stream->write = request;
-    return watch(stream);
+    return update_watched_events(stream);
 }
 
 size_t uv_stream_get_write_queue_size(const uv_stream_t *stream)
@@ -167,7 +167,7 @@ static void continue_write(uv_stream_t *stream)
     }
     if (uv_stream_get_write_queue_size(stream) == 0 || (size < 0 && size != UV_EAGAIN)) {
         stream->write = NULL;
-        (void)watch(stream);
+        (void)update_watched_events(stream);
         request->on_written(request, size < 0 ? size : 0);
     }
 }

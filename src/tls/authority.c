@@ -19,8 +19,8 @@ enum { PATH_SIZE = 4096, DAY_S = 24 * 3600, SERIAL_SIZE = 16, DNS_NAME_SIZE_MAX 
 
 static const char domain[] = ".vxc.internal";
 static const char refused_keys[] = "refused-keys"; /* in DIR/ca: a fingerprint on each line */
-static const char *const known[] = {"node", "admin", "client"};
-enum { KNOWN_COUNT = sizeof known / sizeof known[0] };
+static const char *const standard_names[] = {"node", "admin", "client"};
+enum { STANDARD_NAME_COUNT = sizeof standard_names / sizeof standard_names[0] };
 
 struct authority {
     X509 *certificate;
@@ -38,10 +38,10 @@ static void free_authority(struct authority *ca)
     vxc_buffer_free(&ca->refused);
 }
 
-static int failed(struct vxc_error *err)
+static int openssl_error(struct vxc_error *err)
 {
     const int rv =
-        vxc_error_set(err, VXC_ENOMEM, "cannot create the certificate: %s", vxc_tls_reason());
+        vxc_error_set(err, VXC_ENOMEM, "cannot create the certificate: %s", vxc_tls_last_error());
 
     ERR_clear_error();
     return rv;
@@ -64,27 +64,27 @@ static int write_all(int fd, struct vxc_slice bytes)
 }
 
 /* A file that is written under a temporary name and then renamed atomically. */
-struct staged {
+struct staged_file {
     char path[PATH_SIZE];
-    char aside[PATH_SIZE + 8]; /* "" = nothing is staged */
+    char temp_path[PATH_SIZE + 8]; /* "" = nothing is staged */
 };
 
-static void discard(struct staged *file)
+static void discard(struct staged_file *file)
 {
-    if (file->aside[0] != '\0') {
-        (void)unlink(file->aside); /* otherwise the next run removes it */
-        file->aside[0] = '\0';
+    if (file->temp_path[0] != '\0') {
+        (void)unlink(file->temp_path); /* otherwise the next run removes it */
+        file->temp_path[0] = '\0';
     }
 }
 
-static int give_up(struct staged *file, int failure, struct vxc_error *err)
+static int fail_staged(struct staged_file *file, int failure, struct vxc_error *err)
 {
     discard(file);
     return vxc_error_set(err, vxc_error_from_errno(failure), "%s: %s", file->path,
                          strerror(failure));
 }
 
-static int stage(struct staged *file, const char *dir, const char *name, mode_t mode,
+static int stage(struct staged_file *file, const char *dir, const char *name, mode_t mode,
                  struct vxc_slice bytes, struct vxc_error *err)
 {
     struct stat before;
@@ -92,9 +92,9 @@ static int stage(struct staged *file, const char *dir, const char *name, mode_t 
     int fd;
 
     (void)snprintf(file->path, sizeof file->path, "%s/%s", dir, name);
-    (void)snprintf(file->aside, sizeof file->aside, "%s.new", file->path);
-    (void)unlink(file->aside); /* left by an interrupted run */
-    fd = open(file->aside, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
+    (void)snprintf(file->temp_path, sizeof file->temp_path, "%s.new", file->path);
+    (void)unlink(file->temp_path); /* left by an interrupted run */
+    fd = open(file->temp_path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
     /* The service that reads the old file must be able to read the new one. */
     if (fd >= 0 && stat(file->path, &before) == 0 &&
         fchown(fd, before.st_uid, before.st_gid) == 0) {
@@ -104,19 +104,19 @@ static int stage(struct staged *file, const char *dir, const char *name, mode_t 
     if (fd >= 0 && close(fd) != 0 && failure == 0) {
         failure = errno;
     }
-    return failure == 0 ? 0 : give_up(file, failure, err);
+    return failure == 0 ? 0 : fail_staged(file, failure, err);
 }
 
-static int commit(struct staged *file, struct vxc_error *err)
+static int commit(struct staged_file *file, struct vxc_error *err)
 {
-    if (file->aside[0] != '\0' && rename(file->aside, file->path) != 0) {
-        return give_up(file, errno, err);
+    if (file->temp_path[0] != '\0' && rename(file->temp_path, file->path) != 0) {
+        return fail_staged(file, errno, err);
     }
-    file->aside[0] = '\0';
+    file->temp_path[0] = '\0';
     return 0;
 }
 
-static int make_folder(const char *path, mode_t mode, struct vxc_error *err)
+static int make_directory(const char *path, mode_t mode, struct vxc_error *err)
 {
     if (mkdir(path, mode) != 0 && errno != EEXIST) {
         return vxc_error_set(err, vxc_error_from_errno(errno), "%s: %s", path, strerror(errno));
@@ -136,16 +136,16 @@ static int encode_pem(const X509 *certificate, const EVP_PKEY *key, struct vxc_b
     if (bio == NULL || (certificate != NULL ? PEM_write_bio_X509(bio, certificate)
                                             : PEM_write_bio_PKCS8PrivateKey(bio, key, NULL, NULL, 0,
                                                                             NULL, NULL)) != 1) {
-        rv = failed(err);
+        rv = openssl_error(err);
     } else {
         size = BIO_get_mem_data(bio, &text);
-        rv = vxc_buffer_append(out, text, (size_t)size) == 0 ? 0 : failed(err);
+        rv = vxc_buffer_append(out, text, (size_t)size) == 0 ? 0 : openssl_error(err);
     }
     BIO_free(bio);
     return rv;
 }
 
-static int stage_pem(struct staged *file, const char *dir, const char *name,
+static int stage_pem(struct staged_file *file, const char *dir, const char *name,
                      const X509 *certificate, const EVP_PKEY *key, struct vxc_error *err)
 {
     struct vxc_buffer text = {0};
@@ -162,7 +162,7 @@ static int stage_pem(struct staged *file, const char *dir, const char *name,
 static int write_pem(const char *dir, const char *name, const X509 *certificate,
                      const EVP_PKEY *key, struct vxc_error *err)
 {
-    struct staged file = {.aside = ""};
+    struct staged_file file = {.temp_path = ""};
     const int rv = stage_pem(&file, dir, name, certificate, key, err);
 
     return rv != 0 ? rv : commit(&file, err);
@@ -232,7 +232,7 @@ static bool make_authority(struct authority *ca, unsigned days)
 {
     unsigned char random[4];
     char subject[64];
-    X509 *one;
+    X509 *cert;
 
     ca->key = EVP_EC_gen("P-256");
     if (ca->key == NULL || RAND_bytes(random, sizeof random) != 1) {
@@ -241,12 +241,12 @@ static bool make_authority(struct authority *ca, unsigned days)
     /* A random suffix distinguishes CAs that share a ca.crt. */
     (void)snprintf(subject, sizeof subject, "vertx-cluster CA %02x%02x%02x%02x", random[0],
                    random[1], random[2], random[3]);
-    one = ca->certificate = begin_certificate(subject, ca->key, ca->now, days);
-    return one != NULL && X509_set_issuer_name(one, X509_get_subject_name(one)) == 1 &&
-           add_extension(one, one, NID_basic_constraints, "critical,CA:TRUE,pathlen:0") &&
-           add_extension(one, one, NID_key_usage, "critical,keyCertSign,cRLSign") &&
-           add_extension(one, one, NID_subject_key_identifier, "hash") &&
-           X509_sign(one, ca->key, EVP_sha256()) > 0;
+    cert = ca->certificate = begin_certificate(subject, ca->key, ca->now, days);
+    return cert != NULL && X509_set_issuer_name(cert, X509_get_subject_name(cert)) == 1 &&
+           add_extension(cert, cert, NID_basic_constraints, "critical,CA:TRUE,pathlen:0") &&
+           add_extension(cert, cert, NID_key_usage, "critical,keyCertSign,cRLSign") &&
+           add_extension(cert, cert, NID_subject_key_identifier, "hash") &&
+           X509_sign(cert, ca->key, EVP_sha256()) > 0;
 }
 
 static X509 *make_certificate(const struct authority *ca, const char *name, EVP_PKEY *key,
@@ -254,22 +254,22 @@ static X509 *make_certificate(const struct authority *ca, const char *name, EVP_
 {
     char subject[VXC_TLS_NAME_SIZE_MAX + 1]; /* X.509 limits the common name, which is not used */
     char names[DNS_NAME_SIZE_MAX + 8];
-    X509 *one;
+    X509 *cert;
 
     (void)snprintf(subject, sizeof subject, "%s", name);
     (void)snprintf(names, sizeof names, "DNS:%s", name);
-    one = begin_certificate(subject, key, ca->now, days);
-    if (one != NULL && X509_set_issuer_name(one, X509_get_subject_name(ca->certificate)) == 1 &&
-        add_extension(one, ca->certificate, NID_basic_constraints, "critical,CA:FALSE") &&
-        add_extension(one, ca->certificate, NID_key_usage, "critical,digitalSignature") &&
-        add_extension(one, ca->certificate, NID_ext_key_usage, "serverAuth,clientAuth") &&
-        add_extension(one, ca->certificate, NID_subject_alt_name, names) &&
-        add_extension(one, ca->certificate, NID_subject_key_identifier, "hash") &&
-        add_extension(one, ca->certificate, NID_authority_key_identifier, "keyid:always") &&
-        X509_sign(one, ca->key, EVP_sha256()) > 0) {
-        return one;
+    cert = begin_certificate(subject, key, ca->now, days);
+    if (cert != NULL && X509_set_issuer_name(cert, X509_get_subject_name(ca->certificate)) == 1 &&
+        add_extension(cert, ca->certificate, NID_basic_constraints, "critical,CA:FALSE") &&
+        add_extension(cert, ca->certificate, NID_key_usage, "critical,digitalSignature") &&
+        add_extension(cert, ca->certificate, NID_ext_key_usage, "serverAuth,clientAuth") &&
+        add_extension(cert, ca->certificate, NID_subject_alt_name, names) &&
+        add_extension(cert, ca->certificate, NID_subject_key_identifier, "hash") &&
+        add_extension(cert, ca->certificate, NID_authority_key_identifier, "keyid:always") &&
+        X509_sign(cert, ca->key, EVP_sha256()) > 0) {
+        return cert;
     }
-    X509_free(one);
+    X509_free(cert);
     return NULL;
 }
 
@@ -279,35 +279,35 @@ static int read_authority(const char *dir, struct authority *ca, struct vxc_erro
 {
     struct vxc_buffer key = {0};
     STACK_OF(X509) *list = NULL;
-    char folder[PATH_SIZE];
-    struct stat seen;
+    char subdir[PATH_SIZE];
+    struct stat file_stat;
     int rv;
 
-    (void)snprintf(folder, sizeof folder, "%s/ca", dir);
-    rv = vxc_tls_read_file(folder, "ca.crt", &ca->text, &seen, err);
-    rv = rv != 0 ? rv : vxc_tls_read_file(folder, "ca.key", &key, &seen, err);
+    (void)snprintf(subdir, sizeof subdir, "%s/ca", dir);
+    rv = vxc_tls_read_file(subdir, "ca.crt", &ca->text, &file_stat, err);
+    rv = rv != 0 ? rv : vxc_tls_read_file(subdir, "ca.key", &key, &file_stat, err);
     if (rv == VXC_ENOTFOUND) {
         rv = vxc_error_prefix(err, "no CA found (create one with vxc cert init)");
     }
     rv = rv != 0
              ? rv
-             : vxc_tls_read_certificates(folder, "ca.crt", vxc_buffer_slice(&ca->text), &list, err);
-    rv = rv != 0 ? rv : vxc_tls_read_key(folder, "ca.key", vxc_buffer_slice(&key), &ca->key, err);
+             : vxc_tls_read_certificates(subdir, "ca.crt", vxc_buffer_slice(&ca->text), &list, err);
+    rv = rv != 0 ? rv : vxc_tls_read_key(subdir, "ca.key", vxc_buffer_slice(&key), &ca->key, err);
     if (rv == 0) {
         ca->certificate = sk_X509_shift(list);
         if (X509_check_private_key(ca->certificate, ca->key) != 1) {
             rv = vxc_error_set(err, VXC_EINVAL,
-                               "%s/ca.key does not match ca.crt in the same directory", folder);
+                               "%s/ca.key does not match ca.crt in the same directory", subdir);
         }
     }
     if (rv == 0 && vxc_tls_check_dates(ca->certificate, ca->now) == X509_V_ERR_CERT_HAS_EXPIRED) {
         rv = vxc_error_set(err, VXC_EINVAL,
                            "%s/ca.crt: the CA has expired, so certificates that it signs are "
                            "rejected; create a new CA with vxc cert init",
-                           folder);
+                           subdir);
     }
     if (rv == 0) {
-        rv = vxc_tls_read_file(folder, refused_keys, &ca->refused, &seen, err);
+        rv = vxc_tls_read_file(subdir, refused_keys, &ca->refused, &file_stat, err);
         rv = rv == VXC_ENOTFOUND ? 0 : rv;
     }
     sk_X509_pop_free(list, X509_free);
@@ -318,73 +318,75 @@ static int read_authority(const char *dir, struct authority *ca, struct vxc_erro
 /* If the fingerprint cannot be computed, the key counts as refused. */
 static bool is_refused(const struct authority *ca, const X509 *certificate)
 {
-    char key[VXC_TLS_FINGERPRINT_TEXT];
+    char key[VXC_TLS_FINGERPRINT_TEXT_SIZE];
 
     return ca->refused.size > 0 && (!vxc_tls_key_fingerprint(certificate, key) ||
                                     strstr((const char *)ca->refused.data, key) != NULL);
 }
 
 /* Issues a certificate for the existing key, unless that is missing or refused. */
-static int certify_old_key(const struct authority *ca, const char *folder, const char *name,
-                           struct vxc_tls_issue *order, X509 **certificate, struct vxc_error *err)
+static int certify_old_key(const struct authority *ca, const char *subdir, const char *name,
+                           struct vxc_tls_issue *request, X509 **certificate, struct vxc_error *err)
 {
     struct vxc_buffer text = {0};
     EVP_PKEY *key = NULL;
-    struct stat seen;
-    int rv = vxc_tls_read_file(folder, "tls.key", &text, &seen, err);
+    struct stat file_stat;
+    int rv = vxc_tls_read_file(subdir, "tls.key", &text, &file_stat, err);
 
-    rv = rv != 0 ? rv : vxc_tls_read_key(folder, "tls.key", vxc_buffer_slice(&text), &key, err);
+    rv = rv != 0 ? rv : vxc_tls_read_key(subdir, "tls.key", vxc_buffer_slice(&text), &key, err);
     if (rv == 0) {
-        *certificate = make_certificate(ca, name, key, order->days);
-        rv = *certificate == NULL ? failed(err) : 0;
+        *certificate = make_certificate(ca, name, key, request->days);
+        rv = *certificate == NULL ? openssl_error(err) : 0;
     }
     if (rv == 0 && is_refused(ca, *certificate)) {
         X509_free(*certificate);
         *certificate = NULL;
-        order->key_was_refused = true;
+        request->key_was_refused = true;
     }
-    order->key_is_kept = *certificate != NULL;
+    request->key_was_reused = *certificate != NULL;
     EVP_PKEY_free(key);
     vxc_tls_wipe(&text);
     return rv == VXC_ENOTFOUND ? 0 : rv;
 }
 
 /* Saves the old certificate. It is needed to refuse the old key, even again after a restore. */
-static int keep_replaced(const char *folder, struct vxc_tls_issue *order, struct vxc_error *err)
+static int save_replaced_certificate(const char *subdir, struct vxc_tls_issue *request,
+                                     struct vxc_error *err)
 {
     STACK_OF(X509) *list = NULL;
-    char key[VXC_TLS_FINGERPRINT_TEXT];
+    char key[VXC_TLS_FINGERPRINT_TEXT_SIZE];
     char name[32];
     int rv = 0;
 
-    if (vxc_tls_load_certificates(folder, "tls.crt", &list, NULL) == 0) {
-        rv = vxc_tls_key_fingerprint(sk_X509_value(list, 0), key) ? 0 : failed(err);
+    if (vxc_tls_load_certificates(subdir, "tls.crt", &list, NULL) == 0) {
+        rv = vxc_tls_key_fingerprint(sk_X509_value(list, 0), key) ? 0 : openssl_error(err);
         (void)snprintf(name, sizeof name, "replaced-%.8s.crt", key);
-        (void)snprintf(order->replaced, sizeof order->replaced, "%s/%s", folder, name);
-        rv = rv != 0 ? rv : write_pem(folder, name, sk_X509_value(list, 0), NULL, err);
+        (void)snprintf(request->replaced, sizeof request->replaced, "%s/%s", subdir, name);
+        rv = rv != 0 ? rv : write_pem(subdir, name, sk_X509_value(list, 0), NULL, err);
     }
     sk_X509_pop_free(list, X509_free);
     return rv;
 }
 
 /* Adds the CA to the directory's ca.crt if it is missing, and keeps the other CAs. */
-static int stage_authorities(struct staged *file, const struct authority *ca, const char *folder,
-                             struct vxc_tls_issue *order, struct vxc_error *err)
+static int stage_authorities(struct staged_file *file, const struct authority *ca,
+                             const char *subdir, struct vxc_tls_issue *request,
+                             struct vxc_error *err)
 {
     struct vxc_buffer text = {0};
     STACK_OF(X509) *list = NULL;
-    struct stat seen;
-    int rv = vxc_tls_read_file(folder, "ca.crt", &text, &seen, err);
+    struct stat file_stat;
+    int rv = vxc_tls_read_file(subdir, "ca.crt", &text, &file_stat, err);
 
     rv = rv == VXC_ENOTFOUND ? 0 : rv;
     if (rv == 0 && text.size > 0) {
-        rv = vxc_tls_read_certificates(folder, "ca.crt", vxc_buffer_slice(&text), &list, err);
+        rv = vxc_tls_read_certificates(subdir, "ca.crt", vxc_buffer_slice(&text), &list, err);
     }
     if (rv == 0 && !vxc_tls_contains(list, ca->certificate)) {
-        order->authority_is_added = list != NULL;
+        request->authority_was_added = list != NULL;
         rv = vxc_buffer_append(&text, ca->text.data, ca->text.size) != 0
-                 ? failed(err)
-                 : stage(file, folder, "ca.crt", 0644, vxc_buffer_slice(&text), err);
+                 ? openssl_error(err)
+                 : stage(file, subdir, "ca.crt", 0644, vxc_buffer_slice(&text), err);
     }
     sk_X509_pop_free(list, X509_free);
     vxc_buffer_free(&text);
@@ -394,25 +396,26 @@ static int stage_authorities(struct staged *file, const struct authority *ca, co
 /* All files are staged before the first rename, so a failure such as a full disk changes nothing.
  * The key and certificate mismatch only between two renames, when a reload keeps its current
  * pair. */
-static int issue(const struct authority *ca, const char *folder, const char *name,
-                 struct vxc_tls_issue *order, struct vxc_error *err)
+static int issue(const struct authority *ca, const char *subdir, const char *name,
+                 struct vxc_tls_issue *request, struct vxc_error *err)
 {
-    struct staged files[VXC_TLS_FILES] = {0};
+    struct staged_file files[VXC_TLS_FILES] = {0};
     EVP_PKEY *key = NULL;
     X509 *certificate = NULL;
-    int rv = make_folder(folder, 0755, err);
+    int rv = make_directory(subdir, 0755, err);
 
-    rv = rv != 0 ? rv : stage_authorities(&files[0], ca, folder, order, err);
-    if (rv == 0 && !order->wants_new_key) {
-        rv = certify_old_key(ca, folder, name, order, &certificate, err);
+    rv = rv != 0 ? rv : stage_authorities(&files[0], ca, subdir, request, err);
+    if (rv == 0 && !request->wants_new_key) {
+        rv = certify_old_key(ca, subdir, name, request, &certificate, err);
     }
     if (rv == 0 && certificate == NULL) {
         key = EVP_EC_gen("P-256");
-        certificate = key == NULL ? NULL : make_certificate(ca, name, key, order->days);
-        rv = certificate == NULL ? failed(err) : keep_replaced(folder, order, err);
-        rv = rv != 0 ? rv : stage_pem(&files[1], folder, "tls.key", NULL, key, err);
+        certificate = key == NULL ? NULL : make_certificate(ca, name, key, request->days);
+        rv = certificate == NULL ? openssl_error(err)
+                                 : save_replaced_certificate(subdir, request, err);
+        rv = rv != 0 ? rv : stage_pem(&files[1], subdir, "tls.key", NULL, key, err);
     }
-    rv = rv != 0 ? rv : stage_pem(&files[2], folder, "tls.crt", certificate, NULL, err);
+    rv = rv != 0 ? rv : stage_pem(&files[2], subdir, "tls.crt", certificate, NULL, err);
     for (int i = 0; i < VXC_TLS_FILES; i++) {
         rv = rv != 0 ? rv : commit(&files[i], err);
         discard(&files[i]);
@@ -423,7 +426,7 @@ static int issue(const struct authority *ca, const char *folder, const char *nam
     return rv;
 }
 
-static bool is_name(const char *name)
+static bool is_valid_name(const char *name)
 {
     static const char letters[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789";
     const size_t size = strlen(name);
@@ -437,12 +440,12 @@ static bool is_name(const char *name)
 }
 
 /* Returns the index of a standard name, short ("node") or full ("node.vxc.internal"), or -1. */
-static int known_name(const char *name)
+static int find_standard_name(const char *name)
 {
-    for (int i = 0; i < KNOWN_COUNT; i++) {
-        const size_t size = strlen(known[i]);
+    for (int i = 0; i < STANDARD_NAME_COUNT; i++) {
+        const size_t size = strlen(standard_names[i]);
 
-        if (strncmp(name, known[i], size) == 0 &&
+        if (strncmp(name, standard_names[i], size) == 0 &&
             (name[size] == '\0' || strcmp(name + size, domain) == 0)) {
             return i;
         }
@@ -450,36 +453,36 @@ static int known_name(const char *name)
     return -1;
 }
 
-static int issue_known(const struct authority *ca, const char *dir, int which,
-                       struct vxc_tls_issue *order, struct vxc_error *err)
+static int issue_standard(const struct authority *ca, const char *dir, int which,
+                          struct vxc_tls_issue *request, struct vxc_error *err)
 {
-    char folder[PATH_SIZE];
+    char subdir[PATH_SIZE];
     char name[64];
 
-    (void)snprintf(folder, sizeof folder, "%s/%s", dir, known[which]);
-    (void)snprintf(name, sizeof name, "%s%s", known[which], domain);
-    return issue(ca, folder, name, order, err);
+    (void)snprintf(subdir, sizeof subdir, "%s/%s", dir, standard_names[which]);
+    (void)snprintf(name, sizeof name, "%s%s", standard_names[which], domain);
+    return issue(ca, subdir, name, request, err);
 }
 
-int vxc_tls_authority_issue(const char *dir, const char *name, struct vxc_tls_issue *order,
+int vxc_tls_authority_issue(const char *dir, const char *name, struct vxc_tls_issue *request,
                             struct vxc_error *err)
 {
     struct authority ca = {.now = time(NULL)};
-    char folder[PATH_SIZE];
+    char subdir[PATH_SIZE];
     int rv;
 
-    if (!is_name(name)) {
+    if (!is_valid_name(name)) {
         return vxc_error_set(err, VXC_EINVAL,
                              "\"%s\" is not a valid certificate name: use 1 to %d letters and "
                              "digits, with \"-._\" allowed between them; \"ca\" is reserved",
                              name, VXC_TLS_NAME_SIZE_MAX);
     }
     rv = read_authority(dir, &ca, err);
-    if (rv == 0 && known_name(name) >= 0) {
-        rv = issue_known(&ca, dir, known_name(name), order, err);
+    if (rv == 0 && find_standard_name(name) >= 0) {
+        rv = issue_standard(&ca, dir, find_standard_name(name), request, err);
     } else if (rv == 0) {
-        (void)snprintf(folder, sizeof folder, "%s/%s", dir, name);
-        rv = issue(&ca, folder, name, order, err);
+        (void)snprintf(subdir, sizeof subdir, "%s/%s", dir, name);
+        rv = issue(&ca, subdir, name, request, err);
     }
     free_authority(&ca);
     return rv;
@@ -500,16 +503,16 @@ static bool is_empty_directory(const char *path)
     return count == 2; /* "." and ".." */
 }
 
-static int refuse_what_is_there(const char *dir, struct vxc_error *err)
+static int check_directories_empty(const char *dir, struct vxc_error *err)
 {
-    static const char *const folders[] = {"ca", "node", "admin", "client", "trust"};
+    static const char *const subdirs[] = {"ca", "node", "admin", "client", "trust"};
 
-    for (size_t i = 0; i < sizeof folders / sizeof folders[0]; i++) {
+    for (size_t i = 0; i < sizeof subdirs / sizeof subdirs[0]; i++) {
         char path[PATH_SIZE];
-        struct stat seen;
+        struct stat file_stat;
 
-        (void)snprintf(path, sizeof path, "%s/%s", dir, folders[i]);
-        if (lstat(path, &seen) == 0 && !is_empty_directory(path)) {
+        (void)snprintf(path, sizeof path, "%s/%s", dir, subdirs[i]);
+        if (lstat(path, &file_stat) == 0 && !is_empty_directory(path)) {
             return vxc_error_set(
                 err, VXC_EEXISTS,
                 "%s already exists; nothing was changed; to add a certificate, use vxc cert issue",
@@ -522,27 +525,27 @@ static int refuse_what_is_there(const char *dir, struct vxc_error *err)
 int vxc_tls_authority_create(const char *dir, unsigned days, struct vxc_error *err)
 {
     struct authority ca = {.now = time(NULL)};
-    char folder[PATH_SIZE];
-    struct stat seen;
-    int rv = refuse_what_is_there(dir, err);
+    char subdir[PATH_SIZE];
+    struct stat file_stat;
+    int rv = check_directories_empty(dir, err);
 
-    (void)snprintf(folder, sizeof folder, "%s/ca", dir);
-    rv = rv != 0 ? rv : make_folder(dir, 0755, err);
-    rv = rv != 0 ? rv : make_folder(folder, 0700, err);
+    (void)snprintf(subdir, sizeof subdir, "%s/ca", dir);
+    rv = rv != 0 ? rv : make_directory(dir, 0755, err);
+    rv = rv != 0 ? rv : make_directory(subdir, 0700, err);
     if (rv == 0 && !make_authority(&ca, days)) {
-        rv = failed(err);
+        rv = openssl_error(err);
     }
-    rv = rv != 0 ? rv : write_pem(folder, "ca.key", NULL, ca.key, err);
-    rv = rv != 0 ? rv : write_pem(folder, "ca.crt", ca.certificate, NULL, err);
-    rv = rv != 0 ? rv : vxc_tls_read_file(folder, "ca.crt", &ca.text, &seen, err);
-    for (int i = 0; rv == 0 && i < KNOWN_COUNT; i++) {
-        struct vxc_tls_issue order = {.days = days};
+    rv = rv != 0 ? rv : write_pem(subdir, "ca.key", NULL, ca.key, err);
+    rv = rv != 0 ? rv : write_pem(subdir, "ca.crt", ca.certificate, NULL, err);
+    rv = rv != 0 ? rv : vxc_tls_read_file(subdir, "ca.crt", &ca.text, &file_stat, err);
+    for (int i = 0; rv == 0 && i < STANDARD_NAME_COUNT; i++) {
+        struct vxc_tls_issue request = {.days = days};
 
-        rv = issue_known(&ca, dir, i, &order, err);
+        rv = issue_standard(&ca, dir, i, &request, err);
     }
-    (void)snprintf(folder, sizeof folder, "%s/trust", dir);
-    rv = rv != 0 ? rv : make_folder(folder, 0755, err);
-    rv = rv != 0 ? rv : write_pem(folder, "ca.crt", ca.certificate, NULL, err);
+    (void)snprintf(subdir, sizeof subdir, "%s/trust", dir);
+    rv = rv != 0 ? rv : make_directory(subdir, 0755, err);
+    rv = rv != 0 ? rv : write_pem(subdir, "ca.crt", ca.certificate, NULL, err);
     free_authority(&ca);
     return rv;
 }
@@ -552,8 +555,8 @@ int vxc_tls_authority_create(const char *dir, unsigned days, struct vxc_error *e
 static int encode_pair(struct vxc_tls_pair *pair, const X509 *certificate, const EVP_PKEY *key,
                        struct vxc_error *err)
 {
-    const int rv =
-        certificate == NULL ? failed(err) : encode_pem(certificate, NULL, &pair->certificate, err);
+    const int rv = certificate == NULL ? openssl_error(err)
+                                       : encode_pem(certificate, NULL, &pair->certificate, err);
 
     return rv != 0 ? rv : encode_pem(NULL, key, &pair->key, err);
 }
@@ -563,7 +566,7 @@ int vxc_tls_pair_create_authority(struct vxc_tls_pair *pair, struct vxc_error *e
     struct authority ca = {.now = time(NULL)};
     const int rv = make_authority(&ca, VXC_TLS_DAYS_DEFAULT)
                        ? encode_pair(pair, ca.certificate, ca.key, err)
-                       : failed(err);
+                       : openssl_error(err);
 
     free_authority(&ca);
     return rv;
@@ -618,15 +621,15 @@ int vxc_tls_authority_record_refusal(const char *path, const char *key, struct v
 {
     char dir[PATH_MAX + 16];
     char record[PATH_MAX + 32];
-    char line[VXC_TLS_FINGERPRINT_TEXT + 1];
-    struct stat seen;
+    char line[VXC_TLS_FINGERPRINT_TEXT_SIZE + 1];
+    struct stat file_stat;
     int failure;
     int fd;
 
-    if (realpath(path, dir) == NULL || stat(dir, &seen) != 0) {
+    if (realpath(path, dir) == NULL || stat(dir, &file_stat) != 0) {
         return vxc_error_set(err, VXC_ENOTFOUND, "%s: %s", path, strerror(errno));
     }
-    for (int up = S_ISDIR(seen.st_mode) ? 1 : 2; up > 0 && dir[0] == '/'; up--) {
+    for (int up = S_ISDIR(file_stat.st_mode) ? 1 : 2; up > 0 && dir[0] == '/'; up--) {
         *strrchr(dir, '/') = '\0';
     }
     (void)snprintf(record, sizeof record, "%s/ca/ca.key", dir);

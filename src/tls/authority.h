@@ -30,16 +30,16 @@ struct vxc_tls_issue {
     unsigned days;
     bool wants_new_key;
     /* Results; the caller zeroes them. */
-    bool key_is_kept;
-    bool key_was_refused;    /* the old key was on the refused list, and was replaced */
-    bool authority_is_added; /* the CA was appended to an existing ca.crt */
-    char replaced[4160];     /* path of the replaced key's certificate; "" = none */
+    bool key_was_reused;
+    bool key_was_refused;     /* the old key was on the refused list, and was replaced */
+    bool authority_was_added; /* the CA was appended to an existing ca.crt */
+    char replaced[4160];      /* path of the replaced key's certificate; "" = none */
 };
 
 /* Issues a certificate into DIR/NAME. "node", "admin" and "client" abbreviate the three standard
  * names. An existing key is reused unless it is recorded as refused, and ca.crt keeps its other
  * CAs. Errors: VXC_EINVAL (invalid name, or no CA), VXC_EIO, VXC_ENOMEM. */
-int vxc_tls_authority_issue(const char *dir, const char *name, struct vxc_tls_issue *order,
+int vxc_tls_authority_issue(const char *dir, const char *name, struct vxc_tls_issue *request,
                             struct vxc_error *err);
 
 /* Records that a key is refused, so that it is not certified again. `path` is DIR/NAME or a file in
@@ -67,9 +67,9 @@ struct vxc_tls_certificate {
     const char *file;
     char names[512]; /* space-separated DNS and URI names, or else the common name */
     char issuer[256];
-    char fingerprint[VXC_TLS_FINGERPRINT_TEXT];
-    char key[VXC_TLS_FINGERPRINT_TEXT]; /* the fingerprint of its public key */
-    int64_t from_s;                     /* Unix time */
+    char fingerprint[VXC_TLS_FINGERPRINT_TEXT_SIZE];
+    char key[VXC_TLS_FINGERPRINT_TEXT_SIZE]; /* the fingerprint of its public key */
+    int64_t from_s;                          /* Unix time */
     int64_t until_s;
     bool is_authority; /* it may sign certificates, and has no DNS or URI name of its own */
     bool limits_chain; /* an issuer of the first certificate, and the first of them to expire */

@@ -53,17 +53,17 @@ static X509 *find_issuer(const struct vxc_tls_chain *chain, const STACK_OF(X509)
 
     for (int is_trusted = 0; is_trusted < 2; is_trusted++) {
         for (int i = 0; i < sk_X509_num(lists[is_trusted]); i++) {
-            X509 *one = sk_X509_value(lists[is_trusted], i);
+            X509 *candidate = sk_X509_value(lists[is_trusted], i);
             int rank;
 
-            if (X509_check_issued(one, subject) != X509_V_OK ||
-                vxc_tls_contains(chain->path, one) ||
-                X509_verify(subject, X509_get0_pubkey(one)) != 1) {
+            if (X509_check_issued(candidate, subject) != X509_V_OK ||
+                vxc_tls_contains(chain->path, candidate) ||
+                X509_verify(subject, X509_get0_pubkey(candidate)) != 1) {
                 continue;
             }
-            rank = (vxc_tls_check_dates(one, now_s) == X509_V_OK ? 2 : 0) + is_trusted;
-            if (rank > best_rank || (rank == best_rank && until_s(one) > until_s(best))) {
-                best = one;
+            rank = (vxc_tls_check_dates(candidate, now_s) == X509_V_OK ? 2 : 0) + is_trusted;
+            if (rank > best_rank || (rank == best_rank && until_s(candidate) > until_s(best))) {
+                best = candidate;
                 best_rank = rank;
             }
         }
@@ -105,28 +105,28 @@ X509 *vxc_tls_chain_first_to_expire(const struct vxc_tls_chain *chain)
     X509 *first = sk_X509_value(chain->path, 0);
 
     for (int i = 1; i < sk_X509_num(chain->path); i++) {
-        X509 *one = sk_X509_value(chain->path, i);
+        X509 *candidate = sk_X509_value(chain->path, i);
 
-        first = until_s(one) < until_s(first) ? one : first;
+        first = until_s(candidate) < until_s(first) ? candidate : first;
     }
     return first;
 }
 
-bool vxc_tls_chain_is_sound(const struct vxc_tls_chain *chain, char *why, size_t size)
+bool vxc_tls_chain_verify(const struct vxc_tls_chain *chain, char *why, size_t size)
 {
     X509_STORE_CTX *check = X509_STORE_CTX_new();
     STACK_OF(X509) *top = sk_X509_new_null();
-    bool is_sound = false;
+    bool is_valid = false;
 
     (void)snprintf(why, size, "out of memory");
     if (check != NULL && top != NULL && sk_X509_push(top, vxc_tls_chain_top(chain)) > 0 &&
         X509_STORE_CTX_init(check, NULL, sk_X509_value(chain->path, 0), chain->path) == 1) {
         X509_STORE_CTX_set0_trusted_stack(check, top);
         X509_STORE_CTX_set_flags(check, X509_V_FLAG_NO_CHECK_TIME | X509_V_FLAG_PARTIAL_CHAIN);
-        is_sound = X509_verify_cert(check) == 1;
+        is_valid = X509_verify_cert(check) == 1;
         vxc_tls_explain(check, "", why, size);
     }
     X509_STORE_CTX_free(check);
     sk_X509_free(top);
-    return is_sound;
+    return is_valid;
 }

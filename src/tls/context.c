@@ -9,32 +9,33 @@
 #include <stdio.h>
 #include <time.h>
 
-static const char *const names[VXC_TLS_FILES] = {"ca.crt", "tls.crt", "tls.key"};
+static const char *const file_names[VXC_TLS_FILES] = {"ca.crt", "tls.crt", "tls.key"};
 enum { CA, OWN, KEY };
 
 /* Rejects a world-writable key. A world-readable one is also unsafe, but only gets a warning,
  * because containers often mount it that way. */
-static int check_mode(const struct vxc_tls_context *context, struct vxc_error *err)
+static int check_key_mode(const struct vxc_tls_context *context, struct vxc_error *err)
 {
-    return (context->seen[KEY].st_mode & S_IWOTH) == 0
+    return (context->file_stats[KEY].st_mode & S_IWOTH) == 0
                ? 0
                : vxc_error_set(err, VXC_EINVAL,
                                "%s/%s: the file is world-writable; run chmod 600 on it",
-                               context->dir, names[KEY]);
+                               context->dir, file_names[KEY]);
 }
 
 static int read_file(struct vxc_tls_context *context, int file, EVP_PKEY **key,
                      struct vxc_error *err)
 {
     struct vxc_buffer pem = {0};
-    int rv = vxc_tls_read_file(context->dir, names[file], &pem, &context->seen[file], err);
+    int rv =
+        vxc_tls_read_file(context->dir, file_names[file], &pem, &context->file_stats[file], err);
     const struct vxc_slice text = vxc_buffer_slice(&pem);
 
     if (rv == 0 && file == KEY) {
-        rv = check_mode(context, err);
-        rv = rv != 0 ? rv : vxc_tls_read_key(context->dir, names[file], text, key, err);
+        rv = check_key_mode(context, err);
+        rv = rv != 0 ? rv : vxc_tls_read_key(context->dir, file_names[file], text, key, err);
     } else if (rv == 0) {
-        rv = vxc_tls_read_certificates(context->dir, names[file], text,
+        rv = vxc_tls_read_certificates(context->dir, file_names[file], text,
                                        file == CA ? &context->ca : &context->own, err);
     }
     vxc_tls_wipe(&pem);
@@ -46,10 +47,10 @@ static bool is_anonymous(const struct vxc_tls_context *context)
 {
     for (int file = OWN; file <= KEY; file++) {
         char path[4096];
-        struct stat seen;
+        struct stat file_stat;
 
-        (void)snprintf(path, sizeof path, "%s/%s", context->dir, names[file]);
-        if (lstat(path, &seen) == 0 || errno != ENOENT) {
+        (void)snprintf(path, sizeof path, "%s/%s", context->dir, file_names[file]);
+        if (lstat(path, &file_stat) == 0 || errno != ENOENT) {
             return false;
         }
     }
@@ -83,7 +84,7 @@ static int check_server(const struct vxc_tls_context *context, struct vxc_error 
     if (!vxc_tls_is_for_servers(own)) {
         vxc_tls_label(own, text);
         return vxc_error_set(err, VXC_EINVAL, "%s/%s: the certificate %s " VXC_TLS_NOT_FOR_SERVERS,
-                             context->dir, names[OWN], text);
+                             context->dir, file_names[OWN], text);
     }
     if (sk_X509_num(chain->path) == 1 && sk_X509_num(context->own) > 1 && !chain->is_trusted &&
         !chain->has_root) {
@@ -91,14 +92,14 @@ static int check_server(const struct vxc_tls_context *context, struct vxc_error 
         return vxc_error_set(err, VXC_EINVAL,
                              "%s/%s: the chain is broken: the first certificate was issued by %s, "
                              "not by one of those that follow it",
-                             context->dir, names[OWN], text);
+                             context->dir, file_names[OWN], text);
     }
-    return vxc_tls_chain_is_sound(chain, text, sizeof text)
+    return vxc_tls_chain_verify(chain, text, sizeof text)
                ? 0
-               : vxc_error_set(err, VXC_EINVAL, "%s/%s: %s", context->dir, names[OWN], text);
+               : vxc_error_set(err, VXC_EINVAL, "%s/%s: %s", context->dir, file_names[OWN], text);
 }
 
-static int use_own(struct vxc_tls_context *context, EVP_PKEY *key, struct vxc_error *err)
+static int install_identity(struct vxc_tls_context *context, EVP_PKEY *key, struct vxc_error *err)
 {
     X509 *own = sk_X509_value(context->own, 0);
     STACK_OF(X509) * issuers;
@@ -106,7 +107,7 @@ static int use_own(struct vxc_tls_context *context, EVP_PKEY *key, struct vxc_er
 
     if (X509_check_private_key(own, key) != 1) {
         return vxc_error_set(err, VXC_EINVAL, "%s/%s does not match %s in the same directory",
-                             context->dir, names[KEY], names[OWN]);
+                             context->dir, file_names[KEY], file_names[OWN]);
     }
     issuers = sk_X509_dup(context->own);
     if (issuers == NULL ||
@@ -118,29 +119,30 @@ static int use_own(struct vxc_tls_context *context, EVP_PKEY *key, struct vxc_er
     (void)sk_X509_shift(issuers);
     ERR_clear_error();
     if (rv == 0 && SSL_CTX_use_cert_and_key(context->ssl, own, key, issuers, 1) != 1) {
-        rv =
-            vxc_error_set(err, VXC_EINVAL, "%s/%s: %s", context->dir, names[OWN], vxc_tls_reason());
+        rv = vxc_error_set(err, VXC_EINVAL, "%s/%s: %s", context->dir, file_names[OWN],
+                           vxc_tls_last_error());
     }
     sk_X509_free(issuers);
     return rv;
 }
 
-static int use(struct vxc_tls_context *context, EVP_PKEY *key, struct vxc_error *err)
+static int install_certificates(struct vxc_tls_context *context, EVP_PKEY *key,
+                                struct vxc_error *err)
 {
     X509_STORE *store = SSL_CTX_get_cert_store(context->ssl);
 
     for (int i = 0; i < sk_X509_num(context->ca); i++) {
         if (X509_STORE_add_cert(store, sk_X509_value(context->ca, i)) != 1) {
-            return vxc_error_set(err, VXC_EINVAL, "%s/%s: %s", context->dir, names[CA],
-                                 vxc_tls_reason());
+            return vxc_error_set(err, VXC_EINVAL, "%s/%s: %s", context->dir, file_names[CA],
+                                 vxc_tls_last_error());
         }
     }
-    return context->own == NULL ? 0 : use_own(context, key, err);
+    return context->own == NULL ? 0 : install_identity(context, key, err);
 }
 
 const char *vxc_tls_file_of(const struct vxc_tls_context *context, const X509 *certificate)
 {
-    return names[vxc_tls_contains(context->own, certificate) ? OWN : CA];
+    return file_names[vxc_tls_contains(context->own, certificate) ? OWN : CA];
 }
 
 static bool expires_before(const X509 *a, const X509 *b)
@@ -155,9 +157,9 @@ static void find_expiry(struct vxc_tls_context *context)
     const X509 *first = sk_X509_value(context->ca, 0);
 
     for (int i = 1; i < sk_X509_num(context->ca); i++) {
-        const X509 *one = sk_X509_value(context->ca, i);
+        const X509 *candidate = sk_X509_value(context->ca, i);
 
-        first = expires_before(first, one) ? one : first;
+        first = expires_before(first, candidate) ? candidate : first;
     }
     first = in_chain == NULL || expires_before(first, in_chain) ? first : in_chain;
     context->expiry.until_s = vxc_tls_time(X509_get0_notAfter(first));
@@ -169,7 +171,7 @@ static void find_expiry(struct vxc_tls_context *context)
 /* An intermediate CA in ca.crt is trusted without its root. A client's certificate may have any
  * usage, because public CAs do not issue clientAuth; vxc_tls_verify_peer() checks a node's
  * usage. */
-static bool set_up(SSL_CTX *ssl)
+static bool configure_ssl(SSL_CTX *ssl)
 {
     X509_VERIFY_PARAM *rules = SSL_CTX_get0_param(ssl);
     char groups[] = VXC_TLS_GROUPS; /* OpenSSL's macro casts away const */
@@ -177,7 +179,7 @@ static bool set_up(SSL_CTX *ssl)
     (void)SSL_CTX_set_options(ssl, SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION);
     (void)SSL_CTX_set_session_cache_mode(ssl, SSL_SESS_CACHE_OFF);
     SSL_CTX_set_verify(ssl, SSL_VERIFY_PEER, NULL);
-    SSL_CTX_set_cert_verify_callback(ssl, vxc_tls_judge, NULL);
+    SSL_CTX_set_cert_verify_callback(ssl, vxc_tls_verify_peer, NULL);
     return SSL_CTX_set_min_proto_version(ssl, TLS1_3_VERSION) == 1 &&
            SSL_CTX_set_max_proto_version(ssl, TLS1_3_VERSION) == 1 &&
            SSL_CTX_set1_groups_list(ssl, groups) == 1 &&
@@ -202,10 +204,10 @@ int vxc_tls_context_create(const char *dir, enum vxc_tls_side side, struct vxc_t
     ERR_clear_error();
     context->side = side;
     context->ssl = SSL_CTX_new(TLS_method());
-    rv = context->ssl != NULL && set_up(context->ssl)
+    rv = context->ssl != NULL && configure_ssl(context->ssl)
              ? read_files(context, &key, err)
-             : vxc_error_set(err, VXC_ENOMEM, "TLS: %s", vxc_tls_reason());
-    rv = rv != 0 ? rv : use(context, key, err);
+             : vxc_error_set(err, VXC_ENOMEM, "TLS: %s", vxc_tls_last_error());
+    rv = rv != 0 ? rv : install_certificates(context, key, err);
     if (rv == 0) {
         find_expiry(context);
     }
@@ -256,26 +258,26 @@ static bool is_same_time(struct timespec a, struct timespec b)
 bool vxc_tls_context_is_current(const struct vxc_tls_context *context)
 {
     for (int i = 0; i < VXC_TLS_FILES; i++) {
-        const struct stat *seen = &context->seen[i];
+        const struct stat *file_stat = &context->file_stats[i];
         struct stat now = {0};
         char path[4096];
 
-        (void)snprintf(path, sizeof path, "%s/%s", context->absolute_dir, names[i]);
+        (void)snprintf(path, sizeof path, "%s/%s", context->absolute_dir, file_names[i]);
         if (stat(path, &now) != 0) {
             now = (struct stat){0};
         }
-        if (now.st_ino != seen->st_ino || now.st_size != seen->st_size ||
-            !is_same_time(now.st_mtim, seen->st_mtim) ||
-            !is_same_time(now.st_ctim, seen->st_ctim)) { /* `cp -p` preserves mtime */
+        if (now.st_ino != file_stat->st_ino || now.st_size != file_stat->st_size ||
+            !is_same_time(now.st_mtim, file_stat->st_mtim) ||
+            !is_same_time(now.st_ctim, file_stat->st_ctim)) { /* `cp -p` preserves mtime */
             return false;
         }
     }
     return true;
 }
 
-bool vxc_tls_context_is_private(const struct vxc_tls_context *context)
+bool vxc_tls_context_key_is_private(const struct vxc_tls_context *context)
 {
-    return (context->seen[KEY].st_mode & S_IROTH) == 0;
+    return (context->file_stats[KEY].st_mode & S_IROTH) == 0;
 }
 
 const struct vxc_tls_expiry *vxc_tls_context_expiry(const struct vxc_tls_context *context)

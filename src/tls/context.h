@@ -23,7 +23,7 @@
 /* The name that clients expect in a node's certificate, whatever its address. */
 #define VXC_TLS_NODE_NAME "node.vxc.internal"
 
-enum { VXC_TLS_FINGERPRINT_TEXT = 65 }; /* bytes of a SHA-256 in hex, with NUL */
+enum { VXC_TLS_FINGERPRINT_TEXT_SIZE = 65 }; /* bytes of a SHA-256 in hex, with NUL */
 
 enum { VXC_TLS_LABEL_SIZE = 128 }; /* bytes of the name of a certificate in a message */
 
@@ -60,7 +60,7 @@ void vxc_tls_context_free(struct vxc_tls_context *context);
 int vxc_tls_context_reload(struct vxc_tls_context *current, struct vxc_tls_context **next,
                            struct vxc_error *err);
 /* True when the certificate that the last reload refused as not yet valid has become valid. */
-bool vxc_tls_context_is_due(const struct vxc_tls_context *context);
+bool vxc_tls_context_reload_is_due(const struct vxc_tls_context *context);
 /* Records that a server has denied this client, so that a reload accepts a certificate of any
  * issuer. Accepts NULL. */
 void vxc_tls_context_mark_denied(struct vxc_tls_context *context);
@@ -70,7 +70,7 @@ void vxc_tls_context_mark_denied(struct vxc_tls_context *context);
 /* Returns false if a file has changed since it was read. */
 bool vxc_tls_context_is_current(const struct vxc_tls_context *context);
 /* Returns false if the key is world-readable. */
-bool vxc_tls_context_is_private(const struct vxc_tls_context *context);
+bool vxc_tls_context_key_is_private(const struct vxc_tls_context *context);
 /* Returns VXC_EINVAL with the reason if peers would reject the local certificate now, whichever CAs
  * they trust. */
 int vxc_tls_context_check(const struct vxc_tls_context *context, struct vxc_error *err);

@@ -61,15 +61,15 @@ int vxc_tls_describe(const char *path, void *data,
     struct listing listing = {.files = {"tls.crt", "ca.crt"}};
     struct vxc_tls_chain chain = {0};
     const X509 *limit;
-    struct stat seen;
+    struct stat file_stat;
     bool has_memory;
     int rv;
 
-    if (stat(path, &seen) != 0) {
+    if (stat(path, &file_stat) != 0) {
         return vxc_error_set(err, VXC_ENOTFOUND, "%s: %s", path, strerror(errno));
     }
-    rv = S_ISDIR(seen.st_mode) ? load_directory(path, &listing, err)
-                               : load_file(path, &listing, err);
+    rv = S_ISDIR(file_stat.st_mode) ? load_directory(path, &listing, err)
+                                    : load_file(path, &listing, err);
     has_memory = vxc_tls_chain_build(&chain, listing.lists[0], listing.lists[1], time(NULL)) == 0;
     limit = vxc_tls_chain_first_to_expire(&chain);
     for (int file = 0; file < 2; file++) {

@@ -24,39 +24,40 @@ struct ssl_st *vxc_tls_external_create(const struct vxc_tls_context *context)
 }
 
 /* Verifies the chain with the context's CAs and settings, and sets peer->problem. */
-static void judge(const struct vxc_tls_context *context, X509 *own, STACK_OF(X509) * between,
-                  struct vxc_tls_shown *shown)
+static void verify_chain(const struct vxc_tls_context *context, X509 *leaf,
+                         STACK_OF(X509) * intermediates, struct vxc_tls_peer_certificate *peer)
 {
     X509_STORE_CTX *check = X509_STORE_CTX_new();
 
-    (void)snprintf(shown->problem, sizeof shown->problem, "out of memory");
+    (void)snprintf(peer->problem, sizeof peer->problem, "out of memory");
     if (check != NULL &&
-        X509_STORE_CTX_init(check, SSL_CTX_get_cert_store(context->ssl), own, between) == 1 &&
+        X509_STORE_CTX_init(check, SSL_CTX_get_cert_store(context->ssl), leaf, intermediates) ==
+            1 &&
         X509_VERIFY_PARAM_set1(X509_STORE_CTX_get0_param(check),
                                SSL_CTX_get0_param(context->ssl)) == 1) {
         if (X509_verify_cert(check) == 1) {
-            shown->problem[0] = '\0';
+            peer->problem[0] = '\0';
         } else {
-            vxc_tls_explain(check, "", shown->problem, sizeof shown->problem);
+            vxc_tls_explain(check, "", peer->problem, sizeof peer->problem);
         }
     }
     X509_STORE_CTX_free(check);
 }
 
 bool vxc_tls_external_verify(const struct vxc_tls_context *context, const struct ssl_st *ssl,
-                             struct vxc_tls_shown *shown)
+                             struct vxc_tls_peer_certificate *peer)
 {
-    X509 *own = SSL_get0_peer_certificate(ssl);
+    X509 *leaf = SSL_get0_peer_certificate(ssl);
 
-    if (own == NULL) {
+    if (leaf == NULL) {
         return false;
     }
-    *shown = (struct vxc_tls_shown){0};
-    judge(context, own, SSL_get_peer_cert_chain(ssl), shown);
-    vxc_tls_names(own, shown->names, sizeof shown->names);
-    if (!vxc_tls_fingerprint(own, shown->fingerprint) ||
-        !vxc_tls_key_fingerprint(own, shown->key)) {
-        (void)snprintf(shown->problem, sizeof shown->problem, "out of memory");
+    *peer = (struct vxc_tls_peer_certificate){0};
+    verify_chain(context, leaf, SSL_get_peer_cert_chain(ssl), peer);
+    vxc_tls_names(leaf, peer->names, sizeof peer->names);
+    if (!vxc_tls_fingerprint(leaf, peer->fingerprint) ||
+        !vxc_tls_key_fingerprint(leaf, peer->key)) {
+        (void)snprintf(peer->problem, sizeof peer->problem, "out of memory");
     }
     ERR_clear_error();
     return true;
@@ -70,7 +71,7 @@ void vxc_tls_external_shutdown(struct ssl_st *ssl)
     ERR_clear_error();
 }
 
-int vxc_tls_external_widen(struct vxc_tls_context *context, struct vxc_error *err)
+int vxc_tls_external_allow_tls12(struct vxc_tls_context *context, struct vxc_error *err)
 {
     char groups[] = EXTERNAL_GROUPS;
 
@@ -79,5 +80,5 @@ int vxc_tls_external_widen(struct vxc_tls_context *context, struct vxc_error *er
     return SSL_CTX_set_min_proto_version(context->ssl, TLS1_2_VERSION) == 1 &&
                    SSL_CTX_set1_groups_list(context->ssl, groups) == 1
                ? 0
-               : vxc_error_set(err, VXC_ENOMEM, "TLS: %s", vxc_tls_reason());
+               : vxc_error_set(err, VXC_ENOMEM, "TLS: %s", vxc_tls_last_error());
 }

@@ -12,11 +12,11 @@
 
 struct ssl_st; /* OpenSSL's SSL */
 
-struct vxc_tls_shown {
-    char names[2048];                           /* DNS and URI names, space-separated */
-    char fingerprint[VXC_TLS_FINGERPRINT_TEXT]; /* SHA-256, in hex */
-    char key[VXC_TLS_FINGERPRINT_TEXT];         /* SHA-256 of the public key, in hex */
-    char problem[512];                          /* why it is rejected; "" = valid */
+struct vxc_tls_peer_certificate {
+    char names[2048];                                /* DNS and URI names, space-separated */
+    char fingerprint[VXC_TLS_FINGERPRINT_TEXT_SIZE]; /* SHA-256, in hex */
+    char key[VXC_TLS_FINGERPRINT_TEXT_SIZE];         /* SHA-256 of the public key, in hex */
+    char problem[512];                               /* why it is rejected; "" = valid */
 };
 
 /* Returns an SSL object, or NULL if out of memory. The other library owns it, and it may outlive
@@ -26,13 +26,13 @@ struct ssl_st *vxc_tls_external_create(const struct vxc_tls_context *context);
 /* Verifies the client's certificate against `context`, which may be newer than the connection.
  * False: the client has sent none. */
 bool vxc_tls_external_verify(const struct vxc_tls_context *context, const struct ssl_st *ssl,
-                             struct vxc_tls_shown *shown);
+                             struct vxc_tls_peer_certificate *peer);
 
 /* Sends close_notify if the connection is intact and that does not block. */
 void vxc_tls_external_shutdown(struct ssl_st *ssl);
 
 /* Lets a new client context also negotiate TLS 1.2 and more groups. The rules of trust stay the
  * same. VXC_ENOMEM. */
-int vxc_tls_external_widen(struct vxc_tls_context *context, struct vxc_error *err);
+int vxc_tls_external_allow_tls12(struct vxc_tls_context *context, struct vxc_error *err);
 
 #endif

@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-const char *vxc_tls_reason(void)
+const char *vxc_tls_last_error(void)
 {
     const char *reason = ERR_reason_error_string(ERR_peek_last_error());
 
@@ -37,7 +37,7 @@ static bool is_blank(uint8_t byte)
 /* Editors add byte order marks and CRLF, `cat` moves the marks into the middle, and YAML adds
  * indentation. OpenSSL would skip such a block without an error. A mark begins a file, so it ends
  * the line before it. The buffer needs capacity for two more bytes. */
-static void normalise(struct vxc_buffer *text)
+static void normalize(struct vxc_buffer *text)
 {
     static const uint8_t mark[] = {0xef, 0xbb, 0xbf};
     uint8_t *data = text->data;
@@ -72,8 +72,8 @@ void vxc_tls_wipe(struct vxc_buffer *text)
     vxc_buffer_free(text);
 }
 
-int vxc_tls_read_file(const char *dir, const char *name, struct vxc_buffer *text, struct stat *seen,
-                      struct vxc_error *err)
+int vxc_tls_read_file(const char *dir, const char *name, struct vxc_buffer *text,
+                      struct stat *file_stat, struct vxc_error *err)
 {
     char path[4096];
     int failure;
@@ -84,20 +84,20 @@ int vxc_tls_read_file(const char *dir, const char *name, struct vxc_buffer *text
     fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     if (fd < 0) {
         failure = errno;
-        if (failure == ENOENT && lstat(path, seen) == 0 && S_ISLNK(seen->st_mode)) {
+        if (failure == ENOENT && lstat(path, file_stat) == 0 && S_ISLNK(file_stat->st_mode)) {
             return vxc_error_set(err, VXC_EINVAL, "%s: the target of the link does not exist",
                                  path);
         }
         return vxc_error_set(err, failure == ENOENT ? VXC_ENOTFOUND : VXC_EINVAL, "%s: %s", path,
                              strerror(failure));
     }
-    failure = fstat(fd, seen) != 0 ? errno : read_all(fd, text);
+    failure = fstat(fd, file_stat) != 0 ? errno : read_all(fd, text);
     (void)close(fd); /* opened for reading */
     if (failure != 0) {
         return vxc_error_set(err, failure == ENOMEM ? VXC_ENOMEM : VXC_EINVAL, "%s: %s", path,
                              strerror(failure));
     }
-    normalise(text); /* the final, empty read left its reserved space */
+    normalize(text); /* the final, empty read left its reserved space */
     return 0;
 }
 
@@ -143,7 +143,7 @@ int vxc_tls_read_certificates(const char *dir, const char *name, struct vxc_slic
                                  dir, name);
         }
         return vxc_error_set(err, VXC_EINVAL, "%s/%s: certificate %d is truncated or corrupt (%s)",
-                             dir, name, count + 1, vxc_tls_reason());
+                             dir, name, count + 1, vxc_tls_last_error());
     }
     ERR_clear_error();
     *list = found;
@@ -154,8 +154,8 @@ int vxc_tls_load_certificates(const char *dir, const char *name, STACK_OF(X509) 
                               struct vxc_error *err)
 {
     struct vxc_buffer text = {0};
-    struct stat seen;
-    int rv = vxc_tls_read_file(dir, name, &text, &seen, err);
+    struct stat file_stat;
+    int rv = vxc_tls_read_file(dir, name, &text, &file_stat, err);
 
     rv = rv != 0 ? rv : vxc_tls_read_certificates(dir, name, vxc_buffer_slice(&text), list, err);
     vxc_tls_wipe(&text);
@@ -178,14 +178,14 @@ int vxc_tls_read_key(const char *dir, const char *name, struct vxc_slice text, E
 {
     BIO *bio = BIO_new_mem_buf(text.data, (int)text.size);
     /* Without its empty line, which normalize() drops, OpenSSL does not see this header. */
-    bool is_locked = memmem(text.data, text.size, "4,ENCRYPTED", strlen("4,ENCRYPTED")) != NULL;
+    bool is_encrypted = memmem(text.data, text.size, "4,ENCRYPTED", strlen("4,ENCRYPTED")) != NULL;
 
     ERR_clear_error();
-    *key = bio == NULL ? NULL : PEM_read_bio_PrivateKey(bio, NULL, no_password, &is_locked);
+    *key = bio == NULL ? NULL : PEM_read_bio_PrivateKey(bio, NULL, no_password, &is_encrypted);
     BIO_free(bio);
     if (*key == NULL) {
         (void)vxc_error_set(err, VXC_EINVAL, "%s/%s: %s", dir, name,
-                            is_locked
+                            is_encrypted
                                 ? "the private key is encrypted; provide one without a password"
                                 : "no PEM private key found (-----BEGIN PRIVATE KEY-----)");
     }

@@ -3,11 +3,11 @@
 
 #include <string.h>
 
-static const uint8_t refusal[] = {0x15, 0x03, 0x03, 0, 2, /* fatal: */ 2, /* version: */ 70};
+static const uint8_t version_alert[] = {0x15, 0x03, 0x03, 0, 2, /* fatal: */ 2, /* version: */ 70};
 
-const struct vxc_slice vxc_tls_refusal = {refusal, sizeof refusal};
+const struct vxc_slice vxc_tls_version_alert = {version_alert, sizeof version_alert};
 
-enum vxc_tls_beginning vxc_tls_look(struct vxc_slice bytes)
+enum vxc_tls_detection vxc_tls_detect(struct vxc_slice bytes)
 {
     static const struct {
         uint8_t at, value;
@@ -15,16 +15,16 @@ enum vxc_tls_beginning vxc_tls_look(struct vxc_slice bytes)
 
     for (size_t i = 0; i < sizeof fixed / sizeof fixed[0]; i++) {
         if (bytes.size <= fixed[i].at) {
-            return VXC_TLS_IS_UNSURE;
+            return VXC_TLS_IS_UNDECIDED;
         }
         if (bytes.data[fixed[i].at] != fixed[i].value) {
-            return VXC_TLS_IS_NONE;
+            return VXC_TLS_IS_PLAINTEXT;
         }
     }
     if (bytes.size < VXC_TLS_HELLO_HEAD_SIZE) {
-        return VXC_TLS_IS_UNSURE;
+        return VXC_TLS_IS_UNDECIDED;
     }
-    return bytes.data[7] == 0 && bytes.data[8] == 1 ? VXC_TLS_IS_NONE : VXC_TLS_IS_HELLO;
+    return bytes.data[7] == 0 && bytes.data[8] == 1 ? VXC_TLS_IS_PLAINTEXT : VXC_TLS_IS_HELLO;
 }
 
 bool vxc_tls_claims_membership(struct vxc_slice hello)
@@ -37,7 +37,7 @@ bool vxc_tls_claims_membership(struct vxc_slice hello)
 
 bool vxc_tls_is_alert(struct vxc_slice record)
 {
-    return record.size > 0 && record.data[0] == refusal[0];
+    return record.size > 0 && record.data[0] == version_alert[0];
 }
 
 size_t vxc_tls_whole_records(struct vxc_slice bytes)

@@ -14,13 +14,13 @@
 
 enum { VXC_TLS_HELLO_HEAD_SIZE = 9, VXC_TLS_RECORD_HEAD_SIZE = 5 };
 
-enum vxc_tls_beginning {
-    VXC_TLS_IS_UNSURE, /* more bytes are needed */
+enum vxc_tls_detection {
+    VXC_TLS_IS_UNDECIDED, /* more bytes are needed */
     VXC_TLS_IS_HELLO,
-    VXC_TLS_IS_NONE
+    VXC_TLS_IS_PLAINTEXT
 };
 
-enum vxc_tls_beginning vxc_tls_look(struct vxc_slice bytes);
+enum vxc_tls_detection vxc_tls_detect(struct vxc_slice bytes);
 
 /* The ALPN list in the ClientHello of a member. No server selects it. */
 #define VXC_TLS_MEMBER_ALPN "\010vxc-peer"
@@ -36,6 +36,6 @@ size_t vxc_tls_whole_records(struct vxc_slice bytes);
 bool vxc_tls_is_alert(struct vxc_slice record);
 
 /* A plaintext port's response to a ClientHello: the alert protocol_version. */
-extern const struct vxc_slice vxc_tls_refusal;
+extern const struct vxc_slice vxc_tls_version_alert;
 
 #endif

@@ -71,7 +71,7 @@ void vxc_tls_label(const X509 *certificate, char text[VXC_TLS_LABEL_SIZE])
     }
 }
 
-static bool hash(const ASN1_ITEM *type, const void *value, char text[VXC_TLS_FINGERPRINT_TEXT])
+static bool hash(const ASN1_ITEM *type, const void *value, char text[VXC_TLS_FINGERPRINT_TEXT_SIZE])
 {
     unsigned char digest[32];
     unsigned char *der = NULL;
@@ -87,12 +87,12 @@ static bool hash(const ASN1_ITEM *type, const void *value, char text[VXC_TLS_FIN
     return done;
 }
 
-bool vxc_tls_fingerprint(const X509 *certificate, char text[VXC_TLS_FINGERPRINT_TEXT])
+bool vxc_tls_fingerprint(const X509 *certificate, char text[VXC_TLS_FINGERPRINT_TEXT_SIZE])
 {
     return hash(ASN1_ITEM_rptr(X509), certificate, text);
 }
 
-bool vxc_tls_key_fingerprint(const X509 *certificate, char text[VXC_TLS_FINGERPRINT_TEXT])
+bool vxc_tls_key_fingerprint(const X509 *certificate, char text[VXC_TLS_FINGERPRINT_TEXT_SIZE])
 {
     return hash(ASN1_ITEM_rptr(X509_PUBKEY), X509_get_X509_PUBKEY(certificate), text);
 }
@@ -104,13 +104,13 @@ int64_t vxc_tls_time(const ASN1_TIME *time)
     return ASN1_TIME_to_tm(time, &parts) == 1 ? (int64_t)timegm(&parts) : 0;
 }
 
-void vxc_tls_time_text(int64_t time_s, char text[VXC_TLS_TIME_TEXT])
+void vxc_tls_time_text(int64_t time_s, char text[VXC_TLS_TIME_TEXT_SIZE])
 {
     const time_t time = (time_t)time_s;
     struct tm parts = {0};
 
     (void)gmtime_r(&time, &parts);
-    if (strftime(text, VXC_TLS_TIME_TEXT, "%Y-%m-%d %H:%M UTC", &parts) == 0) {
+    if (strftime(text, VXC_TLS_TIME_TEXT_SIZE, "%Y-%m-%d %H:%M UTC", &parts) == 0) {
         text[0] = '\0';
     }
 }
@@ -136,7 +136,7 @@ void vxc_tls_explain_dates(const X509 *leaf, const X509 *culprit, int verdict, c
                            size_t size)
 {
     char subject[SUBJECT_SIZE];
-    char date[VXC_TLS_TIME_TEXT];
+    char date[VXC_TLS_TIME_TEXT_SIZE];
 
     put_subject(leaf, culprit, subject);
     if (verdict == X509_V_ERR_CERT_HAS_EXPIRED) {
@@ -154,7 +154,7 @@ void vxc_tls_explain(const X509_STORE_CTX *check, const char *expected, char *te
     const X509 *culprit = X509_STORE_CTX_get_current_cert(check);
     const int verdict = X509_STORE_CTX_get_error(check);
     char subject[SUBJECT_SIZE];
-    char now[VXC_TLS_TIME_TEXT];
+    char now[VXC_TLS_TIME_TEXT_SIZE];
 
     if (leaf == NULL) {
         (void)snprintf(text, size, "no certificate was presented");

@@ -64,16 +64,16 @@ int vxc_tls_context_check(const struct vxc_tls_context *context, struct vxc_erro
     int rv = 0;
 
     for (int i = 0; rv == 0 && i < sk_X509_num(context->chain.path); i++) {
-        const X509 *one = sk_X509_value(context->chain.path, i);
-        const int verdict = vxc_tls_check_dates(one, now_s);
+        const X509 *cert = sk_X509_value(context->chain.path, i);
+        const int verdict = vxc_tls_check_dates(cert, now_s);
 
         if (verdict != X509_V_OK) {
-            vxc_tls_explain_dates(leaf, one, verdict, why, sizeof why);
+            vxc_tls_explain_dates(leaf, cert, verdict, why, sizeof why);
             rv = vxc_error_set(err, VXC_EINVAL, "%s/%s: %s", context->dir,
-                               vxc_tls_file_of(context, one), why);
+                               vxc_tls_file_of(context, cert), why);
         }
     }
-    if (rv == 0 && leaf != NULL && !vxc_tls_chain_is_sound(&context->chain, why, sizeof why)) {
+    if (rv == 0 && leaf != NULL && !vxc_tls_chain_verify(&context->chain, why, sizeof why)) {
         rv = vxc_error_set(err, VXC_EINVAL, "%s/tls.crt: %s", context->dir, why);
     }
     if (rv == 0 && leaf != NULL && !covers_a_name_of(leaf, leaf) &&
@@ -229,7 +229,7 @@ int vxc_tls_context_reload(struct vxc_tls_context *current, struct vxc_tls_conte
     return rv;
 }
 
-bool vxc_tls_context_is_due(const struct vxc_tls_context *context)
+bool vxc_tls_context_reload_is_due(const struct vxc_tls_context *context)
 {
     return context->due_s != 0 && (int64_t)time(NULL) >= context->due_s;
 }

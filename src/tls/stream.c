@@ -14,23 +14,24 @@
 struct vxc_tls_stream {
     SSL *ssl;
     bool is_server;
-    bool is_judged;       /* a client that requires `name` */
-    char name[256];       /* required in the peer's certificate */
-    char *problem;        /* defect of the peer's certificate; NULL = none */
-    uint64_t sealed;      /* records encrypted since the last key update */
-    uint64_t renew_after; /* records per key */
+    bool verifies_peer;         /* a client that requires `name` */
+    char name[256];             /* required in the peer's certificate */
+    char *problem;              /* defect of the peer's certificate; NULL = none */
+    uint64_t encrypted_records; /* records encrypted since the last key update */
+    uint64_t rekey_after;       /* records per key */
     bool no_memory;
     struct vxc_slice in;    /* OpenSSL's input during a call */
     struct vxc_buffer *out; /* OpenSSL's output during a call that can send */
-    struct vxc_buffer late; /* output produced while `out` is NULL; sent with the next encrypt */
+    struct vxc_buffer
+        deferred; /* output produced while `out` is NULL; sent with the next encrypt */
 };
 
 /* ---- a BIO over the caller's buffers ---- */
 
-static int read_in(BIO *bio, char *to, int room)
+static int bio_read(BIO *bio, char *to, int capacity)
 {
     struct vxc_tls_stream *stream = BIO_get_data(bio);
-    const size_t size = stream->in.size < (size_t)room ? stream->in.size : (size_t)room;
+    const size_t size = stream->in.size < (size_t)capacity ? stream->in.size : (size_t)capacity;
 
     BIO_clear_retry_flags(bio);
     if (size == 0) {
@@ -43,20 +44,20 @@ static int read_in(BIO *bio, char *to, int room)
     return (int)size;
 }
 
-static int write_out(BIO *bio, const char *bytes, int size)
+static int bio_write(BIO *bio, const char *bytes, int size)
 {
     struct vxc_tls_stream *stream = BIO_get_data(bio);
 
     BIO_clear_retry_flags(bio);
-    if (vxc_buffer_append(stream->out != NULL ? stream->out : &stream->late, bytes, (size_t)size) !=
-        0) {
+    if (vxc_buffer_append(stream->out != NULL ? stream->out : &stream->deferred, bytes,
+                          (size_t)size) != 0) {
         stream->no_memory = true;
         return -1;
     }
     return size;
 }
 
-static long control(BIO *bio, int command, long number, void *data)
+static long bio_control(BIO *bio, int command, long number, void *data)
 {
     (void)bio;
     (void)number;
@@ -64,15 +65,15 @@ static long control(BIO *bio, int command, long number, void *data)
     return command == BIO_CTRL_FLUSH;
 }
 
-static BIO_METHOD *method; /* never freed; NULL = out of memory */
+static BIO_METHOD *bio_method; /* never freed; NULL = out of memory */
 
-static void make_method(void)
+static void create_bio_method(void)
 {
-    method = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "vxc");
-    if (method != NULL) {
-        (void)BIO_meth_set_read(method, read_in); /* these setters cannot fail */
-        (void)BIO_meth_set_write(method, write_out);
-        (void)BIO_meth_set_ctrl(method, control);
+    bio_method = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "vxc");
+    if (bio_method != NULL) {
+        (void)BIO_meth_set_read(bio_method, bio_read); /* these setters cannot fail */
+        (void)BIO_meth_set_write(bio_method, bio_write);
+        (void)BIO_meth_set_ctrl(bio_method, bio_control);
     }
 }
 
@@ -90,7 +91,7 @@ static bool expect_name(struct vxc_tls_stream *stream, const char *name)
     size_t size = strlen(name);
 
     size -= size > 1 && name[size - 1] == '.'; /* neither certificates nor SNI have the final dot */
-    stream->is_judged = true;
+    stream->verifies_peer = true;
     (void)snprintf(stream->name, sizeof stream->name, "%.*s", (int)size, name);
     X509_VERIFY_PARAM_set_hostflags(rules, VXC_TLS_HOST_FLAGS);
     if (vxc_host_is_numeric(name)) {
@@ -114,13 +115,13 @@ int vxc_tls_stream_create(const struct vxc_tls_context *context, const char *nam
     struct vxc_tls_stream *stream = vxc_calloc(1, sizeof *stream);
     BIO *bio = NULL;
 
-    (void)pthread_once(&once, make_method); /* fails for a bad argument only */
+    (void)pthread_once(&once, create_bio_method); /* fails for a bad argument only */
     ERR_clear_error();
-    if (stream != NULL && method != NULL) {
-        stream->renew_after = VXC_TLS_KEY_RECORDS;
+    if (stream != NULL && bio_method != NULL) {
+        stream->rekey_after = VXC_TLS_KEY_RECORDS;
         stream->is_server = context->side == VXC_TLS_SERVER;
         stream->ssl = SSL_new(context->ssl);
-        bio = BIO_new(method);
+        bio = BIO_new(bio_method);
     }
     if (bio == NULL || stream->ssl == NULL || (name != NULL && !expect_name(stream, name)) ||
         (context->is_dialer && !claim_membership(stream))) {
@@ -153,7 +154,7 @@ void vxc_tls_stream_free(struct vxc_tls_stream *stream)
 {
     if (stream != NULL) {
         SSL_free(stream->ssl);
-        vxc_buffer_free(&stream->late);
+        vxc_buffer_free(&stream->deferred);
         vxc_free(stream->problem);
         vxc_free(stream);
     }
@@ -161,46 +162,47 @@ void vxc_tls_stream_free(struct vxc_tls_stream *stream)
 
 /* Before 3.0.14 OpenSSL frees the read buffer even if a record in it has only its header, or has
  * been read in part, and uses it afterwards (CVE-2024-4741). "RH" means that it awaits a header. */
-bool vxc_tls_stream_rest(struct vxc_tls_stream *stream)
+bool vxc_tls_stream_release_buffers(struct vxc_tls_stream *stream)
 {
     return strcmp(SSL_rstate_string(stream->ssl), "RH") == 0 && SSL_has_pending(stream->ssl) == 0 &&
            SSL_free_buffers(stream->ssl) == 1;
 }
 
-void vxc_tls_stream_renew_after(struct vxc_tls_stream *stream, uint64_t records)
+void vxc_tls_stream_rekey_after(struct vxc_tls_stream *stream, uint64_t records)
 {
-    stream->renew_after = records;
+    stream->rekey_after = records;
 }
 
 /* ---- the peer's certificate ---- */
 
-int vxc_tls_judge(X509_STORE_CTX *shown, void *data)
+int vxc_tls_verify_peer(X509_STORE_CTX *check, void *data)
 {
-    const SSL *ssl = X509_STORE_CTX_get_ex_data(shown, SSL_get_ex_data_X509_STORE_CTX_idx());
+    const SSL *ssl = X509_STORE_CTX_get_ex_data(check, SSL_get_ex_data_X509_STORE_CTX_idx());
     struct vxc_tls_stream *stream = SSL_get_app_data(ssl);
     char text[512];
-    bool good;
+    bool is_valid;
 
     (void)data;
     if (stream == NULL) {
         return 1; /* verified later: external.h */
     }
-    good = X509_verify_cert(shown) == 1;
-    if (good && stream->is_judged && !vxc_tls_is_for_servers(X509_STORE_CTX_get0_cert(shown))) {
-        X509_STORE_CTX_set_error(shown, X509_V_ERR_INVALID_PURPOSE);
-        good = false;
+    is_valid = X509_verify_cert(check) == 1;
+    if (is_valid && stream->verifies_peer &&
+        !vxc_tls_is_for_servers(X509_STORE_CTX_get0_cert(check))) {
+        X509_STORE_CTX_set_error(check, X509_V_ERR_INVALID_PURPOSE);
+        is_valid = false;
     }
-    if (good) {
+    if (is_valid) {
         return 1;
     }
-    vxc_tls_explain(shown, stream->name, text, sizeof text);
+    vxc_tls_explain(check, stream->name, text, sizeof text);
     vxc_free(stream->problem);
     stream->problem = vxc_strdup(text);
     if (stream->problem == NULL) {
         stream->no_memory = true;
         return 0; /* fail, or the certificate would appear valid */
     }
-    return stream->is_server || !stream->is_judged;
+    return stream->is_server || !stream->verifies_peer;
 }
 
 bool vxc_tls_stream_has_peer(const struct vxc_tls_stream *stream)
@@ -256,14 +258,15 @@ void vxc_tls_stream_names(const struct vxc_tls_stream *stream, char *text, size_
 }
 
 bool vxc_tls_stream_fingerprint(const struct vxc_tls_stream *stream,
-                                char text[VXC_TLS_FINGERPRINT_TEXT])
+                                char text[VXC_TLS_FINGERPRINT_TEXT_SIZE])
 {
     const X509 *certificate = SSL_get0_peer_certificate(stream->ssl);
 
     return certificate != NULL && vxc_tls_fingerprint(certificate, text);
 }
 
-bool vxc_tls_stream_key(const struct vxc_tls_stream *stream, char text[VXC_TLS_FINGERPRINT_TEXT])
+bool vxc_tls_stream_key_fingerprint(const struct vxc_tls_stream *stream,
+                                    char text[VXC_TLS_FINGERPRINT_TEXT_SIZE])
 {
     const X509 *certificate = SSL_get0_peer_certificate(stream->ssl);
 
@@ -283,7 +286,7 @@ bool vxc_tls_stream_binding(const struct vxc_tls_stream *stream,
 
 /* OpenSSL's error queue is per thread, so the host program shares it. Clearing costs as much as a
  * small record, so an empty queue is skipped. */
-static void forget_errors(void)
+static void clear_errors(void)
 {
     if (ERR_peek_error() != 0) {
         ERR_clear_error();
@@ -291,12 +294,12 @@ static void forget_errors(void)
 }
 
 /* Moves the deferred output to `out`. */
-static int send_late(struct vxc_tls_stream *stream, struct vxc_buffer *out)
+static int flush_deferred(struct vxc_tls_stream *stream, struct vxc_buffer *out)
 {
-    const int rv = vxc_buffer_append(out, stream->late.data, stream->late.size);
+    const int rv = vxc_buffer_append(out, stream->deferred.data, stream->deferred.size);
 
-    if (rv == 0 && stream->late.capacity > 0) {
-        vxc_buffer_free(&stream->late);
+    if (rv == 0 && stream->deferred.capacity > 0) {
+        vxc_buffer_free(&stream->deferred);
     }
     return rv;
 }
@@ -309,7 +312,7 @@ static int fail(struct vxc_tls_stream *stream, struct vxc_error *err)
     if (stream->no_memory || ERR_GET_REASON(code) == ERR_R_MALLOC_FAILURE) {
         return vxc_error_set(err, VXC_ENOMEM, "TLS: out of memory");
     }
-    if (!stream->is_server && stream->problem != NULL && stream->is_judged) {
+    if (!stream->is_server && stream->problem != NULL && stream->verifies_peer) {
         return vxc_error_set(err, VXC_EPROTO, "%s", stream->problem);
     }
     if (ERR_GET_LIB(code) == ERR_LIB_SSL && reason > SSL_AD_REASON_OFFSET) {
@@ -325,7 +328,7 @@ static int fail(struct vxc_tls_stream *stream, struct vxc_error *err)
         (reason == SSL_R_WRONG_VERSION_NUMBER || reason == SSL_R_PACKET_LENGTH_TOO_LONG)) {
         return vxc_error_set(err, VXC_EPROTO, "the remote side does not use TLS");
     }
-    return vxc_error_set(err, VXC_EPROTO, "TLS: %s", vxc_tls_reason());
+    return vxc_error_set(err, VXC_EPROTO, "TLS: %s", vxc_tls_last_error());
 }
 
 int vxc_tls_handshake(struct vxc_tls_stream *stream, struct vxc_slice *in, struct vxc_buffer *out,
@@ -334,7 +337,7 @@ int vxc_tls_handshake(struct vxc_tls_stream *stream, struct vxc_slice *in, struc
     int done;
     int rv = 0;
 
-    forget_errors();
+    clear_errors();
     stream->in = *in;
     stream->out = out;
     done = SSL_do_handshake(stream->ssl);
@@ -344,23 +347,23 @@ int vxc_tls_handshake(struct vxc_tls_stream *stream, struct vxc_slice *in, struc
     }
     *in = stream->in;
     stream->out = NULL;
-    forget_errors();
+    clear_errors();
     return rv;
 }
 
-int vxc_tls_open(struct vxc_tls_stream *stream, struct vxc_slice *in, void *to, size_t room,
-                 size_t *got, struct vxc_error *err)
+int vxc_tls_decrypt(struct vxc_tls_stream *stream, struct vxc_slice *in, void *to, size_t capacity,
+                    size_t *got, struct vxc_error *err)
 {
     int rv = 0;
 
-    forget_errors();
+    clear_errors();
     stream->in = *in;
     *got = 0;
     /* Skips the final read if no input is left, because it costs as much as a small record. */
-    while (rv == 0 && *got < room &&
+    while (rv == 0 && *got < capacity &&
            (*got == 0 || stream->in.size > 0 || SSL_pending(stream->ssl) > 0)) {
         size_t more = 0;
-        const int read = SSL_read_ex(stream->ssl, (char *)to + *got, room - *got, &more);
+        const int read = SSL_read_ex(stream->ssl, (char *)to + *got, capacity - *got, &more);
 
         *got += more;
         if (read != 1) {
@@ -376,42 +379,42 @@ int vxc_tls_open(struct vxc_tls_stream *stream, struct vxc_slice *in, void *to, 
     }
     *in = stream->in;
     if (rv != 0) {
-        forget_errors();
+        clear_errors();
     }
     return *got > 0 ? 0 : rv; /* the next call repeats the error */
 }
 
 /* Requests a key update when due. OpenSSL sends it with the next write. */
-static void renew_key(struct vxc_tls_stream *stream, size_t size)
+static void rekey_if_due(struct vxc_tls_stream *stream, size_t size)
 {
-    stream->sealed += size / VXC_TLS_RECORD_SIZE_MAX + 1;
-    if (stream->sealed > stream->renew_after &&
+    stream->encrypted_records += size / VXC_TLS_RECORD_SIZE_MAX + 1;
+    if (stream->encrypted_records > stream->rekey_after &&
         SSL_key_update(stream->ssl, SSL_KEY_UPDATE_REQUESTED) == 1) {
-        stream->sealed = 0;
+        stream->encrypted_records = 0;
     }
 }
 
-int vxc_tls_seal(struct vxc_tls_stream *stream, struct vxc_slice bytes, struct vxc_buffer *out,
-                 struct vxc_error *err)
+int vxc_tls_encrypt(struct vxc_tls_stream *stream, struct vxc_slice bytes, struct vxc_buffer *out,
+                    struct vxc_error *err)
 {
     const size_t records = bytes.size / VXC_TLS_RECORD_SIZE_MAX + 1;
     size_t written = 0;
     int rv;
 
-    forget_errors();
-    rv = vxc_buffer_reserve(out, bytes.size + records * 64 + stream->late.size);
-    rv = rv != 0 ? rv : send_late(stream, out);
+    clear_errors();
+    rv = vxc_buffer_reserve(out, bytes.size + records * 64 + stream->deferred.size);
+    rv = rv != 0 ? rv : flush_deferred(stream, out);
     if (rv != 0) {
         return vxc_error_set(err, rv, "TLS: out of memory");
     }
     if (bytes.size == 0) {
         return 0;
     }
-    renew_key(stream, bytes.size);
+    rekey_if_due(stream, bytes.size);
     stream->out = out;
     if (SSL_write_ex(stream->ssl, bytes.data, bytes.size, &written) != 1) {
         rv = fail(stream, err);
-        forget_errors();
+        clear_errors();
     }
     stream->out = NULL;
     return rv;

@@ -39,20 +39,20 @@ int vxc_tls_handshake(struct vxc_tls_stream *stream, struct vxc_slice *in, struc
 
 /* Decrypts bytes from *in into to[capacity]. If *got < capacity, *in is used up; the stream buffers
  * a partial record. Errors: VXC_ECLOSED (close_notify), VXC_EPROTO, VXC_ENOMEM. */
-int vxc_tls_open(struct vxc_tls_stream *stream, struct vxc_slice *in, void *to, size_t room,
-                 size_t *got, struct vxc_error *err);
+int vxc_tls_decrypt(struct vxc_tls_stream *stream, struct vxc_slice *in, void *to, size_t capacity,
+                    size_t *got, struct vxc_error *err);
 
 /* Encrypts the bytes and appends them to `out`. After VXC_ENOMEM or VXC_EPROTO the stream is
  * unusable. */
-int vxc_tls_seal(struct vxc_tls_stream *stream, struct vxc_slice bytes, struct vxc_buffer *out,
-                 struct vxc_error *err);
+int vxc_tls_encrypt(struct vxc_tls_stream *stream, struct vxc_slice bytes, struct vxc_buffer *out,
+                    struct vxc_error *err);
 
 /* Frees the 34 KB of record buffers; call it periodically. Returns false if a partly read record
  * still needs them. */
-bool vxc_tls_stream_rest(struct vxc_tls_stream *stream);
+bool vxc_tls_stream_release_buffers(struct vxc_tls_stream *stream);
 
 /* Overrides VXC_TLS_KEY_RECORDS, for tests. */
-void vxc_tls_stream_renew_after(struct vxc_tls_stream *stream, uint64_t records);
+void vxc_tls_stream_rekey_after(struct vxc_tls_stream *stream, uint64_t records);
 
 /* ---- the peer's identity, after the handshake ---- */
 
@@ -67,9 +67,10 @@ const char *vxc_tls_stream_node_problem(const struct vxc_tls_stream *stream);
 void vxc_tls_stream_names(const struct vxc_tls_stream *stream, char *text, size_t size);
 /* SHA-256 of the peer's certificate, in hex. Returns false without a certificate or memory. */
 bool vxc_tls_stream_fingerprint(const struct vxc_tls_stream *stream,
-                                char text[VXC_TLS_FINGERPRINT_TEXT]);
+                                char text[VXC_TLS_FINGERPRINT_TEXT_SIZE]);
 /* SHA-256 of the peer's DER SubjectPublicKeyInfo, in hex. */
-bool vxc_tls_stream_key(const struct vxc_tls_stream *stream, char text[VXC_TLS_FINGERPRINT_TEXT]);
+bool vxc_tls_stream_key_fingerprint(const struct vxc_tls_stream *stream,
+                                    char text[VXC_TLS_FINGERPRINT_TEXT_SIZE]);
 /* Channel binding: bytes that only this connection's two ends share, which exposes a man in the
  * middle. Returns false if out of memory. */
 bool vxc_tls_stream_binding(const struct vxc_tls_stream *stream,

@@ -34,7 +34,7 @@ void vxc_tls_chain_deinit(struct vxc_tls_chain *chain);
 X509 *vxc_tls_chain_top(const struct vxc_tls_chain *chain);
 X509 *vxc_tls_chain_first_to_expire(const struct vxc_tls_chain *chain);
 /* Whether a peer that trusts the top certificate would accept the path, ignoring dates. */
-bool vxc_tls_chain_is_sound(const struct vxc_tls_chain *chain, char *why, size_t size);
+bool vxc_tls_chain_verify(const struct vxc_tls_chain *chain, char *why, size_t size);
 
 /* X509_V_OK, X509_V_ERR_CERT_HAS_EXPIRED or X509_V_ERR_CERT_NOT_YET_VALID. */
 int vxc_tls_check_dates(const X509 *certificate, int64_t now_s);
@@ -51,10 +51,10 @@ enum { VXC_TLS_FILES = 3 }; /* ca.crt, tls.crt, tls.key */
 struct vxc_tls_context {
     SSL_CTX *ssl;
     enum vxc_tls_side side;
-    bool is_dialer;                  /* for a member's outgoing peer connections */
-    char *dir;                       /* as given, for messages */
-    char *absolute_dir;              /* for later checks of the files */
-    struct stat seen[VXC_TLS_FILES]; /* as last read; st_ino 0 = missing */
+    bool is_dialer;                        /* for a member's outgoing peer connections */
+    char *dir;                             /* as given, for messages */
+    char *absolute_dir;                    /* for later checks of the files */
+    struct stat file_stats[VXC_TLS_FILES]; /* as last read; st_ino 0 = missing */
     STACK_OF(X509) * ca;
     STACK_OF(X509) * own; /* all of tls.crt; NULL = none */
     struct vxc_tls_chain chain;
@@ -69,14 +69,14 @@ const char *vxc_tls_file_of(const struct vxc_tls_context *context, const X509 *c
 /* ---- stream.c ---- */
 
 /* OpenSSL callback that verifies the peer's certificate chain. */
-int vxc_tls_judge(X509_STORE_CTX *shown, void *data);
+int vxc_tls_verify_peer(X509_STORE_CTX *check, void *data);
 
 /* ---- files.c ---- */
 
 /* Reads DIR/NAME and its metadata. The text is normalized: no byte order marks, trimmed lines that
  * end in LF, and a final NUL. VXC_ENOTFOUND if the file is missing. */
-int vxc_tls_read_file(const char *dir, const char *name, struct vxc_buffer *text, struct stat *seen,
-                      struct vxc_error *err);
+int vxc_tls_read_file(const char *dir, const char *name, struct vxc_buffer *text,
+                      struct stat *file_stat, struct vxc_error *err);
 /* Parses all certificates of a PEM text, in order. VXC_EINVAL names the file. */
 int vxc_tls_read_certificates(const char *dir, const char *name, struct vxc_slice text,
                               STACK_OF(X509) * *list, struct vxc_error *err);
@@ -90,16 +90,16 @@ int vxc_tls_read_key(const char *dir, const char *name, struct vxc_slice text, E
 void vxc_tls_wipe(struct vxc_buffer *text);
 
 /* Describes OpenSSL's last error. */
-const char *vxc_tls_reason(void);
+const char *vxc_tls_last_error(void);
 
 /* ---- names.c ---- */
 
 /* A certificate's DNS and URI names, space-separated and truncated to fit. */
 void vxc_tls_names(const X509 *certificate, char *text, size_t size);
 /* SHA-256 of a certificate, in hex. Returns false if out of memory. */
-bool vxc_tls_fingerprint(const X509 *certificate, char text[VXC_TLS_FINGERPRINT_TEXT]);
+bool vxc_tls_fingerprint(const X509 *certificate, char text[VXC_TLS_FINGERPRINT_TEXT_SIZE]);
 /* SHA-256 of the certificate's DER SubjectPublicKeyInfo, in hex. */
-bool vxc_tls_key_fingerprint(const X509 *certificate, char text[VXC_TLS_FINGERPRINT_TEXT]);
+bool vxc_tls_key_fingerprint(const X509 *certificate, char text[VXC_TLS_FINGERPRINT_TEXT_SIZE]);
 /* The first common name, truncated to fit; "" = there is none. */
 void vxc_tls_common_name(const X509_NAME *name, char *text, size_t size);
 /* Names a certificate in a message, in printable ASCII: its names, or else its subject. */
@@ -107,8 +107,8 @@ void vxc_tls_label(const X509 *certificate, char text[VXC_TLS_LABEL_SIZE]);
 void vxc_tls_name_label(const X509_NAME *name, char text[VXC_TLS_LABEL_SIZE]);
 int64_t vxc_tls_time(const ASN1_TIME *time); /* seconds since 1970 */
 /* "2036-12-21 21:12 UTC" */
-enum { VXC_TLS_TIME_TEXT = 32 };
-void vxc_tls_time_text(int64_t time_s, char text[VXC_TLS_TIME_TEXT]);
+enum { VXC_TLS_TIME_TEXT_SIZE = 32 };
+void vxc_tls_time_text(int64_t time_s, char text[VXC_TLS_TIME_TEXT_SIZE]);
 /* Describes why a verification failed, and at which certificate. */
 void vxc_tls_explain(const X509_STORE_CTX *check, const char *expected, char *text, size_t size);
 /* Describes a failure of vxc_tls_check_dates() on `culprit`, which is `leaf` or an issuer. */

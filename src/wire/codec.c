@@ -11,7 +11,7 @@ struct cursor {
     const uint8_t *end;
 };
 
-static inline size_t left(const struct cursor *c)
+static inline size_t remaining(const struct cursor *c)
 {
     return (size_t)(c->end - c->at);
 }
@@ -27,12 +27,12 @@ static struct cursor cursor_of(struct vxc_slice bytes)
 
 static inline struct vxc_slice slice_of(const struct cursor *c)
 {
-    return vxc_slice(c->at, left(c));
+    return vxc_slice(c->at, remaining(c));
 }
 
 static inline bool take_u8(struct cursor *c, uint8_t *v)
 {
-    if (left(c) < 1) {
+    if (remaining(c) < 1) {
         return false;
     }
     *v = *c->at++;
@@ -42,7 +42,7 @@ static inline bool take_u8(struct cursor *c, uint8_t *v)
 /* A byte that may only be 0 or 1. */
 static inline bool take_flag(struct cursor *c, bool *v)
 {
-    if (left(c) < 1 || *c->at > 1) {
+    if (remaining(c) < 1 || *c->at > 1) {
         return false;
     }
     *v = *c->at++ == 1;
@@ -51,7 +51,7 @@ static inline bool take_flag(struct cursor *c, bool *v)
 
 static inline bool take_u16(struct cursor *c, uint16_t *v)
 {
-    if (left(c) < 2) {
+    if (remaining(c) < 2) {
         return false;
     }
     *v = vxc_load_u16(c->at);
@@ -61,7 +61,7 @@ static inline bool take_u16(struct cursor *c, uint16_t *v)
 
 static inline bool take_u32(struct cursor *c, uint32_t *v)
 {
-    if (left(c) < 4) {
+    if (remaining(c) < 4) {
         return false;
     }
     *v = vxc_load_u32(c->at);
@@ -71,7 +71,7 @@ static inline bool take_u32(struct cursor *c, uint32_t *v)
 
 static inline bool take_u64(struct cursor *c, uint64_t *v)
 {
-    if (left(c) < 8) {
+    if (remaining(c) < 8) {
         return false;
     }
     *v = vxc_load_u64(c->at);
@@ -83,7 +83,7 @@ static inline bool take_bytes(struct cursor *c, struct vxc_slice *v)
 {
     uint32_t size;
 
-    if (!take_u32(c, &size) || size > left(c)) {
+    if (!take_u32(c, &size) || size > remaining(c)) {
         return false;
     }
     *v = vxc_slice(c->at, size);
@@ -116,7 +116,7 @@ static bool take_list(struct cursor *c, enum vxc_field_type type, struct vxc_lis
     uint32_t count;
     const uint8_t *first;
 
-    if (!take_u32(c, &count) || count > left(c) / item_size_min(type)) {
+    if (!take_u32(c, &count) || count > remaining(c) / item_size_min(type)) {
         return false;
     }
     first = c->at;
@@ -204,7 +204,7 @@ int vxc_list_read_items(struct vxc_slice encoded, struct vxc_list *list)
     struct cursor c = cursor_of(encoded);
     struct vxc_list read;
 
-    if (!take_list(&c, VXC_TYPE_ITEMS, &read) || left(&c) != 0) {
+    if (!take_list(&c, VXC_TYPE_ITEMS, &read) || remaining(&c) != 0) {
         return VXC_EPROTO;
     }
     *list = read;
@@ -284,14 +284,14 @@ static size_t field_size(enum vxc_field_type type)
 
 static_assert(sizeof(bool) == 1, "a bool is stored as its byte");
 
-int vxc_fields_decode(const struct vxc_field_schema *fields, size_t count, bool open_end,
+int vxc_fields_decode(const struct vxc_field_schema *fields, size_t count, bool allow_missing,
                       struct vxc_slice *rest, void *out)
 {
     struct cursor c = cursor_of(*rest);
 
     for (size_t i = 0; i < count; i++) {
         void *field = (char *)out + fields[i].offset;
-        if (c.at == c.end && open_end) {
+        if (c.at == c.end && allow_missing) {
             memset(field, 0, field_size(fields[i].type));
         } else if (!take_field(&c, fields[i].type, field)) {
             return VXC_EPROTO;
@@ -303,7 +303,7 @@ int vxc_fields_decode(const struct vxc_field_schema *fields, size_t count, bool 
 
 /* ---- writing fields ---- */
 
-static size_t add(size_t a, size_t b)
+static size_t saturating_add(size_t a, size_t b)
 {
     return a > SIZE_MAX - b ? SIZE_MAX : a + b;
 }
@@ -320,7 +320,7 @@ static size_t encoded_size(enum vxc_field_type type, const void *field)
         return bytes_size(*(const struct vxc_slice *)field);
     case VXC_TYPE_OPT_BYTES: {
         const struct vxc_opt_bytes *v = field;
-        return v->present ? add(1, bytes_size(v->bytes)) : 1;
+        return v->present ? saturating_add(1, bytes_size(v->bytes)) : 1;
     }
     case VXC_TYPE_OPT_U64:
         return ((const struct vxc_opt_u64 *)field)->present ? 9 : 1;
@@ -329,7 +329,7 @@ static size_t encoded_size(enum vxc_field_type type, const void *field)
     case VXC_TYPE_MULTI:
     case VXC_TYPE_MESSAGES:
     case VXC_TYPE_OPERATIONS:
-        return add(4, ((const struct vxc_list *)field)->raw.size);
+        return saturating_add(4, ((const struct vxc_list *)field)->raw.size);
     default:
         return field_size(type); /* numbers have the same size on the wire */
     }
@@ -340,7 +340,8 @@ size_t vxc_fields_size(const struct vxc_field_schema *fields, size_t count, cons
     size_t size = 0;
 
     for (size_t i = 0; i < count; i++) {
-        size = add(size, encoded_size(fields[i].type, (const char *)in + fields[i].offset));
+        size =
+            saturating_add(size, encoded_size(fields[i].type, (const char *)in + fields[i].offset));
     }
     return size;
 }

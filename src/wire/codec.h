@@ -86,7 +86,7 @@ int vxc_list_read_items(struct vxc_slice encoded, struct vxc_list *list);
 
 /* Decodes `count` fields from *rest into the struct at `out`. With `allow_missing`, fields past the
  * end of *rest read as zero, absent or empty. On VXC_EPROTO, *rest is unchanged. */
-int vxc_fields_decode(const struct vxc_field_schema *fields, size_t count, bool open_end,
+int vxc_fields_decode(const struct vxc_field_schema *fields, size_t count, bool allow_missing,
                       struct vxc_slice *rest, void *out);
 
 /* The encoded size, or SIZE_MAX if a byte field is too long for its u32 length. */

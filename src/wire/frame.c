@@ -30,7 +30,7 @@ static uint32_t checksum_of(const uint8_t *frame, uint32_t size)
 }
 
 /* Parses the header, sequence and floor of a frame of `size` bytes. `bytes` must contain them. */
-static int read_heads(struct vxc_slice bytes, uint32_t size, struct vxc_frame *frame)
+static int read_headers(struct vxc_slice bytes, uint32_t size, struct vxc_frame *frame)
 {
     const uint8_t *p = bytes.data;
     uint32_t head = VXC_FRAME_HEADER_SIZE;
@@ -64,7 +64,7 @@ bool vxc_frame_peek(struct vxc_slice bytes, struct vxc_frame *frame)
     }
     size = vxc_load_u32(bytes.data + AT_SIZE);
     return size >= VXC_FRAME_HEADER_SIZE && size <= bytes.size &&
-           read_heads(bytes, size, frame) == 0;
+           read_headers(bytes, size, frame) == 0;
 }
 
 int vxc_frame_decode(struct vxc_slice bytes, uint32_t size_max, struct vxc_frame *frame,
@@ -93,7 +93,7 @@ int vxc_frame_decode(struct vxc_slice bytes, uint32_t size_max, struct vxc_frame
     if (checksum_of(p, size) != vxc_load_u32(p + AT_CHECKSUM)) {
         return VXC_ECRC;
     }
-    return read_heads(bytes, size, frame);
+    return read_headers(bytes, size, frame);
 }
 
 int vxc_frame_decode_head(struct vxc_slice bytes, uint32_t size_max, struct vxc_frame *frame,
@@ -112,7 +112,7 @@ int vxc_frame_decode_head(struct vxc_slice bytes, uint32_t size_max, struct vxc_
     if (size > size_max) {
         return VXC_ETOOBIG;
     }
-    rv = read_heads(bytes, size, frame);
+    rv = read_headers(bytes, size, frame);
     if (rv == 0) {
         *checksum = vxc_load_u32(bytes.data + AT_CHECKSUM);
     }

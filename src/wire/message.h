@@ -89,8 +89,8 @@ struct vxc_message_schema {
     uint16_t kind;
     const char *name; /* "map_put" */
     enum vxc_message_role role;
-    uint8_t right;  /* the VXC_LEVEL_BIT that a request requires; otherwise 0 */
-    uint16_t reply; /* kind of the usual reply, 0 = none */
+    uint8_t permission; /* the VXC_LEVEL_BIT that a request requires; otherwise 0 */
+    uint16_t reply;     /* kind of the usual reply, 0 = none */
     uint16_t fields_count;
     const struct vxc_field_schema *fields;
 };
@@ -116,7 +116,7 @@ static inline bool vxc_message_is_read(uint16_t kind)
 }
 
 /* Whether the kind is a request whose operation has one of these traits. */
-static inline bool vxc_message_has(uint16_t kind, unsigned traits)
+static inline bool vxc_message_has_trait(uint16_t kind, unsigned traits)
 {
     return (vxc_op_table[vxc_message_op(kind)].traits & traits) != 0;
 }

@@ -28,7 +28,7 @@ static bool is_cached(uintptr_t at, size_t size, size_t page_size)
 
 /* The kernel truncates the advice to a size that depends on the device. If the first call covers
  * the range, the others read nothing. */
-static void request(uintptr_t at, size_t size)
+static void advise_will_need(uintptr_t at, size_t size)
 {
     for (size_t done = 0; done < size; done += ADVICE_BYTES_MIN) {
         (void)madvise((void *)(at + done), size - done, MADV_WILLNEED); /* advice only */
@@ -52,7 +52,7 @@ void vxc_cache_advice_will_need_mapped(const void *address, size_t size)
         const size_t part = (size_t)vxc_min_u64(end - at, VXC_CACHE_ADVICE_BYTES_MAX);
 
         if (!is_cached(at, part, page_size)) {
-            request(at, part);
+            advise_will_need(at, part);
         }
     }
 }

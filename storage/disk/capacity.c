@@ -19,7 +19,7 @@ struct vxc_capacity vxc_capacity_of(const char *path)
 }
 
 /* Rounds down to whole MiB, so that the result is stable where the reported size varies (ZFS). */
-static uint64_t share(uint64_t total, unsigned divisor, uint64_t min, uint64_t max)
+static uint64_t clamped_fraction(uint64_t total, unsigned divisor, uint64_t min, uint64_t max)
 {
     return vxc_min_u64(vxc_max_u64(total / divisor / VXC_MIB * VXC_MIB, min), max);
 }
@@ -27,13 +27,13 @@ static uint64_t share(uint64_t total, unsigned divisor, uint64_t min, uint64_t m
 uint64_t vxc_capacity_segment_bytes(struct vxc_capacity capacity)
 {
     return capacity.total == 0 ? VXC_LOG_SEGMENT_SIZE
-                               : share(capacity.total, SEGMENT_DIVISOR, VXC_LOG_SEGMENT_SIZE_MIN,
-                                       VXC_LOG_SEGMENT_SIZE);
+                               : clamped_fraction(capacity.total, SEGMENT_DIVISOR,
+                                                  VXC_LOG_SEGMENT_SIZE_MIN, VXC_LOG_SEGMENT_SIZE);
 }
 
 uint64_t vxc_capacity_reserve_bytes(struct vxc_capacity capacity)
 {
     return capacity.total == 0 ? 0
-                               : share(capacity.total, RESERVE_DIVISOR, VXC_STATE_RESERVE_MIN,
-                                       VXC_STATE_RESERVE_MAX);
+                               : clamped_fraction(capacity.total, RESERVE_DIVISOR,
+                                                  VXC_STATE_RESERVE_MIN, VXC_STATE_RESERVE_MAX);
 }

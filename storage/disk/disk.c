@@ -31,16 +31,16 @@ enum {
     TRICKLE_SIZE = 256 * 1024,  /* bytes; at most 1 ms of disk time, but enough to keep it busy */
     WRITE_OUT_STEPS_MAX = 8192, /* each costs two system calls, even if it has nothing to write */
     TEMPORARY_DIRTY_BYTES = 8 * VXC_MIB, /* writing this much at once delays the log only briefly */
-    RELEASE_BYTES = 8 * VXC_MIB,         /* per truncation; discarded in a few milliseconds */
+    TRUNCATE_STEP_BYTES = 8 * VXC_MIB,   /* per truncation; discarded in a few milliseconds */
     DROP_BYTES = 4 * VXC_MIB,            /* aligned, because the kernel drops only whole folios */
 };
 
-int vxc_disk_open_block(int folder, const char *name, int flags, int *fd)
+int vxc_disk_open_block(int directory, const char *name, int flags, int *fd)
 {
-    int got = vxc_fork_safe_open(folder, name, flags | O_DIRECT);
+    int got = vxc_fork_safe_open(directory, name, flags | O_DIRECT);
 
     if (got < 0 && errno == EINVAL) {
-        got = vxc_fork_safe_open(folder, name, flags); /* e.g. an old tmpfs: no O_DIRECT */
+        got = vxc_fork_safe_open(directory, name, flags); /* e.g. an old tmpfs: no O_DIRECT */
     }
     if (got < 0) {
         return vxc_error_from_errno(errno);
@@ -77,28 +77,28 @@ int vxc_disk_write(int fd, uint64_t offset, const void *data, size_t size)
     const uint8_t *from = data;
 
     while (size > 0) {
-        ssize_t put = pwrite(fd, from, size, (off_t)offset);
-        if (put < 0 && errno == EINTR) {
+        ssize_t written = pwrite(fd, from, size, (off_t)offset);
+        if (written < 0 && errno == EINTR) {
             continue;
         }
-        if (put < 0) {
+        if (written < 0) {
             return vxc_error_from_errno(errno);
         }
-        from += put;
-        offset += (uint64_t)put;
-        size -= (size_t)put;
+        from += written;
+        offset += (uint64_t)written;
+        size -= (size_t)written;
     }
     return 0;
 }
 
-void vxc_disk_begin_flush(int fd, uint64_t offset, size_t size)
+void vxc_disk_start_writeback(int fd, uint64_t offset, size_t size)
 {
     (void)sync_file_range(fd, (off_t)offset, (off_t)size, SYNC_FILE_RANGE_WRITE);
 }
 
 /* Converts the result of sync_file_range(). Lack of support is no error: the final flush then
  * writes everything. */
-static int judge_write_out(int rc)
+static int check_sync_range_result(int rc)
 {
     return rc == 0 || errno == ENOSYS || errno == EINVAL || errno == ESPIPE
                ? 0
@@ -112,21 +112,23 @@ struct vxc_disk_trickle vxc_disk_trickle_temporary(void)
 
 int vxc_disk_trickle(struct vxc_disk_trickle *trickle, int fd, uint64_t size)
 {
-    const uint64_t before = trickle->step_at;
-    const uint64_t begun = trickle->begun;
+    const uint64_t previous_start = trickle->step_start;
+    const uint64_t previous_end = trickle->step_end;
     int rv = 0;
 
-    if (size < begun + TRICKLE_SIZE) {
+    if (size < previous_end + TRICKLE_SIZE) {
         return 0;
     }
-    if (begun > before) { /* a size of 0 would mean all of the file */
-        rv = judge_write_out(sync_file_range(fd, (off_t)before, (off_t)(begun - before),
-                                             SYNC_FILE_RANGE_WAIT_BEFORE));
+    if (previous_end > previous_start) { /* a size of 0 would mean all of the file */
+        rv = check_sync_range_result(sync_file_range(fd, (off_t)previous_start,
+                                                     (off_t)(previous_end - previous_start),
+                                                     SYNC_FILE_RANGE_WAIT_BEFORE));
     }
-    *trickle = (struct vxc_disk_trickle){.step_at = begun, .begun = size};
-    return rv != 0 ? rv
-                   : judge_write_out(sync_file_range(fd, (off_t)begun, (off_t)(size - begun),
-                                                     SYNC_FILE_RANGE_WRITE));
+    *trickle = (struct vxc_disk_trickle){.step_start = previous_end, .step_end = size};
+    return rv != 0
+               ? rv
+               : check_sync_range_result(sync_file_range(
+                     fd, (off_t)previous_end, (off_t)(size - previous_end), SYNC_FILE_RANGE_WRITE));
 }
 
 int vxc_disk_write_out(int fd)
@@ -150,17 +152,17 @@ int vxc_disk_write_out(int fd)
 
 int vxc_disk_write_out_range(int fd, uint64_t offset, uint64_t size)
 {
-    return judge_write_out(sync_file_range(fd, (off_t)offset, (off_t)size,
-                                           SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER));
+    return check_sync_range_result(sync_file_range(
+        fd, (off_t)offset, (off_t)size, SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER));
 }
 
 void vxc_disk_drop_behind(int fd, uint64_t before, uint64_t after)
 {
     for (uint64_t step = before / DROP_BYTES; step < after / DROP_BYTES; step++) {
-        const uint64_t kept = vxc_memory_limit_get().bytes / 16 / DROP_BYTES;
+        const uint64_t cached_steps = vxc_memory_limit_get().bytes / 16 / DROP_BYTES;
 
-        if (step >= kept) { /* advice only */
-            (void)posix_fadvise(fd, (off_t)((step - kept) * DROP_BYTES), DROP_BYTES,
+        if (step >= cached_steps) { /* advice only */
+            (void)posix_fadvise(fd, (off_t)((step - cached_steps) * DROP_BYTES), DROP_BYTES,
                                 POSIX_FADV_DONTNEED);
         }
     }
@@ -174,21 +176,21 @@ static uint64_t monotonic_ns(void)
     return (uint64_t)time.tv_sec * 1000000000 + (uint64_t)time.tv_nsec;
 }
 
-void vxc_disk_release(int fd, const atomic_bool *is_paced)
+void vxc_disk_close_gradually(int fd, const atomic_bool *is_throttled)
 {
-    static const struct vxc_duty_cycle cycle = {.pause_ratio = VXC_DISK_RELEASE_PAUSE_TIMES,
+    static const struct vxc_duty_cycle cycle = {.pause_ratio = VXC_DISK_RELEASE_PAUSE_FACTOR,
                                                 .pause_max = VXC_DISK_RELEASE_PAUSE_NS_MAX};
     struct stat status;
     off_t size = fstat(fd, &status) == 0 && status.st_nlink == 0 ? status.st_size : 0;
 
-    for (; size > RELEASE_BYTES; size -= RELEASE_BYTES) {
-        const uint64_t begun_ns = monotonic_ns();
+    for (; size > TRUNCATE_STEP_BYTES; size -= TRUNCATE_STEP_BYTES) {
+        const uint64_t start_ns = monotonic_ns();
 
-        if (ftruncate(fd, size - RELEASE_BYTES) != 0) {
+        if (ftruncate(fd, size - TRUNCATE_STEP_BYTES) != 0) {
             break;
         }
-        if (is_paced != NULL && atomic_load(is_paced)) {
-            const uint64_t ns = vxc_duty_cycle_pause(&cycle, monotonic_ns() - begun_ns);
+        if (is_throttled != NULL && atomic_load(is_throttled)) {
+            const uint64_t ns = vxc_duty_cycle_pause(&cycle, monotonic_ns() - start_ns);
 
             (void)nanosleep(&(struct timespec){.tv_nsec = (long)ns}, NULL); /* may be shorter */
         }
@@ -217,7 +219,7 @@ int vxc_disk_allocate(int fd, uint64_t size, bool *reserved)
     return 0;
 }
 
-int vxc_disk_empty(int fd)
+int vxc_disk_truncate_to_zero(int fd)
 {
     struct stat status;
 
@@ -236,7 +238,7 @@ int vxc_disk_zero(int fd, uint64_t from, uint64_t to)
     if (from >= to) {
         return 0;
     }
-    zeros = vxc_disk_memory(chunk);
+    zeros = vxc_disk_buffer_alloc(chunk);
     if (zeros == NULL) {
         return VXC_ENOMEM;
     }
@@ -246,7 +248,7 @@ int vxc_disk_zero(int fd, uint64_t from, uint64_t to)
         rv = vxc_disk_write(fd, from, zeros, size);
         from += size;
     }
-    vxc_disk_memory_free(zeros);
+    vxc_disk_buffer_free(zeros);
     return rv;
 }
 
@@ -265,7 +267,7 @@ uint64_t vxc_disk_next_data(int fd, uint64_t from, uint64_t size)
     return (uint64_t)at < size ? (uint64_t)at : size;
 }
 
-bool vxc_disk_is_filled(int fd, uint64_t size)
+bool vxc_disk_is_fully_allocated(int fd, uint64_t size)
 {
     struct stat st;
 
@@ -285,7 +287,7 @@ uint64_t vxc_disk_next_hole(int fd, uint64_t from, uint64_t size)
     }
     /* File systems without SEEK_HOLE (NFS before 4.2, 9p, many FUSE ones) report no holes in any
      * file. */
-    return vxc_disk_is_filled(fd, size) ? size : from;
+    return vxc_disk_is_fully_allocated(fd, size) ? size : from;
 }
 
 bool vxc_disk_is_zero(const void *data, size_t size)
@@ -296,12 +298,12 @@ bool vxc_disk_is_zero(const void *data, size_t size)
     return size == 0 || (bytes[0] == 0 && memcmp(bytes, bytes + 1, size - 1) == 0);
 }
 
-void *vxc_disk_memory(size_t size)
+void *vxc_disk_buffer_alloc(size_t size)
 {
     return vxc_aligned_malloc(VXC_LOG_BLOCK_SIZE, (size_t)vxc_disk_round_up(size));
 }
 
-void vxc_disk_memory_free(void *memory)
+void vxc_disk_buffer_free(void *memory)
 {
     vxc_aligned_free(memory);
 }
@@ -311,20 +313,20 @@ uint64_t vxc_disk_round_up(uint64_t size)
     return (size + VXC_LOG_BLOCK_SIZE - 1) / VXC_LOG_BLOCK_SIZE * VXC_LOG_BLOCK_SIZE;
 }
 
-void vxc_disk_write_in_place(int folder)
+void vxc_disk_disable_cow(int directory)
 {
     struct statfs fs;
     int flags;
 
-    if (fstatfs(folder, &fs) == 0 &&
+    if (fstatfs(directory, &fs) == 0 &&
         (fs.f_type == BTRFS_SUPER_MAGIC || fs.f_type == OVERLAYFS_SUPER_MAGIC) &&
-        ioctl(folder, FS_IOC_GETFLAGS, &flags) == 0 && (flags & FS_NOCOW_FL) == 0) {
+        ioctl(directory, FS_IOC_GETFLAGS, &flags) == 0 && (flags & FS_NOCOW_FL) == 0) {
         flags |= FS_NOCOW_FL;
-        (void)ioctl(folder, FS_IOC_SETFLAGS, &flags); /* best effort */
+        (void)ioctl(directory, FS_IOC_SETFLAGS, &flags); /* best effort */
     }
 }
 
-bool vxc_disk_writes_elsewhere(const char *path)
+bool vxc_disk_may_copy_on_write(const char *path)
 {
     struct statfs fs;
 
@@ -343,10 +345,10 @@ bool vxc_disk_writes_elsewhere(const char *path)
     }
 }
 
-int vxc_disk_sync_directory(int folder)
+int vxc_disk_sync_directory(int directory)
 {
     /* Some file systems neither support (EINVAL) nor need fsync of a directory. */
-    if (fsync(folder) != 0 && errno != EINVAL) {
+    if (fsync(directory) != 0 && errno != EINVAL) {
         return vxc_error_from_errno(errno);
     }
     return 0;
@@ -355,15 +357,15 @@ int vxc_disk_sync_directory(int folder)
 /* Flushes the parent, which holds the entry of a new directory. */
 static int sync_parent(const char *path)
 {
-    char above[PATH_MAX];
+    char parent[PATH_MAX];
     int fd;
     int rv;
 
-    if (snprintf(above, sizeof above, "%s/..", path) >= (int)sizeof above) {
+    if (snprintf(parent, sizeof parent, "%s/..", path) >= (int)sizeof parent) {
         errno = ENAMETOOLONG;
         return VXC_EINVAL;
     }
-    fd = open(above, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    fd = open(parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0) {
         return vxc_error_from_errno(errno);
     }
@@ -372,13 +374,13 @@ static int sync_parent(const char *path)
     return rv;
 }
 
-int vxc_disk_open_directory(const char *path, bool create, int *folder)
+int vxc_disk_open_directory(const char *path, bool create, int *directory)
 {
-    const bool made = create && mkdir(path, 0700) == 0;
+    const bool created = create && mkdir(path, 0700) == 0;
     int rv = 0;
     int fd = -1;
 
-    if (made) {
+    if (created) {
         rv = sync_parent(path);
     } else if (create && errno != EEXIST && errno != EROFS) {
         /* after EROFS it may exist, so the open below decides */
@@ -390,10 +392,10 @@ int vxc_disk_open_directory(const char *path, bool create, int *folder)
     }
     if (rv == 0) {
         if (create) {
-            vxc_disk_write_in_place(fd);
+            vxc_disk_disable_cow(fd);
         }
-        *folder = fd;
-    } else if (made) {
+        *directory = fd;
+    } else if (created) {
         const int errnum = errno;
 
         (void)rmdir(path); /* best effort; the original error is returned */

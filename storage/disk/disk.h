@@ -16,29 +16,29 @@
 
 /* Opens a file in the directory, with O_DIRECT if the file system supports it. `flags` are those of
  * openat(2); a new file gets mode 0600. A forked child does not inherit the descriptor. */
-int vxc_disk_open_block(int folder, const char *name, int flags, int *fd);
+int vxc_disk_open_block(int directory, const char *name, int flags, int *fd);
 
 /* Reads exactly `size` bytes. Returns VXC_EIO if the file is too short. */
 int vxc_disk_read(int fd, uint64_t offset, void *data, size_t size);
 int vxc_disk_write(int fd, uint64_t offset, const void *data, size_t size);
 
 /* Starts writeback of a range, so that the next flush has little to do. Neither waits nor fails. */
-void vxc_disk_begin_flush(int fd, uint64_t offset, size_t size);
+void vxc_disk_start_writeback(int fd, uint64_t offset, size_t size);
 
 /* Truncates a file to 0 bytes, unless it is already empty: after such a truncation, ext4 writes the
  * file to disk when it is closed, even if it is temporary. */
-int vxc_disk_empty(int fd);
+int vxc_disk_truncate_to_zero(int fd);
 
 /* Closes the last user's writable descriptor. A deleted file is first truncated in steps, because
  * discarding all its blocks at once stalls the disk for up to a second per gigabyte. While
  * `*is_throttled`, pauses limit the steps to a quarter of the time. That pointer may be NULL. */
-void vxc_disk_release(int fd, const atomic_bool *is_paced);
+void vxc_disk_close_gradually(int fd, const atomic_bool *is_throttled);
 
 /* Incremental writeback of a large, growing file. The final flush has little to do, and a Raft log
  * write never queues behind more than two small steps. */
 struct vxc_disk_trickle {
-    uint64_t step_at; /* start offset of the last step, which may still be in flight */
-    uint64_t begun;   /* end offset of the last step */
+    uint64_t step_start; /* start offset of the last step, which may still be in flight */
+    uint64_t step_end;   /* end offset of the last step */
 };
 /* Initial state for a file that is never flushed. Its first bytes are left to the kernel, so a
  * small file is usually deleted before it reaches the disk. */
@@ -68,30 +68,30 @@ uint64_t vxc_disk_next_data(int fd, uint64_t from, uint64_t size);
 /* Offset of the first byte at or after `from` that may be in a hole; `size` if there is none. */
 uint64_t vxc_disk_next_hole(int fd, uint64_t from, uint64_t size);
 /* Whether at least `size` bytes of disk blocks are allocated to the file. */
-bool vxc_disk_is_filled(int fd, uint64_t size);
+bool vxc_disk_is_fully_allocated(int fd, uint64_t size);
 
 bool vxc_disk_is_zero(const void *data, size_t size);
 
 /* Allocates a block-aligned buffer, for descriptors from vxc_disk_open_block(). */
-void *vxc_disk_memory(size_t size);
-void vxc_disk_memory_free(void *memory);
+void *vxc_disk_buffer_alloc(size_t size);
+void vxc_disk_buffer_free(void *memory);
 
 /* `size` rounded up to whole blocks. */
 uint64_t vxc_disk_round_up(uint64_t size);
 
 /* Disables copy-on-write (btrfs) for new files in the directory, so that allocated blocks can be
  * overwritten on a full disk. Our own checksums replace those of the file system. */
-void vxc_disk_write_in_place(int folder);
+void vxc_disk_disable_cow(int directory);
 
 /* Whether the file system of `path` may copy on write, always or after a reflink. An overwrite can
  * then run out of space. */
-bool vxc_disk_writes_elsewhere(const char *path);
+bool vxc_disk_may_copy_on_write(const char *path);
 
 /* Makes the entries of a directory durable. */
-int vxc_disk_sync_directory(int folder);
+int vxc_disk_sync_directory(int directory);
 
 /* Opens the directory `path`. With `create`, a missing one is created durably with mode 0700, and
  * removed again on failure. */
-int vxc_disk_open_directory(const char *path, bool create, int *folder);
+int vxc_disk_open_directory(const char *path, bool create, int *directory);
 
 #endif

@@ -20,7 +20,7 @@ enum {
 
 /* The state of a page. Values from FIRST_STEP on encode the step in which the pass last used the
  * page, modulo STEP_TAGS. */
-enum { OUTSIDE, AWAITED, FIRST_STEP, STEP_NAMES = 256 - FIRST_STEP };
+enum { OUTSIDE_WINDOW, NOT_YET_USED, FIRST_STEP, STEP_TAGS = 256 - FIRST_STEP };
 
 struct pages {
     size_t first, end;
@@ -70,7 +70,8 @@ static void *address_of(const struct vxc_cache_window *w, size_t page)
 }
 
 /* Clamps the range to the file: it may start before the map, or be in a part that was appended. */
-static struct pages pages_of(const struct vxc_cache_window *w, const void *address, size_t size)
+static struct pages page_range_of(const struct vxc_cache_window *w, const void *address,
+                                  size_t size)
 {
     const uintptr_t map = (uintptr_t)w->file.map;
     const uint64_t from = vxc_max_u64((uintptr_t)address, map) - map;
@@ -131,13 +132,13 @@ void vxc_cache_window_open(struct vxc_cache_window *w, struct vxc_mapped_file fi
 
 /* ---- dropping pages ---- */
 
-static void drop(struct vxc_cache_window *w, size_t first, size_t count)
+static void drop_pages(struct vxc_cache_window *w, size_t first, size_t count)
 {
-    memset(w->pages + first, OUTSIDE, count);
+    memset(w->pages + first, OUTSIDE_WINDOW, count);
     drop_range(w->file, first * w->page_size, count * w->page_size);
 }
 
-static void drop_all(struct vxc_cache_window *w, uint8_t state)
+static void drop_pages_in_state(struct vxc_cache_window *w, uint8_t state)
 {
     const uint8_t *const end = w->pages + w->page_count;
     const uint8_t *at = w->pages;
@@ -148,7 +149,7 @@ static void drop_all(struct vxc_cache_window *w, uint8_t state)
         while (at + count < end && at[count] == state && count < CALL_PAGES_MAX) {
             count++;
         }
-        drop(w, (size_t)(at - w->pages), count);
+        drop_pages(w, (size_t)(at - w->pages), count);
         at += count;
     }
 }
@@ -158,16 +159,16 @@ static uint64_t step_at(const struct vxc_cache_window *w, uint64_t used_bytes)
     return used_bytes / (w->size_bytes / WINDOW_STEPS);
 }
 
-static uint8_t name_of(uint64_t step)
+static uint8_t step_tag(uint64_t step)
 {
-    return (uint8_t)(FIRST_STEP + step % STEP_NAMES);
+    return (uint8_t)(FIRST_STEP + step % STEP_TAGS);
 }
 
 /* Drops the steps that ended at or before `used_bytes`. */
 static void drop_until(struct vxc_cache_window *w, uint64_t used_bytes)
 {
     for (; w->dropped_steps < step_at(w, used_bytes); w->dropped_steps++) {
-        drop_all(w, name_of(w->dropped_steps));
+        drop_pages_in_state(w, step_tag(w->dropped_steps));
     }
 }
 
@@ -175,7 +176,7 @@ void vxc_cache_window_close(struct vxc_cache_window *w)
 {
     if (w->pages != NULL) {
         drop_until(w, w->used_bytes + w->size_bytes);
-        drop_all(w, AWAITED);
+        drop_pages_in_state(w, NOT_YET_USED);
         vxc_free(w->pages);
     }
     *w = (struct vxc_cache_window){0};
@@ -183,12 +184,12 @@ void vxc_cache_window_close(struct vxc_cache_window *w)
 
 /* ---- the pass ---- */
 
-static uint8_t current_step(const struct vxc_cache_window *w)
+static uint8_t current_step_tag(const struct vxc_cache_window *w)
 {
-    return name_of(step_at(w, w->used_bytes));
+    return step_tag(step_at(w, w->used_bytes));
 }
 
-static void set_page(struct vxc_cache_window *w, size_t page, uint8_t state)
+static void set_page_state(struct vxc_cache_window *w, size_t page, uint8_t state)
 {
     w->pages[page] = state;
 }
@@ -205,9 +206,10 @@ static void add_page(struct vxc_cache_window *w, size_t page, uint8_t state)
 void vxc_cache_window_prefetch(struct vxc_cache_window *w, const void *address, size_t size,
                                enum vxc_cache_need need)
 {
-    if (w->pages == NULL || find_uncached(w, pages_of(w, address, size),
-                                          need == VXC_CACHE_MAY_USE ? current_step(w) : AWAITED,
-                                          need == VXC_CACHE_USE_ONCE ? set_page : add_page) > 0) {
+    if (w->pages == NULL ||
+        find_uncached(w, page_range_of(w, address, size),
+                      need == VXC_CACHE_MAY_USE ? current_step_tag(w) : NOT_YET_USED,
+                      need == VXC_CACHE_USE_ONCE ? set_page_state : add_page) > 0) {
         vxc_cache_advice_will_need_mapped(address, size);
     }
 }
@@ -216,10 +218,11 @@ bool vxc_cache_window_prefetch_needed(struct vxc_cache_window *w, const void *ad
                                       bool (*is_needed)(void *data, uint64_t from, uint64_t to),
                                       void *data)
 {
-    const struct pages range = w->pages == NULL ? (struct pages){0} : pages_of(w, address, size);
+    const struct pages range =
+        w->pages == NULL ? (struct pages){0} : page_range_of(w, address, size);
     const size_t count = range.end - range.first;
     unsigned char cached[CALL_PAGES_MAX];
-    bool is_whole = true;
+    bool is_complete = true;
 
     if (count == 0 || count > CALL_PAGES_MAX ||
         mincore(address_of(w, range.first), (size_t)(count * w->page_size), cached) != 0) {
@@ -235,18 +238,19 @@ bool vxc_cache_window_prefetch_needed(struct vxc_cache_window *w, const void *ad
             vxc_cache_window_prefetch(w, address_of(w, range.first + first),
                                       (size_t)((end - first) * w->page_size), VXC_CACHE_WILL_USE);
         } else if (end > first) {
-            is_whole = false;
+            is_complete = false;
         }
     }
-    return is_whole;
+    return is_complete;
 }
 
 void vxc_cache_window_add(struct vxc_cache_window *w, const void *address, size_t size)
 {
-    const struct pages range = w->pages == NULL ? (struct pages){0} : pages_of(w, address, size);
+    const struct pages range =
+        w->pages == NULL ? (struct pages){0} : page_range_of(w, address, size);
 
     for (size_t page = range.first; page < range.end; page++) {
-        add_page(w, page, current_step(w));
+        add_page(w, page, current_step_tag(w));
     }
 }
 
@@ -258,10 +262,10 @@ void vxc_cache_window_use(struct vxc_cache_window *w, const void *address, size_
         return;
     }
     drop_until(w, w->used_bytes - vxc_min_u64(w->size_bytes, w->used_bytes));
-    range = pages_of(w, address, size);
+    range = page_range_of(w, address, size);
     for (size_t page = range.first; page < range.end; page++) {
-        if (w->pages[page] != OUTSIDE) {
-            w->pages[page] = current_step(w);
+        if (w->pages[page] != OUTSIDE_WINDOW) {
+            w->pages[page] = current_step_tag(w);
         }
         w->used_bytes += vxc_min_u64(size, w->page_size);
     }

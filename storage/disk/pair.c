@@ -21,7 +21,7 @@ struct copy {
     struct vxc_error err;
 };
 
-static int pair_names(struct vxc_pair *pair, const char *name)
+static int init_names(struct vxc_pair *pair, const char *name)
 {
     for (int i = 0; i < 2; i++) {
         int length = snprintf(pair->name[i], sizeof pair->name[i], "%s-%c", name, 'a' + i);
@@ -34,13 +34,14 @@ static int pair_names(struct vxc_pair *pair, const char *name)
 }
 
 /* Reads and validates copy i. Returns only I/O and memory errors; sets copy->rv to the verdict. */
-static int copy_load(struct vxc_pair *pair, int i, int folder, bool read_only,
-                     vxc_pair_judge_cb judge, void *data, struct copy *copy, struct vxc_error *err)
+static int load_copy(struct vxc_pair *pair, int i, int directory, bool read_only,
+                     vxc_pair_validate_cb validate, void *data, struct copy *copy,
+                     struct vxc_error *err)
 {
     struct stat st;
     int rv;
 
-    pair->fd[i] = openat(folder, pair->name[i], (read_only ? O_RDONLY : O_RDWR) | O_CLOEXEC);
+    pair->fd[i] = openat(directory, pair->name[i], (read_only ? O_RDONLY : O_RDWR) | O_CLOEXEC);
     if (pair->fd[i] < 0) {
         copy->rv = VXC_ENOTFOUND;
         return errno == ENOENT ? 0
@@ -64,7 +65,7 @@ static int copy_load(struct vxc_pair *pair, int i, int folder, bool read_only,
     if (rv != 0) {
         return vxc_error_set(err, VXC_EIO, "%s: read: %s", pair->name[i], strerror(errno));
     }
-    copy->rv = judge(data, copy->bytes, pair->size, &copy->sequence, &copy->err);
+    copy->rv = validate(data, copy->bytes, pair->size, &copy->sequence, &copy->err);
     if (copy->rv != 0) {
         (void)vxc_error_prefix(&copy->err, "%s", pair->name[i]);
     }
@@ -72,7 +73,7 @@ static int copy_load(struct vxc_pair *pair, int i, int folder, bool read_only,
 }
 
 /* Returns the index of the newest valid copy, or an error. */
-static int pair_choose(const struct copy copies[2], struct vxc_error *err)
+static int choose_copy(const struct copy copies[2], struct vxc_error *err)
 {
     for (int i = 0; i < 2; i++) {
         /* A copy with a newer format or a foreign owner is not corrupt and must not be
@@ -95,56 +96,56 @@ static int pair_choose(const struct copy copies[2], struct vxc_error *err)
     return vxc_error_prefix(err, "neither copy is valid");
 }
 
-static void part_name(const struct vxc_pair *pair, int i, char part[VXC_PAIR_NAME_MAX + 8])
+static void temporary_name(const struct vxc_pair *pair, int i, char part[VXC_PAIR_NAME_MAX + 8])
 {
     (void)snprintf(part, VXC_PAIR_NAME_MAX + 8, "%s.part", pair->name[i]);
 }
 
-static int part_failed(const struct vxc_pair *pair, int i, const char *step, int rv,
-                       struct vxc_error *err)
+static int temporary_file_error(const struct vxc_pair *pair, int i, const char *step, int rv,
+                                struct vxc_error *err)
 {
     return vxc_error_set(err, rv, "%s.part: %s: %s", pair->name[i], step, strerror(errno));
 }
 
 /* Writes a copy under a temporary name, so that the final name never refers to a partial file.
  * Starts writeback immediately, so that the flushes of two copies overlap. */
-static int copy_write(struct vxc_pair *pair, int i, int folder, const void *bytes,
-                      struct vxc_error *err)
+static int write_temporary_copy(struct vxc_pair *pair, int i, int directory, const void *bytes,
+                                struct vxc_error *err)
 {
     char part[VXC_PAIR_NAME_MAX + 8];
     int rv;
 
-    part_name(pair, i, part);
-    pair->fd[i] = openat(folder, part, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+    temporary_name(pair, i, part);
+    pair->fd[i] = openat(directory, part, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     if (pair->fd[i] < 0) {
-        return part_failed(pair, i, "create", vxc_error_from_errno(errno), err);
+        return temporary_file_error(pair, i, "create", vxc_error_from_errno(errno), err);
     }
     rv = vxc_disk_write(pair->fd[i], 0, bytes, pair->size);
     if (rv != 0) {
-        return part_failed(pair, i, "write", rv, err);
+        return temporary_file_error(pair, i, "write", rv, err);
     }
-    vxc_disk_begin_flush(pair->fd[i], 0, pair->size);
+    vxc_disk_start_writeback(pair->fd[i], 0, pair->size);
     return 0;
 }
 
 /* Flushes the temporary file and renames it to its final name. */
-static int copy_name(struct vxc_pair *pair, int i, int folder, struct vxc_error *err)
+static int publish_copy(struct vxc_pair *pair, int i, int directory, struct vxc_error *err)
 {
     char part[VXC_PAIR_NAME_MAX + 8];
 
-    part_name(pair, i, part);
+    temporary_name(pair, i, part);
     if (fsync(pair->fd[i]) != 0) {
-        return part_failed(pair, i, "fsync", vxc_error_from_errno(errno), err);
+        return temporary_file_error(pair, i, "fsync", vxc_error_from_errno(errno), err);
     }
-    if (renameat(folder, part, folder, pair->name[i]) != 0) {
-        return part_failed(pair, i, "rename", vxc_error_from_errno(errno), err);
+    if (renameat(directory, part, directory, pair->name[i]) != 0) {
+        return temporary_file_error(pair, i, "rename", vxc_error_from_errno(errno), err);
     }
     return 0;
 }
 
 /* Exits, because the file's content on disk is unknown. The pair does not store its directory, so
  * the path for the message comes from /proc. */
-static _Noreturn void end_unknown(const struct vxc_pair *pair, int i, const char *what)
+static _Noreturn void fatal_io_error(const struct vxc_pair *pair, int i, const char *what)
 {
     const int errnum = errno;
     char link[32];
@@ -159,7 +160,7 @@ static _Noreturn void end_unknown(const struct vxc_pair *pair, int i, const char
 
 /* Returns VXC_ENOSPC, with errno set, if a copy-on-write file system (btrfs after a snapshot, ZFS)
  * has no space. Other failures are fatal. */
-static int copy_overwrite(struct vxc_pair *pair, int i, const void *bytes, const char **step)
+static int overwrite_copy(struct vxc_pair *pair, int i, const void *bytes, const char **step)
 {
     *step = "write";
     if (vxc_disk_write(pair->fd[i], 0, bytes, pair->size) == 0) {
@@ -169,29 +170,29 @@ static int copy_overwrite(struct vxc_pair *pair, int i, const void *bytes, const
         }
     }
     if (vxc_error_from_errno(errno) != VXC_ENOSPC) {
-        end_unknown(pair, i, *step);
+        fatal_io_error(pair, i, *step);
     }
     return VXC_ENOSPC;
 }
 
 /* A copy whose write ran out of space may be torn, so the next store begins with it, while the
  * other one is intact. */
-static int both_overwrite(struct vxc_pair *pair, const void *bytes)
+static int overwrite_both(struct vxc_pair *pair, const void *bytes)
 {
     const int first = pair->torn;
     const char *step;
-    int rv = copy_overwrite(pair, first, bytes, &step);
+    int rv = overwrite_copy(pair, first, bytes, &step);
 
     if (rv == 0) {
         pair->torn = 1 - first;
-        rv = copy_overwrite(pair, pair->torn, bytes, &step);
+        rv = overwrite_copy(pair, pair->torn, bytes, &step);
     }
     return rv;
 }
 
-static int sync_names(const struct vxc_pair *pair, int folder, struct vxc_error *err)
+static int sync_directory(const struct vxc_pair *pair, int directory, struct vxc_error *err)
 {
-    const int rv = vxc_disk_sync_directory(folder);
+    const int rv = vxc_disk_sync_directory(directory);
 
     return rv == 0 ? 0
                    : vxc_error_set(err, rv, "fsync the directory of %s and %s: %s", pair->name[0],
@@ -200,20 +201,20 @@ static int sync_names(const struct vxc_pair *pair, int folder, struct vxc_error 
 
 /* Rewrites the other copy from the chosen one and flushes both, because the bytes that were read
  * may not be durable yet. */
-static int pair_heal(struct vxc_pair *pair, int folder, const struct copy copies[2], int chosen,
-                     struct vxc_error *err)
+static int repair_other_copy(struct vxc_pair *pair, int directory, const struct copy copies[2],
+                             int chosen, struct vxc_error *err)
 {
     int other = 1 - chosen;
     int rv;
 
     /* The chosen copy may be the only intact one, so it is flushed but not rewritten. */
     if (fdatasync(pair->fd[chosen]) != 0) {
-        end_unknown(pair, chosen, "flush");
+        fatal_io_error(pair, chosen, "flush");
     }
     if (pair->fd[other] >= 0 && copies[other].bytes != NULL) { /* size is correct */
         const char *step;
 
-        rv = copy_overwrite(pair, other, copies[chosen].bytes, &step);
+        rv = overwrite_copy(pair, other, copies[chosen].bytes, &step);
         return rv == 0
                    ? 0
                    : vxc_error_set(err, rv, "%s: %s: %s", pair->name[other], step, strerror(errno));
@@ -221,30 +222,30 @@ static int pair_heal(struct vxc_pair *pair, int folder, const struct copy copies
     if (pair->fd[other] >= 0) {
         (void)close(pair->fd[other]); /* wrong size: replace the file */
     }
-    rv = copy_write(pair, other, folder, copies[chosen].bytes, err);
+    rv = write_temporary_copy(pair, other, directory, copies[chosen].bytes, err);
     if (rv == 0) {
-        rv = copy_name(pair, other, folder, err);
+        rv = publish_copy(pair, other, directory, err);
     }
-    return rv != 0 ? rv : sync_names(pair, folder, err);
+    return rv != 0 ? rv : sync_directory(pair, directory, err);
 }
 
-int vxc_pair_open(struct vxc_pair *pair, int folder, const char *name, void *bytes, size_t size,
-                  bool read_only, vxc_pair_judge_cb judge, void *data, struct vxc_error *err)
+int vxc_pair_open(struct vxc_pair *pair, int directory, const char *name, void *bytes, size_t size,
+                  bool read_only, vxc_pair_validate_cb validate, void *data, struct vxc_error *err)
 {
     struct copy copies[2] = {{.rv = VXC_ENOTFOUND}, {.rv = VXC_ENOTFOUND}};
     int chosen = -1;
-    int rv = pair_names(pair, name);
+    int rv = init_names(pair, name);
 
     pair->size = size;
     for (int i = 0; i < 2 && rv == 0; i++) {
-        rv = copy_load(pair, i, folder, read_only, judge, data, &copies[i], err);
+        rv = load_copy(pair, i, directory, read_only, validate, data, &copies[i], err);
     }
     if (rv == 0) {
-        chosen = pair_choose(copies, err);
+        chosen = choose_copy(copies, err);
         rv = chosen < 0 ? chosen : 0;
     }
     if (rv == 0 && !read_only) {
-        rv = pair_heal(pair, folder, copies, chosen, err);
+        rv = repair_other_copy(pair, directory, copies, chosen, err);
         pair->repaired = copies[1 - chosen].rv == VXC_ECORRUPT;
     }
     if (rv == 0) {
@@ -257,20 +258,20 @@ int vxc_pair_open(struct vxc_pair *pair, int folder, const char *name, void *byt
     return rv;
 }
 
-int vxc_pair_create(struct vxc_pair *pair, int folder, const char *name, const void *bytes,
+int vxc_pair_create(struct vxc_pair *pair, int directory, const char *name, const void *bytes,
                     size_t size, struct vxc_error *err)
 {
-    int rv = pair_names(pair, name);
+    int rv = init_names(pair, name);
 
     pair->size = size;
     for (int i = 0; i < 2 && rv == 0; i++) {
-        rv = copy_write(pair, i, folder, bytes, err);
+        rv = write_temporary_copy(pair, i, directory, bytes, err);
     }
     for (int i = 0; i < 2 && rv == 0; i++) {
-        rv = copy_name(pair, i, folder, err);
+        rv = publish_copy(pair, i, directory, err);
     }
     if (rv == 0) {
-        rv = sync_names(pair, folder, err);
+        rv = sync_directory(pair, directory, err);
     }
     if (rv != 0) {
         vxc_pair_close(pair);
@@ -282,7 +283,7 @@ int vxc_pair_store(struct vxc_pair *pair, const void *bytes)
 {
     vxc_check(pair->fd[0] >= 0);
     vxc_check(pair->fd[1] >= 0);
-    return both_overwrite(pair, bytes);
+    return overwrite_both(pair, bytes);
 }
 
 void vxc_pair_close(struct vxc_pair *pair)

@@ -23,8 +23,8 @@
 
 /* Validates one copy. Returns 0 and sets *sequence if it is valid. After VXC_ECORRUPT the other
  * copy is used. Any other error (VXC_EVERSION, VXC_EFOREIGN) fails the open. */
-typedef int (*vxc_pair_judge_cb)(void *data, const void *bytes, size_t size, uint64_t *sequence,
-                                 struct vxc_error *err);
+typedef int (*vxc_pair_validate_cb)(void *data, const void *bytes, size_t size, uint64_t *sequence,
+                                    struct vxc_error *err);
 
 struct vxc_pair {
     int fd[2];                       /* copies a and b; -1 if missing in a read-only pair */
@@ -38,11 +38,11 @@ struct vxc_pair {
  * Unless `read_only`, both copies are equal and durable on return. Fails with VXC_ENOTFOUND if
  * neither exists, VXC_ECORRUPT (with file and offset), VXC_EIO, VXC_EREADONLY or the error of
  * `validate`. */
-int vxc_pair_open(struct vxc_pair *pair, int folder, const char *name, void *bytes, size_t size,
-                  bool read_only, vxc_pair_judge_cb judge, void *data, struct vxc_error *err);
+int vxc_pair_open(struct vxc_pair *pair, int directory, const char *name, void *bytes, size_t size,
+                  bool read_only, vxc_pair_validate_cb validate, void *data, struct vxc_error *err);
 
 /* Creates both files with these bytes; durable on return. VXC_ENOSPC, VXC_EREADONLY, VXC_EIO. */
-int vxc_pair_create(struct vxc_pair *pair, int folder, const char *name, const void *bytes,
+int vxc_pair_create(struct vxc_pair *pair, int directory, const char *name, const void *bytes,
                     size_t size, struct vxc_error *err);
 
 /* Overwrites both copies; durable on return. VXC_ENOSPC: the copies hold the old bytes or the new

@@ -22,7 +22,7 @@ struct range {
 struct request {
     uint64_t first, end; /* pages */
     size_t ranges_end;
-    bool has_gaps; /* the gaps between the ranges are read too */
+    bool includes_gaps; /* the gaps between the ranges are read too */
 };
 
 /* Iterates over the ranges of a request. */
@@ -36,7 +36,7 @@ static struct range *ranges_of(const struct vxc_sweep *sweep)
     return (void *)sweep->ranges.data;
 }
 
-static size_t count_of(const struct vxc_sweep *sweep)
+static size_t range_count(const struct vxc_sweep *sweep)
 {
     return sweep->ranges.size / sizeof(struct range);
 }
@@ -45,7 +45,7 @@ int vxc_sweep_add(struct vxc_sweep *sweep, uint64_t page, uint64_t count, size_t
 {
     const struct range range = {page, (uint32_t)count, (uint32_t)note_at};
 
-    if (count_of(sweep) > 0 && page < ranges_of(sweep)[count_of(sweep) - 1].page) {
+    if (range_count(sweep) > 0 && page < ranges_of(sweep)[range_count(sweep) - 1].page) {
         sweep->unsorted = true;
     }
     return vxc_buffer_append(&sweep->ranges, &range, sizeof range);
@@ -53,7 +53,7 @@ int vxc_sweep_add(struct vxc_sweep *sweep, uint64_t page, uint64_t count, size_t
 
 bool vxc_sweep_is_due(const struct vxc_sweep *sweep)
 {
-    return (!sweep->unsorted && count_of(sweep) >= SORTED_RANGES_MAX) ||
+    return (!sweep->unsorted && range_count(sweep) >= SORTED_RANGES_MAX) ||
            sweep->ranges.size + sweep->notes.size >=
                vxc_min_u64(sweep->file->memory_bytes / MEMORY_DIVISOR, QUEUED_BYTES_MAX);
 }
@@ -65,7 +65,7 @@ static int compare_ranges(const void *left, const void *right)
     return (a->page > b->page) - (a->page < b->page);
 }
 
-static bool has_range(void *data, uint64_t from, uint64_t to)
+static bool overlaps_queued_range(void *data, uint64_t from, uint64_t to)
 {
     struct cursor *c = data;
 
@@ -84,7 +84,7 @@ static struct request submit(struct vxc_sweep *sweep, size_t index)
     struct cursor cursor = {.next = &ranges[index], .page_size = file->page_size};
     uint64_t end = first;
 
-    for (; index < count_of(sweep); index++) {
+    for (; index < range_count(sweep); index++) {
         const struct range *next = &ranges[index];
         const uint64_t gap = (vxc_max_u64(next->page, end) - end) * file->page_size;
         const uint64_t size = (next->page + next->count - first) * file->page_size;
@@ -98,17 +98,18 @@ static struct request submit(struct vxc_sweep *sweep, size_t index)
         end = next->page + next->count;
     }
     cursor.end = &ranges[index];
-    return (struct request){first, end, index,
-                            vxc_cache_window_prefetch_needed(
-                                &file->window, file->map + first * file->page_size,
-                                (size_t)((end - first) * file->page_size), has_range, &cursor)};
+    return (struct request){
+        first, end, index,
+        vxc_cache_window_prefetch_needed(&file->window, file->map + first * file->page_size,
+                                         (size_t)((end - first) * file->page_size),
+                                         overlaps_queued_range, &cursor)};
 }
 
 int vxc_sweep_run(struct vxc_sweep *sweep, void *data, vxc_sweep_visit_cb on_visit)
 {
     struct vxc_sweep_file *file = sweep->file;
     struct range *ranges = ranges_of(sweep);
-    const size_t count = count_of(sweep);
+    const size_t count = range_count(sweep);
     struct request ring[VXC_SWEEP_REQUESTS_MAX];
     size_t submitted = 0, visited = 0; /* counts of ranges */
     int rv = 0;
@@ -124,7 +125,7 @@ int vxc_sweep_run(struct vxc_sweep *sweep, void *data, vxc_sweep_visit_cb on_vis
             submitted = ring[tail % VXC_SWEEP_REQUESTS_MAX].ranges_end;
         }
         sweep->first = request->first;
-        sweep->end = request->has_gaps ? request->end : request->first;
+        sweep->end = request->includes_gaps ? request->end : request->first;
         for (; rv == 0 && visited < request->ranges_end; visited++) {
             rv = on_visit(data, ranges[visited].page, sweep->notes.data + ranges[visited].note_at);
         }

@@ -28,7 +28,7 @@ static const char *const doubtful[] = {"fuse.",  "9p",     "virtiofs", "ceph",  
 /* FUSE file systems that are local. */
 static const char *const local[] = {"fuse.fuse-overlayfs", "fuseblk"};
 
-static bool is_among(const char *type, const char *const *names, size_t count)
+static bool has_any_prefix(const char *type, const char *const *names, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
         if (strncmp(type, names[i], strlen(names[i])) == 0) {
@@ -38,16 +38,16 @@ static bool is_among(const char *type, const char *const *names, size_t count)
     return false;
 }
 
-enum vxc_volume vxc_volume_judge(const char *type)
+enum vxc_volume vxc_volume_classify(const char *type)
 {
-    if (is_among(type, local, sizeof local / sizeof local[0])) {
+    if (has_any_prefix(type, local, sizeof local / sizeof local[0])) {
         return VXC_VOLUME_LOCAL;
     }
-    if (is_among(type, remote, sizeof remote / sizeof remote[0])) {
+    if (has_any_prefix(type, remote, sizeof remote / sizeof remote[0])) {
         return VXC_VOLUME_REMOTE;
     }
     return strcmp(type, "fuse") == 0 ||
-                   is_among(type, doubtful, sizeof doubtful / sizeof doubtful[0])
+                   has_any_prefix(type, doubtful, sizeof doubtful / sizeof doubtful[0])
                ? VXC_VOLUME_DOUBTFUL
                : VXC_VOLUME_LOCAL;
 }
@@ -82,12 +82,12 @@ static bool find_type(FILE *mounts, dev_t device, char type[VXC_VOLUME_TYPE_SIZE
 
     while (fgets(line, sizeof line, mounts) != NULL) {
         const char *end = strstr(line, " - ");
-        unsigned above;
-        unsigned below;
+        unsigned device_major;
+        unsigned device_minor;
 
         /* NOLINTNEXTLINE(cert-err34-c): the kernel's numbers cannot overflow */
-        if (end != NULL && sscanf(line, "%*u %*u %u:%u", &above, &below) == 2 &&
-            makedev(above, below) == device && sscanf(end, " - %63s", type) == 1) {
+        if (end != NULL && sscanf(line, "%*u %*u %u:%u", &device_major, &device_minor) == 2 &&
+            makedev(device_major, device_minor) == device && sscanf(end, " - %63s", type) == 1) {
             found = true;
         }
     }
@@ -108,7 +108,7 @@ enum vxc_volume vxc_volume_of(int fd, char type[VXC_VOLUME_TYPE_SIZE])
     if (!found) {
         (void)snprintf(type, VXC_VOLUME_TYPE_SIZE, "%s", name_of_magic(fd));
     }
-    return vxc_volume_judge(type);
+    return vxc_volume_classify(type);
 }
 
 int vxc_volume_check(int fd, const char *path, struct vxc_error *err)

@@ -21,7 +21,7 @@ enum vxc_volume {
 enum { VXC_VOLUME_TYPE_SIZE = 64 }; /* bytes of a type name, including the NUL */
 
 /* Classifies a file system by its type in /proc/self/mountinfo, such as "ext4" or "fuse.sshfs". */
-enum vxc_volume vxc_volume_judge(const char *type);
+enum vxc_volume vxc_volume_classify(const char *type);
 
 /* Classifies the file system of `fd`. `type` receives its name, or "" if unknown. */
 enum vxc_volume vxc_volume_of(int fd, char type[VXC_VOLUME_TYPE_SIZE]);

@@ -14,20 +14,20 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { READ_ONLY_TRIES = 3 };
+enum { READ_ONLY_ATTEMPTS = 3 };
 
 /* ---- the base record ---- */
 
-struct judge_data {
+struct base_check {
     const struct vxc_log_options *options;
 };
 
 /* Validates one copy of the base record. A copy from another node or cluster fails the open,
  * because a repair must never change the log's owner. */
-static int judge_base(void *data, const void *bytes, size_t size, uint64_t *sequence,
-                      struct vxc_error *err)
+static int check_base_copy(void *data, const void *bytes, size_t size, uint64_t *sequence,
+                           struct vxc_error *err)
 {
-    const struct vxc_log_options *o = ((struct judge_data *)data)->options;
+    const struct vxc_log_options *o = ((struct base_check *)data)->options;
     struct vxc_log_base_record record;
     const struct vxc_log_identity *id = &record.identity;
     int rv = vxc_log_base_decode(vxc_slice(bytes, size), &record, err);
@@ -68,7 +68,7 @@ int log_base_store(struct vxc_log *log, struct vxc_log_base_record record)
     return rv;
 }
 
-void log_record_base(struct vxc_log_base_record *record, const struct vxc_log_base *base)
+void log_record_set_base(struct vxc_log_base_record *record, const struct vxc_log_base *base)
 {
     record->index = base->index;
     record->term = base->term;
@@ -76,8 +76,8 @@ void log_record_base(struct vxc_log_base_record *record, const struct vxc_log_ba
     record->configuration = base->configuration;
 }
 
-int log_base_store_first(struct vxc_log *log, struct vxc_log_base_record record,
-                         struct vxc_error *err)
+int log_base_store_at_open(struct vxc_log *log, struct vxc_log_base_record record,
+                           struct vxc_error *err)
 {
     int rv = log_base_store(log, record);
 
@@ -98,11 +98,11 @@ uint8_t *log_copy_configuration(const struct vxc_log_base *base)
 }
 
 /* Sets the base in memory, and takes ownership of `configuration`. */
-static void base_take(struct vxc_log *log, const struct vxc_log_base *base, uint8_t *configuration)
+static void base_set(struct vxc_log *log, const struct vxc_log_base *base, uint8_t *configuration)
 {
     log->base = *base;
     log->base.configuration = vxc_slice(configuration, base->configuration.size);
-    log_record_base(&log->record, &log->base);
+    log_record_set_base(&log->record, &log->base);
     vxc_free(log->configuration);
     log->configuration = configuration;
 }
@@ -118,10 +118,10 @@ static int base_replace(struct vxc_log *log, const struct vxc_log_base *base,
     if (configuration == NULL) {
         return VXC_ENOMEM;
     }
-    log_record_base(&record, base);
+    log_record_set_base(&record, base);
     rv = log_base_store(log, record);
     if (rv == 0) {
-        base_take(log, base, configuration);
+        base_set(log, base, configuration);
     } else {
         vxc_free(configuration);
     }
@@ -167,7 +167,7 @@ static int base_create(struct vxc_log *log, const struct vxc_log_options *option
     if (rv == 0 && log->read_only) {
         rv = vxc_error_set(err, VXC_ENOTFOUND, "%s: no Raft log found", log->path);
     }
-    rv = rv != 0 ? rv : vxc_volume_check(log->folder, log->path, err);
+    rv = rv != 0 ? rv : vxc_volume_check(log->dir_fd, log->path, err);
     rv = rv != 0 ? rv : log_growth_check_space(log, err);
     if (rv != 0) {
         return rv;
@@ -181,7 +181,7 @@ static int base_create(struct vxc_log *log, const struct vxc_log_options *option
                                      .start_sequence = 1};
     clock->random(clock->data, &log->record.identity.log_id, sizeof log->record.identity.log_id);
     vxc_log_base_encode(&log->record, bytes);
-    rv = vxc_pair_create(&log->base_pair, log->folder, "base", bytes, sizeof bytes, err);
+    rv = vxc_pair_create(&log->base_pair, log->dir_fd, "base", bytes, sizeof bytes, err);
     return rv == 0 ? 0 : vxc_error_prefix(err, "%s", log->path);
 }
 
@@ -189,11 +189,11 @@ static int base_open(struct vxc_log *log, const struct vxc_log_options *options,
                      struct vxc_error *err)
 {
     uint8_t bytes[VXC_LOG_BASE_SIZE];
-    struct judge_data judge = {options};
+    struct base_check check = {options};
     struct vxc_log_base base;
     uint8_t *configuration;
-    int rv = vxc_pair_open(&log->base_pair, log->folder, "base", bytes, sizeof bytes,
-                           log->read_only, judge_base, &judge, err);
+    int rv = vxc_pair_open(&log->base_pair, log->dir_fd, "base", bytes, sizeof bytes,
+                           log->read_only, check_base_copy, &check, err);
 
     if (rv == VXC_ENOTFOUND) {
         rv = base_create(log, options, err);
@@ -212,7 +212,7 @@ static int base_open(struct vxc_log *log, const struct vxc_log_options *options,
     if (configuration == NULL) {
         return vxc_error_set(err, VXC_ENOMEM, "%s: out of memory", log->path);
     }
-    base_take(log, &base, configuration);
+    base_set(log, &base, configuration);
     if (!log->read_only && log->record.identity.cluster_id_lo == 0 &&
         log->record.identity.cluster_id_hi == 0 &&
         (options->cluster_id_lo != 0 || options->cluster_id_hi != 0)) {
@@ -221,7 +221,7 @@ static int base_open(struct vxc_log *log, const struct vxc_log_options *options,
         /* record the newly known cluster id */
         record.identity.cluster_id_lo = options->cluster_id_lo;
         record.identity.cluster_id_hi = options->cluster_id_hi;
-        rv = log_base_store_first(log, record, err);
+        rv = log_base_store_at_open(log, record, err);
     }
     log->identity = log->record.identity;
     return rv;
@@ -232,15 +232,15 @@ static int base_open(struct vxc_log *log, const struct vxc_log_options *options,
 static int check_not_dropped(const struct vxc_log *log, uint64_t segment, int rv,
                              struct vxc_error *err)
 {
-    const struct vxc_log_options anyone = {0};
-    struct judge_data judge = {&anyone};
+    const struct vxc_log_options any_owner = {0};
+    struct base_check check = {&any_owner};
     struct vxc_log_base_record now;
     uint8_t bytes[VXC_LOG_BASE_SIZE];
     struct vxc_pair pair = {.fd = {-1, -1}};
     struct vxc_error ignored;
 
-    if (!log->read_only || vxc_pair_open(&pair, log->folder, "base", bytes, sizeof bytes, true,
-                                         judge_base, &judge, &ignored) != 0) {
+    if (!log->read_only || vxc_pair_open(&pair, log->dir_fd, "base", bytes, sizeof bytes, true,
+                                         check_base_copy, &check, &ignored) != 0) {
         return rv;
     }
     vxc_pair_close(&pair);
@@ -261,9 +261,10 @@ static int explain_read_failure(const struct vxc_log *log, int rv, struct vxc_er
 
 /* ---- opening and closing ---- */
 
-static uint64_t segment_size_of(uint64_t option, uint64_t otherwise)
+static uint64_t segment_size_of(uint64_t option, uint64_t default_size)
 {
-    return vxc_max_u64(vxc_disk_round_up(option == 0 ? otherwise : option), 2 * VXC_LOG_BLOCK_SIZE);
+    return vxc_max_u64(vxc_disk_round_up(option == 0 ? default_size : option),
+                       2 * VXC_LOG_BLOCK_SIZE);
 }
 
 static struct vxc_log *log_create(const char *path, const struct vxc_log_options *options)
@@ -273,7 +274,7 @@ static struct vxc_log *log_create(const char *path, const struct vxc_log_options
     if (log == NULL) {
         return NULL;
     }
-    log->folder = -1;
+    log->dir_fd = -1;
     log->base_pair.fd[0] = log->base_pair.fd[1] = -1;
     log->reader.fd = -1;
     log->read_only = options->read_only;
@@ -299,7 +300,7 @@ static struct vxc_log *log_create(const char *path, const struct vxc_log_options
 static void log_free(struct vxc_log *log)
 {
     log_background_read_deinit(log);
-    vxc_segment_worker_free(log->keeper);
+    vxc_segment_worker_free(log->segment_worker);
     if (log->device != NULL) {
         log->device->free(log->device);
     }
@@ -309,8 +310,8 @@ static void log_free(struct vxc_log *log)
     log_read_deinit(log);
     vxc_log_index_deinit(&log->index);
     vxc_pair_close(&log->base_pair);
-    if (log->folder >= 0) {
-        (void)close(log->folder); /* read-only */
+    if (log->dir_fd >= 0) {
+        (void)close(log->dir_fd); /* read-only */
     }
     (void)pthread_mutex_destroy(&log->base_mutex);
     vxc_free(log->configuration);
@@ -320,7 +321,7 @@ static void log_free(struct vxc_log *log)
 }
 
 /* Prepares a recovered log for writing. */
-static int make_ready(struct vxc_log *log, struct vxc_error *err)
+static int prepare_for_writing(struct vxc_log *log, struct vxc_error *err)
 {
     const struct log_segment *current = log_segment_current(log);
     int rv = 0;
@@ -330,18 +331,18 @@ static int make_ready(struct vxc_log *log, struct vxc_error *err)
         struct vxc_log_base_record record = log->record;
 
         record.head_segment = current->number; /* a crash interrupted the segment's activation */
-        rv = log_base_store_first(log, record, err);
+        rv = log_base_store_at_open(log, record, err);
     }
     if (current == NULL) { /* without a segment, the log needs a spare now */
         rv = log_spare_prepare_now(log, err);
     }
     if (rv == 0) {
-        log->keeper = vxc_segment_worker_create(log->device->event_fd);
-        if (log->keeper == NULL) {
+        log->segment_worker = vxc_segment_worker_create(log->device->event_fd);
+        if (log->segment_worker == NULL) {
             return vxc_error_set(err, VXC_ENOMEM, "%s: cannot start a thread for the Raft log",
                                  log->path);
         }
-        log_segment_upkeep(log);
+        log_segment_maintain(log);
     }
     return rv;
 }
@@ -355,7 +356,7 @@ static int open_once(const char *path, const struct vxc_log_options *options,
     if (log == NULL) {
         return vxc_error_set(err, VXC_ENOMEM, "%s: out of memory", path);
     }
-    rv = vxc_disk_open_directory(path, !log->read_only, &log->folder);
+    rv = vxc_disk_open_directory(path, !log->read_only, &log->dir_fd);
     if (rv != 0) {
         (void)vxc_error_set(err, rv, "%s: %s", path, strerror(errno));
         goto free_log;
@@ -373,7 +374,7 @@ static int open_once(const char *path, const struct vxc_log_options *options,
         rv = check_not_dropped(log, log->next_segment - (log->segment_count > 0 ? 1 : 0), 0, err);
     }
     if (rv == 0 && !log->read_only) {
-        rv = make_ready(log, err);
+        rv = prepare_for_writing(log, err);
     }
     if (rv != 0) {
         goto free_log;
@@ -389,8 +390,9 @@ free_log:
     return rv;
 }
 
-int vxc_log_open_on(const char *path, const struct vxc_log_options *options,
-                    struct vxc_log_device *device, struct vxc_log **log, struct vxc_error *err)
+int vxc_log_open_on_device(const char *path, const struct vxc_log_options *options,
+                           struct vxc_log_device *device, struct vxc_log **log,
+                           struct vxc_error *err)
 {
     struct vxc_error own;
     int rv;
@@ -398,7 +400,7 @@ int vxc_log_open_on(const char *path, const struct vxc_log_options *options,
     err = err == NULL ? &own : err;
     rv = open_once(path, options, device, log, err);
     /* A running node may rewrite the base record or rename segments while they are listed. */
-    for (int i = 1; i < READ_ONLY_TRIES && options->read_only && rv != 0 && rv != VXC_ENOTFOUND;
+    for (int i = 1; i < READ_ONLY_ATTEMPTS && options->read_only && rv != 0 && rv != VXC_ENOTFOUND;
          i++) {
         rv = open_once(path, options, device, log, err);
     }
@@ -408,7 +410,7 @@ int vxc_log_open_on(const char *path, const struct vxc_log_options *options,
 int vxc_log_open(const char *path, const struct vxc_log_options *options, struct vxc_log **log,
                  struct vxc_error *err)
 {
-    return vxc_log_open_on(path, options, NULL, log, err);
+    return vxc_log_open_on_device(path, options, NULL, log, err);
 }
 
 void vxc_log_close(struct vxc_log *log)
@@ -418,9 +420,9 @@ void vxc_log_close(struct vxc_log *log)
     }
     if (!log->read_only) {
         vxc_log_sync(log);
-        log_mark(log);
+        log_write_marker(log);
         vxc_log_sync(log);
-        log_settle(log);
+        log_await_io(log);
     }
     log_free(log);
 }
@@ -452,7 +454,7 @@ int vxc_log_fd(const struct vxc_log *log)
     return log->device == NULL ? -1 : log->device->event_fd;
 }
 
-static const struct vxc_log_run *held_run(const struct vxc_log *log, uint64_t index)
+static const struct vxc_log_run *find_run(const struct vxc_log *log, uint64_t index)
 {
     return index < log->first_index || index > log->last_index
                ? NULL
@@ -461,7 +463,7 @@ static const struct vxc_log_run *held_run(const struct vxc_log *log, uint64_t in
 
 uint64_t vxc_log_term(const struct vxc_log *log, uint64_t index)
 {
-    const struct vxc_log_run *run = held_run(log, index);
+    const struct vxc_log_run *run = find_run(log, index);
 
     if (run != NULL) {
         return run->term;
@@ -474,7 +476,7 @@ uint64_t vxc_log_term(const struct vxc_log *log, uint64_t index)
 
 uint16_t vxc_log_type(const struct vxc_log *log, uint64_t index)
 {
-    const struct vxc_log_run *run = held_run(log, index);
+    const struct vxc_log_run *run = find_run(log, index);
 
     return run == NULL ? 0 : run->type;
 }
@@ -527,7 +529,7 @@ uint64_t vxc_log_memory_bytes(const struct vxc_log *log)
 void vxc_log_stats(const struct vxc_log *log, struct vxc_log_stats *stats)
 {
     *stats = log->stats;
-    stats->flush_us_recent = log_recent_us(log, vxc_clock_now_us());
+    stats->flush_us_recent = log_recent_flush_us(log, vxc_clock_now_us());
     stats->segments = log->segment_count;
     stats->segment_size = log->segment_size_max;
     for (size_t i = 0; i < log->segment_count; i++) {
@@ -536,31 +538,31 @@ void vxc_log_stats(const struct vxc_log *log, struct vxc_log_stats *stats)
     }
     if (log->spare.state == SPARE_READY) {
         stats->bytes_on_disk += log->spare.size;
-    } else if (log->spare.state == SPARE_PREPARING && !log->no_spare) {
+    } else if (log->spare.state == SPARE_PREPARING && !log->spare_failed) {
         /* Count the job's allocation, unless it will probably fail like the last one. */
         stats->bytes_on_disk +=
             log->growth_retry_us == 0 ? log->prepare.size : log->prepare.size_before;
     }
     stats->io = log->device == NULL ? "none" : log->device->name;
     stats->no_space = log_segment_no_space(log);
-    stats->lack = stats->no_space ? log->lack : 0;
+    stats->shortage = stats->no_space ? log->shortage : 0;
 }
 
-static uint64_t position_of(const struct vxc_log *log, const struct vxc_log_place *place)
+static uint64_t absolute_offset(const struct vxc_log *log, const struct vxc_log_location *location)
 {
-    return log->segments[place->segment - log->segments[0]->number]->start + place->offset;
+    return log->segments[location->segment - log->segments[0]->number]->start + location->offset;
 }
 
 uint64_t vxc_log_bytes_after(const struct vxc_log *log, uint64_t index)
 {
     const struct vxc_log_index *ix = &log->index;
-    const struct vxc_log_place *from = vxc_log_index_find(ix, index);
+    const struct vxc_log_location *from = vxc_log_index_find(ix, index);
 
-    if (ix->place_count == 0) {
+    if (ix->location_count == 0) {
         return 0;
     }
-    return position_of(log, &ix->places[ix->place_count - 1]) -
-           position_of(log, from != NULL ? from : &ix->places[0]);
+    return absolute_offset(log, &ix->locations[ix->location_count - 1]) -
+           absolute_offset(log, from != NULL ? from : &ix->locations[0]);
 }
 
 uint64_t vxc_log_entry_bytes_after(const struct vxc_log *log, uint64_t index)
@@ -598,8 +600,8 @@ int vxc_log_reset(struct vxc_log *log, const struct vxc_log_base *base, struct v
         return rv;
     }
     vxc_check(!vxc_log_is_compacting(log));
-    log_unit_forget_waiting(log);
-    log_settle(log);
+    log_unit_discard_unissued(log);
+    log_await_io(log);
     (void)pthread_mutex_lock(&log->base_mutex);
     /* This one record retires all existing segments and requires no new one. A crash after it
      * leaves only lower-numbered files, which open removes. */
@@ -626,6 +628,6 @@ int vxc_log_reset(struct vxc_log *log, const struct vxc_log_base *base, struct v
     log->last_chain = 0;
     log->durable_sequence = log->next_sequence - 1;
     log->marked_sequence = log->content_sequence = 0;
-    log_segment_upkeep(log);
+    log_segment_maintain(log);
     return 0;
 }

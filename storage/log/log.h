@@ -53,7 +53,7 @@ struct vxc_log_options {
 };
 
 /* The options for writing the log in this data directory, with segment sizes that suit its disk. */
-struct vxc_log_options vxc_log_options_of_node(const char *data, uint64_t node_id,
+struct vxc_log_options vxc_log_options_of_node(const char *data_dir, uint64_t node_id,
                                                enum vxc_log_io io);
 
 /* Entry types, equal to the Raft library's (checked by static_assert in src/consensus). */
@@ -213,9 +213,9 @@ struct vxc_log_stats {
     struct vxc_latency flushes;   /* time from issue to durability of all units */
     const char *io;               /* "io_uring" or "thread" */
     uint64_t recovered_cut_bytes; /* size of the torn tail that open erased */
-    bool no_space;        /* no new segment is available: reject writes that grow the data */
-    int lack;             /* cause of no_space: VXC_ENOSPC or VXC_ENOMEM; otherwise 0 */
-    uint64_t lacks_total; /* jobs and writes that failed for lack of space or memory */
+    bool no_space;            /* no new segment is available: reject writes that grow the data */
+    int shortage;             /* cause of no_space: VXC_ENOSPC or VXC_ENOMEM; otherwise 0 */
+    uint64_t shortages_total; /* jobs and writes that failed for lack of space or memory */
 };
 void vxc_log_stats(const struct vxc_log *log, struct vxc_log_stats *stats);
 

@@ -23,18 +23,18 @@ enum {
 struct window {
     struct vxc_log_job job;
     uint64_t first_index, end_index; /* holds entries [first, end); both 0 = empty */
-    uint64_t used;                   /* the value of `calls` at its last use */
+    uint64_t last_used;              /* the value of `calls` at its last use */
     bool is_reading;
 
     /* owned by the thread while is_reading */
-    int folder;
+    int dir_fd;
     char name[VXC_LOG_SEGMENT_NAME_SIZE];
     uint64_t segment, offset, size;
     uint8_t *bytes; /* NULL: the read failed */
 };
 
 struct log_background_read {
-    struct vxc_segment_worker *reader;
+    struct vxc_segment_worker *worker;
     struct window windows[WINDOWS];
     uint64_t calls;
     uint64_t idle_calls, idle_since_ms;
@@ -45,11 +45,11 @@ static void read_window(struct vxc_log_job *job)
     struct window *w = job->data;
     int fd = -1;
 
-    vxc_disk_memory_free(w->bytes);
-    w->bytes = vxc_disk_memory((size_t)w->size);
-    if (w->bytes != NULL && (vxc_disk_open_block(w->folder, w->name, O_RDONLY, &fd) != 0 ||
+    vxc_disk_buffer_free(w->bytes);
+    w->bytes = vxc_disk_buffer_alloc((size_t)w->size);
+    if (w->bytes != NULL && (vxc_disk_open_block(w->dir_fd, w->name, O_RDONLY, &fd) != 0 ||
                              vxc_disk_read(fd, w->offset, w->bytes, (size_t)w->size) != 0)) {
-        vxc_disk_memory_free(w->bytes); /* vxc_log_get() repeats the read and reports the error */
+        vxc_disk_buffer_free(w->bytes); /* vxc_log_get() repeats the read and reports the error */
         w->bytes = NULL;
     }
     if (fd >= 0) {
@@ -57,7 +57,7 @@ static void read_window(struct vxc_log_job *job)
     }
 }
 
-static void window_is_read(struct vxc_log_job *job)
+static void on_window_read(struct vxc_log_job *job)
 {
     struct window *w = job->data;
 
@@ -79,10 +79,10 @@ static uint64_t durable_end(const struct vxc_log *log, const struct log_segment 
  * segment. */
 static void plan_window(const struct vxc_log *log, uint64_t index, struct window *w)
 {
-    const struct vxc_log_place *from = vxc_log_index_find(&log->index, index);
-    const struct vxc_log_place *end = log->index.places + log->index.place_count;
+    const struct vxc_log_location *from = vxc_log_index_find(&log->index, index);
+    const struct vxc_log_location *end = log->index.locations + log->index.location_count;
     const struct log_segment *segment = log->segments[from->segment - log->segments[0]->number];
-    const struct vxc_log_place *to = from + 1;
+    const struct vxc_log_location *to = from + 1;
     uint64_t end_offset = durable_end(log, segment);
 
     while (to < end && to->segment == from->segment && to->offset - from->offset < WINDOW_SIZE) {
@@ -93,7 +93,7 @@ static void plan_window(const struct vxc_log *log, uint64_t index, struct window
     }
     w->first_index = from->index;
     w->end_index = vxc_min_u64(to < end ? to->index : UINT64_MAX, log->durable_index + 1);
-    w->folder = log->folder;
+    w->dir_fd = log->dir_fd;
     memcpy(w->name, segment->name, sizeof w->name);
     w->segment = segment->number;
     w->offset = from->offset;
@@ -112,21 +112,21 @@ static struct window *reusable_window(struct log_background_read *p, uint64_t in
         if (w->end_index == index) {
             return w;
         }
-        oldest = oldest == NULL || w->used < oldest->used ? w : oldest;
+        oldest = oldest == NULL || w->last_used < oldest->last_used ? w : oldest;
     }
     return oldest;
 }
 
-static bool start_prefetch(struct vxc_log *log)
+static bool start_background_read(struct vxc_log *log)
 {
-    log->prefetch = vxc_calloc(1, sizeof *log->prefetch);
-    if (log->prefetch != NULL) {
-        log->prefetch->reader = vxc_segment_worker_create(log->device->event_fd);
-        if (log->prefetch->reader == NULL) {
+    log->background_read = vxc_calloc(1, sizeof *log->background_read);
+    if (log->background_read != NULL) {
+        log->background_read->worker = vxc_segment_worker_create(log->device->event_fd);
+        if (log->background_read->worker == NULL) {
             log_background_read_deinit(log);
         }
     }
-    return log->prefetch != NULL;
+    return log->background_read != NULL;
 }
 
 bool vxc_log_background_read(struct vxc_log *log, uint64_t index)
@@ -135,32 +135,33 @@ bool vxc_log_background_read(struct vxc_log *log, uint64_t index)
     struct window *w;
 
     if (log->read_only || index < log->first_index || index > log->durable_index ||
-        log_unit_find(log, index) != NULL || (log->prefetch == NULL && !start_prefetch(log))) {
+        log_unit_find(log, index) != NULL ||
+        (log->background_read == NULL && !start_background_read(log))) {
         return true;
     }
-    p = log->prefetch;
+    p = log->background_read;
     p->calls++;
     for (w = p->windows; w < p->windows + WINDOWS; w++) {
         if (w->first_index <= index && index < w->end_index) {
             if (w->is_reading) {
-                vxc_segment_worker_collect(p->reader);
+                vxc_segment_worker_collect(p->worker);
             }
-            w->used = p->calls;
+            w->last_used = p->calls;
             return !w->is_reading;
         }
     }
-    vxc_segment_worker_collect(p->reader);
+    vxc_segment_worker_collect(p->worker);
     w = reusable_window(p, index);
     if (w == NULL) {
         return false;
     }
     plan_window(log, index, w);
-    w->job = (struct vxc_log_job){.run = read_window, .done = window_is_read, .data = w};
-    w->used = p->calls;
+    w->job = (struct vxc_log_job){.run = read_window, .done = on_window_read, .data = w};
+    w->last_used = p->calls;
     w->is_reading = true;
-    vxc_segment_worker_submit(p->reader, &w->job);
+    vxc_segment_worker_submit(p->worker, &w->job);
     if (log->device->event_fd < 0) { /* without a thread, the job ran inline */
-        vxc_segment_worker_collect(p->reader);
+        vxc_segment_worker_collect(p->worker);
     }
     return !w->is_reading;
 }
@@ -168,8 +169,8 @@ bool vxc_log_background_read(struct vxc_log *log, uint64_t index)
 const uint8_t *log_background_read_find(const struct vxc_log *log, uint64_t segment,
                                         uint64_t offset, size_t size)
 {
-    for (size_t i = 0; log->prefetch != NULL && i < WINDOWS; i++) {
-        const struct window *w = &log->prefetch->windows[i];
+    for (size_t i = 0; log->background_read != NULL && i < WINDOWS; i++) {
+        const struct window *w = &log->background_read->windows[i];
 
         if (!w->is_reading && w->end_index != 0 && w->bytes != NULL && w->segment == segment &&
             w->offset <= offset && offset + size <= w->offset + w->size) {
@@ -181,14 +182,15 @@ const uint8_t *log_background_read_find(const struct vxc_log *log, uint64_t segm
 
 void log_background_read_reset(struct vxc_log *log)
 {
-    for (size_t i = 0; log->prefetch != NULL && i < WINDOWS; i++) {
-        log->prefetch->windows[i].first_index = log->prefetch->windows[i].end_index = 0;
+    for (size_t i = 0; log->background_read != NULL && i < WINDOWS; i++) {
+        log->background_read->windows[i].first_index = log->background_read->windows[i].end_index =
+            0;
     }
 }
 
 void log_background_read_expire(struct vxc_log *log, uint64_t now_ms)
 {
-    struct log_background_read *p = log->prefetch;
+    struct log_background_read *p = log->background_read;
 
     if (p == NULL) {
         return;
@@ -200,7 +202,7 @@ void log_background_read_expire(struct vxc_log *log, uint64_t now_ms)
     if (now_ms - p->idle_since_ms < WINDOW_IDLE_MS) {
         return;
     }
-    vxc_segment_worker_collect(p->reader);
+    vxc_segment_worker_collect(p->worker);
     for (size_t i = 0; i < WINDOWS; i++) {
         if (p->windows[i].is_reading) {
             return;
@@ -211,13 +213,13 @@ void log_background_read_expire(struct vxc_log *log, uint64_t now_ms)
 
 void log_background_read_deinit(struct vxc_log *log)
 {
-    if (log->prefetch == NULL) {
+    if (log->background_read == NULL) {
         return;
     }
-    vxc_segment_worker_free(log->prefetch->reader);
+    vxc_segment_worker_free(log->background_read->worker);
     for (size_t i = 0; i < WINDOWS; i++) {
-        vxc_disk_memory_free(log->prefetch->windows[i].bytes);
+        vxc_disk_buffer_free(log->background_read->windows[i].bytes);
     }
-    vxc_free(log->prefetch);
-    log->prefetch = NULL;
+    vxc_free(log->background_read);
+    log->background_read = NULL;
 }

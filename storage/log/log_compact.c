@@ -12,7 +12,7 @@
 
 /* Counts the leading segments that hold only entries up to `index`, minus those retained within
  * trailing_bytes. The current segment is never included. A segment ends where the next begins. */
-static size_t droppable(const struct vxc_log *log, uint64_t index, uint64_t trailing_bytes)
+static size_t count_droppable(const struct vxc_log *log, uint64_t index, uint64_t trailing_bytes)
 {
     size_t covered = 0;
     uint64_t kept = 0;
@@ -32,7 +32,7 @@ uint64_t vxc_log_trailing_bytes(const struct vxc_log *log, uint64_t from_index, 
 {
     uint64_t bytes = 0;
 
-    for (size_t i = droppable(log, base_index, 0);
+    for (size_t i = count_droppable(log, base_index, 0);
          i > 0 && log->segments[i]->first_index > from_index; i--) {
         bytes += log->segments[i - 1]->size;
     }
@@ -41,7 +41,7 @@ uint64_t vxc_log_trailing_bytes(const struct vxc_log *log, uint64_t from_index, 
 
 bool vxc_log_exceeds_trailing(const struct vxc_log *log, uint64_t trailing_bytes)
 {
-    return droppable(log, log->base.index, trailing_bytes) > 0;
+    return count_droppable(log, log->base.index, trailing_bytes) > 0;
 }
 
 static void store_record(struct vxc_log_job *job)
@@ -53,8 +53,8 @@ static void store_record(struct vxc_log_job *job)
     (void)pthread_mutex_lock(&log->base_mutex);
     record = log->record;
     record.durable_sequence = c->durable_sequence;
-    record.first_segment = c->drop > 0 ? c->first_segment : record.first_segment;
-    log_record_base(&record, &c->base);
+    record.first_segment = c->drop_count > 0 ? c->first_segment : record.first_segment;
+    log_record_set_base(&record, &c->base);
     job->rv = log_base_store(log, record);
     (void)pthread_mutex_unlock(&log->base_mutex);
 }
@@ -90,14 +90,14 @@ int vxc_log_begin_compaction(struct vxc_log *log, const struct vxc_log_base *bas
         .job = {.run = store_record, .done = on_record_stored},
         .base = *base,
         .configuration = log_copy_configuration(base),
-        .drop = droppable(log, base->index, trailing_bytes),
+        .drop_count = count_droppable(log, base->index, trailing_bytes),
         .durable_sequence = log->durable_sequence,
     };
     if (c->configuration == NULL) {
         return log_base_error(log, VXC_ENOMEM, err);
     }
     c->base.configuration.data = c->configuration;
-    c->first_segment = c->drop > 0 ? log->segments[c->drop]->number : 0;
+    c->first_segment = c->drop_count > 0 ? log->segments[c->drop_count]->number : 0;
     c->is_running = true;
     log_job_submit(log, &c->job);
     return 0;
@@ -130,12 +130,12 @@ int vxc_log_finish_compaction(struct vxc_log *log, bool wait, struct vxc_error *
     vxc_free(log->configuration);
     log->configuration = configuration;
     log->base = c->base;
-    if (c->drop > 0) {
+    if (c->drop_count > 0) {
         log_read_reset(log);
-        log_segment_drop(log, c->drop);
+        log_segment_drop(log, c->drop_count);
         log->first_index = log->segments[0]->first_index;
         vxc_log_index_drop(&log->index, log->first_index, log->segments[0]->number);
-        log_segment_upkeep(log);
+        log_segment_maintain(log);
     }
     return 0;
 }

@@ -59,20 +59,20 @@ static struct vxc_log_identity get_identity(struct vxc_reader *r)
     return identity;
 }
 
-static void head_begin(uint8_t *out, size_t size, const uint8_t magic[8])
+static void header_init(uint8_t *out, size_t size, const uint8_t magic[8])
 {
     memset(out, 0, size);
     memcpy(out + AT_MAGIC, magic, 8);
     vxc_store_u16(out + AT_VERSION, VXC_LOG_FORMAT_VERSION);
 }
 
-static void head_end(uint8_t *out, size_t size)
+static void header_set_crc(uint8_t *out, size_t size)
 {
     vxc_store_u32(out + AT_CRC, vxc_crc32(0, out + AT_VERSION, size - AT_VERSION));
 }
 
-static int head_check(struct vxc_slice bytes, size_t size, const uint8_t magic[8], const char *what,
-                      struct vxc_error *err)
+static int header_check(struct vxc_slice bytes, size_t size, const uint8_t magic[8],
+                        const char *what, struct vxc_error *err)
 {
     uint16_t version;
 
@@ -104,7 +104,7 @@ void vxc_log_base_encode(const struct vxc_log_base_record *record, uint8_t out[V
     struct cursor c = {out + AT_BODY};
 
     vxc_check(record->configuration.size <= VXC_LOG_CONFIGURATION_MAX);
-    head_begin(out, VXC_LOG_BASE_SIZE, BASE_MAGIC);
+    header_init(out, VXC_LOG_BASE_SIZE, BASE_MAGIC);
     put_identity(&c, &record->identity);
     put_u64(&c, record->sequence);
     put_u64(&c, record->first_segment);
@@ -119,7 +119,7 @@ void vxc_log_base_encode(const struct vxc_log_base_record *record, uint8_t out[V
         memcpy(out + VXC_LOG_BASE_HEADER_SIZE, record->configuration.data,
                record->configuration.size);
     }
-    head_end(out, VXC_LOG_BASE_SIZE);
+    header_set_crc(out, VXC_LOG_BASE_SIZE);
 }
 
 int vxc_log_base_decode(struct vxc_slice bytes, struct vxc_log_base_record *record,
@@ -128,7 +128,7 @@ int vxc_log_base_decode(struct vxc_slice bytes, struct vxc_log_base_record *reco
     struct vxc_log_base_record got;
     struct vxc_reader r;
     uint32_t size;
-    int rv = head_check(bytes, VXC_LOG_BASE_SIZE, BASE_MAGIC, "a base record", err);
+    int rv = header_check(bytes, VXC_LOG_BASE_SIZE, BASE_MAGIC, "a base record", err);
 
     if (rv != 0) {
         return rv;
@@ -161,7 +161,7 @@ void vxc_log_segment_encode(const struct vxc_log_segment_header *header,
 {
     struct cursor c = {out + AT_BODY};
 
-    head_begin(out, VXC_LOG_BLOCK_SIZE, SEGMENT_MAGIC);
+    header_init(out, VXC_LOG_BLOCK_SIZE, SEGMENT_MAGIC);
     put_identity(&c, &header->identity);
     put_u64(&c, header->number);
     put_u64(&c, header->size);
@@ -169,7 +169,7 @@ void vxc_log_segment_encode(const struct vxc_log_segment_header *header,
     put_u64(&c, header->first_sequence);
     put_u64(&c, header->prev_term);
     put_u32(&c, header->prev_chain);
-    head_end(out, VXC_LOG_BLOCK_SIZE);
+    header_set_crc(out, VXC_LOG_BLOCK_SIZE);
 }
 
 int vxc_log_segment_decode(struct vxc_slice bytes, struct vxc_log_segment_header *header,
@@ -177,7 +177,7 @@ int vxc_log_segment_decode(struct vxc_slice bytes, struct vxc_log_segment_header
 {
     struct vxc_log_segment_header got;
     struct vxc_reader r;
-    int rv = head_check(bytes, VXC_LOG_BLOCK_SIZE, SEGMENT_MAGIC, "a segment header", err);
+    int rv = header_check(bytes, VXC_LOG_BLOCK_SIZE, SEGMENT_MAGIC, "a segment header", err);
 
     if (rv != 0) {
         return rv;
@@ -209,7 +209,7 @@ void vxc_log_segment_name(uint64_t number, uint64_t first_index,
 
 bool vxc_log_segment_parse(const char *name, uint64_t *number, uint64_t *first_index)
 {
-    char again[VXC_LOG_SEGMENT_NAME_SIZE];
+    char formatted[VXC_LOG_SEGMENT_NAME_SIZE];
     char *end;
     uint64_t n, i;
 
@@ -221,8 +221,8 @@ bool vxc_log_segment_parse(const char *name, uint64_t *number, uint64_t *first_i
         return false;
     }
     i = strtoull(end + 1, &end, 10);
-    vxc_log_segment_name(n, i, again);
-    if (strcmp(name, again) != 0) { /* accept only the canonical form; also catches overflow */
+    vxc_log_segment_name(n, i, formatted);
+    if (strcmp(name, formatted) != 0) { /* accept only the canonical form; also catches overflow */
         return false;
     }
     *number = n;
@@ -260,7 +260,7 @@ void vxc_log_unit_encode(const struct vxc_log_unit_header *header,
                   vxc_crc32(0, out + UNIT_AT_BODY, VXC_LOG_UNIT_HEADER_SIZE - UNIT_AT_BODY));
 }
 
-static bool unit_is_possible(const struct vxc_log_unit_header *h)
+static bool unit_header_is_valid(const struct vxc_log_unit_header *h)
 {
     if (h->size == 0 || h->size % VXC_LOG_BLOCK_SIZE != 0 || h->size > VXC_LOG_UNIT_SIZE_MAX ||
         h->body_size > h->size - VXC_LOG_UNIT_HEADER_SIZE || h->first_index == 0 ||
@@ -327,7 +327,7 @@ int vxc_log_unit_decode(struct vxc_slice bytes, struct vxc_log_unit_header *head
     got.prev_chain = vxc_reader_u32(&r);
     got.last_chain = vxc_reader_u32(&r);
     vxc_check(vxc_reader_ok(&r)); /* the header's size is fixed */
-    if (!unit_is_possible(&got)) {
+    if (!unit_header_is_valid(&got)) {
         return corrupt_at(fault, UNIT_AT_BODY, "invalid values in a write unit header");
     }
     *header = got;
@@ -402,7 +402,7 @@ uint32_t vxc_log_record_size(size_t payload_size)
 uint32_t vxc_log_record_encode(const struct vxc_log_record *record, uint8_t *out)
 {
     uint32_t used = VXC_LOG_RECORD_HEADER_SIZE + (uint32_t)record->payload.size;
-    uint32_t whole = vxc_log_record_size(record->payload.size);
+    uint32_t padded_size = vxc_log_record_size(record->payload.size);
     uint32_t crc;
 
     vxc_store_u32(out + RECORD_AT_CHAIN, record->chain);
@@ -413,7 +413,7 @@ uint32_t vxc_log_record_encode(const struct vxc_log_record *record, uint8_t *out
     if (record->payload.size != 0) {
         memcpy(out + VXC_LOG_RECORD_HEADER_SIZE, record->payload.data, record->payload.size);
     }
-    memset(out + used, 0, whole - used);
+    memset(out + used, 0, padded_size - used);
     crc = vxc_crc32(0, out + RECORD_AT_CHAIN, used - RECORD_AT_CHAIN);
     vxc_store_u32(out + RECORD_AT_CRC, crc);
     return crc;

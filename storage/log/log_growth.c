@@ -17,14 +17,14 @@ static void raise_size(const struct vxc_log *log, uint64_t *size, uint64_t wante
     *size = vxc_max_u64(*size, vxc_min_u64(wanted, log->segment_size_max));
 }
 
-struct vxc_log_options vxc_log_options_of_node(const char *data, uint64_t node_id,
+struct vxc_log_options vxc_log_options_of_node(const char *data_dir, uint64_t node_id,
                                                enum vxc_log_io io)
 {
     return (struct vxc_log_options){.io = io,
                                     .node_id = node_id,
                                     .first_segment_size = VXC_LOG_SEGMENT_SIZE_FIRST,
                                     .segment_size =
-                                        vxc_capacity_segment_bytes(vxc_capacity_of(data))};
+                                        vxc_capacity_segment_bytes(vxc_capacity_of(data_dir))};
 }
 
 int log_growth_check_space(const struct vxc_log *log, struct vxc_error *err)
@@ -52,7 +52,7 @@ void log_growth_resume(struct vxc_log *log)
         raise_size(log, &log->pair_size,
                    vxc_min_u64(current->size, log->segments[log->segment_count - 2]->size));
     }
-    log->filling_us = current->offset < current->size / 2 ? vxc_clock_now_us() : 0;
+    log->fill_started_us = current->offset < current->size / 2 ? vxc_clock_now_us() : 0;
 }
 
 void log_growth_on_rotation(struct vxc_log *log, uint64_t size)
@@ -60,11 +60,11 @@ void log_growth_on_rotation(struct vxc_log *log, uint64_t size)
     const struct log_segment *current = log_segment_current(log);
     const uint64_t now_us = vxc_clock_now_us();
 
-    if (current != NULL && current->size >= log->required_size && log->filling_us != 0 &&
-        now_us - log->filling_us < VXC_LOG_SEGMENT_FILL_MS * 1000ull) {
+    if (current != NULL && current->size >= log->required_size && log->fill_started_us != 0 &&
+        now_us - log->fill_started_us < VXC_LOG_SEGMENT_FILL_MS * 1000ull) {
         raise_size(log, &log->segment_size, LOG_GROWTH_FACTOR * vxc_max_u64(current->size, size));
     }
-    log->filling_us = now_us;
+    log->fill_started_us = now_us;
 }
 
 void log_growth_on_spare(struct vxc_log *log)
@@ -80,7 +80,7 @@ void log_growth_on_spare(struct vxc_log *log)
         log->spare.size < log->prepare.size ? vxc_clock_now_us() + LOG_GROWTH_RETRY_MS * 1000 : 0;
 }
 
-bool log_growth_may_try(const struct vxc_log *log)
+bool log_growth_may_retry(const struct vxc_log *log)
 {
     return log->growth_retry_us == 0 || vxc_clock_now_us() >= log->growth_retry_us;
 }
@@ -90,7 +90,7 @@ void vxc_log_grow(struct vxc_log *log, uint64_t size)
     raise_size(log, &log->required_size, size);
     raise_size(log, &log->segment_size, log->required_size);
     if (log->pair_size < log->required_size) {
-        log_segment_upkeep(log);
+        log_segment_maintain(log);
     }
 }
 

@@ -11,25 +11,25 @@ enum { CAPACITY_FIRST = 16 };
 /* Ensures capacity for one more item. */
 static int grow(void **items, size_t count, size_t *capacity, size_t item_size)
 {
-    size_t more = *capacity == 0 ? CAPACITY_FIRST : *capacity * 2;
+    size_t new_capacity = *capacity == 0 ? CAPACITY_FIRST : *capacity * 2;
     void *grown;
 
     if (count < *capacity) {
         return 0;
     }
-    grown = vxc_realloc(*items, more * item_size);
+    grown = vxc_realloc(*items, new_capacity * item_size);
     if (grown == NULL) {
         return VXC_ENOMEM;
     }
     *items = grown;
-    *capacity = more;
+    *capacity = new_capacity;
     return 0;
 }
 
 void vxc_log_index_deinit(struct vxc_log_index *ix)
 {
     vxc_free(ix->runs);
-    vxc_free(ix->places);
+    vxc_free(ix->locations);
     memset(ix, 0, sizeof *ix);
 }
 
@@ -50,23 +50,23 @@ int vxc_log_index_add(struct vxc_log_index *ix, uint64_t index, uint64_t term, u
     return rv;
 }
 
-void vxc_log_index_place(struct vxc_log_index *ix, uint64_t index, uint64_t segment,
-                         uint64_t offset)
+void vxc_log_index_add_location(struct vxc_log_index *ix, uint64_t index, uint64_t segment,
+                                uint64_t offset)
 {
-    const struct vxc_log_place *last =
-        ix->place_count == 0 ? NULL : &ix->places[ix->place_count - 1];
-    void *items = ix->places;
+    const struct vxc_log_location *last =
+        ix->location_count == 0 ? NULL : &ix->locations[ix->location_count - 1];
+    void *items = ix->locations;
 
-    if (last != NULL && !ix->want_place && last->segment == segment &&
+    if (last != NULL && !ix->needs_location && last->segment == segment &&
         offset - last->offset < VXC_LOG_INDEX_STRIDE) {
         return;
     }
-    if (grow(&items, ix->place_count, &ix->place_capacity, sizeof *ix->places) != 0) {
+    if (grow(&items, ix->location_count, &ix->location_capacity, sizeof *ix->locations) != 0) {
         return;
     }
-    ix->places = items;
-    ix->places[ix->place_count++] = (struct vxc_log_place){index, segment, offset};
-    ix->want_place = false;
+    ix->locations = items;
+    ix->locations[ix->location_count++] = (struct vxc_log_location){index, segment, offset};
+    ix->needs_location = false;
 }
 
 void vxc_log_index_truncate(struct vxc_log_index *ix, uint64_t index)
@@ -74,10 +74,10 @@ void vxc_log_index_truncate(struct vxc_log_index *ix, uint64_t index)
     while (ix->run_count > 0 && ix->runs[ix->run_count - 1].first_index >= index) {
         ix->run_count--;
     }
-    while (ix->place_count > 0 && ix->places[ix->place_count - 1].index >= index) {
-        ix->place_count--;
+    while (ix->location_count > 0 && ix->locations[ix->location_count - 1].index >= index) {
+        ix->location_count--;
     }
-    ix->want_place = true;
+    ix->needs_location = true;
 }
 
 void vxc_log_index_drop(struct vxc_log_index *ix, uint64_t index, uint64_t segment)
@@ -92,12 +92,12 @@ void vxc_log_index_drop(struct vxc_log_index *ix, uint64_t index, uint64_t segme
         memmove(ix->runs, ix->runs + n, ix->run_count * sizeof *ix->runs);
     }
     n = 0;
-    while (n < ix->place_count && ix->places[n].segment < segment) {
+    while (n < ix->location_count && ix->locations[n].segment < segment) {
         n++;
     }
     if (n > 0) {
-        ix->place_count -= n;
-        memmove(ix->places, ix->places + n, ix->place_count * sizeof *ix->places);
+        ix->location_count -= n;
+        memmove(ix->locations, ix->locations + n, ix->location_count * sizeof *ix->locations);
     }
 }
 
@@ -117,14 +117,14 @@ const struct vxc_log_run *vxc_log_index_run(const struct vxc_log_index *ix, uint
     return low == 0 ? NULL : &ix->runs[low - 1];
 }
 
-static size_t places_before(const struct vxc_log_index *ix, uint64_t index)
+static size_t count_locations_up_to(const struct vxc_log_index *ix, uint64_t index)
 {
     size_t low = 0;
-    size_t high = ix->place_count;
+    size_t high = ix->location_count;
 
     while (low < high) {
         size_t middle = low + (high - low) / 2;
-        if (ix->places[middle].index <= index) {
+        if (ix->locations[middle].index <= index) {
             low = middle + 1;
         } else {
             high = middle;
@@ -133,9 +133,9 @@ static size_t places_before(const struct vxc_log_index *ix, uint64_t index)
     return low;
 }
 
-const struct vxc_log_place *vxc_log_index_find(const struct vxc_log_index *ix, uint64_t index)
+const struct vxc_log_location *vxc_log_index_find(const struct vxc_log_index *ix, uint64_t index)
 {
-    const size_t count = places_before(ix, index);
+    const size_t count = count_locations_up_to(ix, index);
 
-    return count == 0 ? NULL : &ix->places[count - 1];
+    return count == 0 ? NULL : &ix->locations[count - 1];
 }

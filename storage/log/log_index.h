@@ -21,7 +21,7 @@ struct vxc_log_run {
     uint16_t type;
 };
 
-struct vxc_log_place {
+struct vxc_log_location {
     uint64_t index;   /* first entry of the unit */
     uint64_t segment; /* segment number */
     uint64_t offset;  /* byte offset of the unit */
@@ -30,9 +30,9 @@ struct vxc_log_place {
 struct vxc_log_index {
     struct vxc_log_run *runs;
     size_t run_count, run_capacity;
-    struct vxc_log_place *places;
-    size_t place_count, place_capacity;
-    bool want_place; /* record the next unit's location regardless of the stride */
+    struct vxc_log_location *locations;
+    size_t location_count, location_capacity;
+    bool needs_location; /* record the next unit's location regardless of the stride */
 };
 
 void vxc_log_index_deinit(struct vxc_log_index *ix);
@@ -41,8 +41,8 @@ void vxc_log_index_deinit(struct vxc_log_index *ix);
 int vxc_log_index_add(struct vxc_log_index *ix, uint64_t index, uint64_t term, uint16_t type);
 
 /* Records the location of a unit with entries, if one is due. Skipped if out of memory. */
-void vxc_log_index_place(struct vxc_log_index *ix, uint64_t index, uint64_t segment,
-                         uint64_t offset);
+void vxc_log_index_add_location(struct vxc_log_index *ix, uint64_t index, uint64_t segment,
+                                uint64_t offset);
 
 /* Removes the entries from `index` on. */
 void vxc_log_index_truncate(struct vxc_log_index *ix, uint64_t index);
@@ -54,6 +54,6 @@ void vxc_log_index_drop(struct vxc_log_index *ix, uint64_t index, uint64_t segme
 const struct vxc_log_run *vxc_log_index_run(const struct vxc_log_index *ix, uint64_t index);
 
 /* The last location at or before `index`, or NULL. */
-const struct vxc_log_place *vxc_log_index_find(const struct vxc_log_index *ix, uint64_t index);
+const struct vxc_log_location *vxc_log_index_find(const struct vxc_log_index *ix, uint64_t index);
 
 #endif

@@ -30,17 +30,17 @@
 #include <pthread.h>
 
 enum {
-    LOG_UNIT_SIZE_TARGET = 1024 * 1024,   /* bytes; size limit of a unit with several entries */
-    LOG_UNITS_PER_SEGMENT_MIN = 4,        /* limits the unit size in small segments */
-    LOG_UNIT_CAPACITY_MIN = 16 * 1024,    /* bytes of the smallest unit buffer */
-    LOG_POOL_CLASSES = 12,                /* buffer sizes of 16 KiB * 2^n, up to 32 MiB */
-    LOG_POOL_BYTES_MAX = 8 * 1024 * 1024, /* bytes of unused buffers kept for reuse */
-    LOG_SPACE_RETRY_MS = 100,             /* retry delay after running out of space */
-    LOG_GROWTH_RETRY_MS = 1000,           /* retry delay for enlarging the spare */
-    LOG_GROWTH_FACTOR = 4,                /* ratio of successive segment sizes */
-    LOG_READ_WINDOW = 256 * 1024,         /* bytes read at once; more for a larger unit */
-    LOG_READ_KEEP = 1024 * 1024,          /* bytes; a larger read buffer is freed */
-    LOG_SCAN_WINDOW = 4 * 1024 * 1024,    /* bytes read at once by recovery */
+    LOG_UNIT_SIZE_TARGET = 1024 * 1024,     /* bytes; size limit of a unit with several entries */
+    LOG_UNITS_PER_SEGMENT_MIN = 4,          /* limits the unit size in small segments */
+    LOG_UNIT_CAPACITY_MIN = 16 * 1024,      /* bytes of the smallest unit buffer */
+    LOG_POOL_CLASSES = 12,                  /* buffer sizes of 16 KiB * 2^n, up to 32 MiB */
+    LOG_POOL_BYTES_MAX = 8 * 1024 * 1024,   /* bytes of unused buffers kept for reuse */
+    LOG_SPACE_RETRY_MS = 100,               /* retry delay after running out of space */
+    LOG_GROWTH_RETRY_MS = 1000,             /* retry delay for enlarging the spare */
+    LOG_GROWTH_FACTOR = 4,                  /* ratio of successive segment sizes */
+    LOG_READ_WINDOW = 256 * 1024,           /* bytes read at once; more for a larger unit */
+    LOG_READ_BUFFER_KEEP_MAX = 1024 * 1024, /* bytes; a larger read buffer is freed */
+    LOG_SCAN_WINDOW = 4 * 1024 * 1024,      /* bytes read at once by recovery */
 };
 
 #define LOG_SPARE_NAME "spare"
@@ -57,7 +57,7 @@ struct log_segment {
     int fd;               /* open for writing; -1 once it is full and durable */
     bool active;          /* its name is durable: units may be written to it */
     bool activating;      /* the activation job is running */
-    bool named;           /* the activation job has renamed the file */
+    bool is_renamed;      /* the activation job has renamed the file */
     char name[VXC_LOG_SEGMENT_NAME_SIZE];
     struct vxc_log *log;
     struct vxc_log_segment_header header; /* to be written by the activation job */
@@ -83,7 +83,7 @@ struct log_unit {
     struct vxc_log_write write;
     uint64_t issued_us;
     bool written;          /* the device has completed the write */
-    bool refused;          /* the write found no space and must be resubmitted */
+    bool needs_retry;      /* the write found no space and must be resubmitted */
     struct log_unit *next; /* in the pool */
 };
 
@@ -98,7 +98,7 @@ struct log_spare {
 
 struct prepare_job {
     struct vxc_log_job job;
-    int folder;
+    int dir_fd;
     int open_flags;
     uint64_t size;               /* target size in bytes */
     uint64_t size_min, size_max; /* size range in which an existing file is reused */
@@ -106,7 +106,7 @@ struct prepare_job {
     uint64_t size_before;        /* of the previous spare; 0 = none */
     uint64_t log_id, first_segment;
     struct log_segment *source; /* owned; the dropped segment to recycle, or NULL */
-    struct log_spare made;
+    struct log_spare result;
     int errnum; /* errno of a failure */
 };
 
@@ -128,7 +128,7 @@ struct compaction_job {
     struct vxc_log_job job;
     struct vxc_log_base base;
     uint8_t *configuration; /* owned copy for `base`; NULL = no compaction in progress */
-    size_t drop;            /* number of segments to drop */
+    size_t drop_count;      /* number of segments to drop */
     uint64_t first_segment, durable_sequence;
     bool is_running;
 };
@@ -136,9 +136,9 @@ struct compaction_job {
 struct vxc_log {
     /* resources */
     char *path;
-    int folder;
+    int dir_fd;
     struct vxc_log_device *device;
-    struct vxc_segment_worker *keeper;
+    struct vxc_segment_worker *segment_worker;
     /* settings */
     bool read_only, may_omit_trailing;
     uint64_t segment_size_first, segment_size_max;
@@ -182,8 +182,8 @@ struct vxc_log {
     uint64_t segment_size; /* size of new segments */
     /* a smaller current segment is rotated out once the spare is this large */
     uint64_t required_size;
-    uint64_t pair_size;  /* minimum size of the two files that alternate on a full disk */
-    uint64_t filling_us; /* when writing to the current segment began; 0 = unknown */
+    uint64_t pair_size;       /* minimum size of the two files that alternate on a full disk */
+    uint64_t fill_started_us; /* when writing to the current segment began; 0 = unknown */
     /* when to retry enlarging the spare after lack of space; 0 = not needed */
     uint64_t growth_retry_us;
     /* segment maintenance */
@@ -191,20 +191,20 @@ struct vxc_log {
     struct prepare_job prepare;
     struct log_segment *dropped; /* waiting to be recycled; the newest first */
     size_t jobs;                 /* submitted and not yet collected */
-    bool no_spare;               /* the last spare preparation ran out of space or memory */
-    bool no_name;                /* the last segment activation ran out of space or memory */
-    bool no_segment;             /* the last rotation ran out of memory */
-    bool no_blocks;              /* a write found no space despite preallocation (copy-on-write) */
-    int lack;                    /* cause of the last such failure: VXC_ENOSPC or VXC_ENOMEM */
+    bool spare_failed;           /* the last spare preparation ran out of space or memory */
+    bool activation_failed;      /* the last segment activation ran out of space or memory */
+    bool rotation_failed;        /* the last rotation ran out of memory */
+    bool write_failed;           /* a write found no space despite preallocation (copy-on-write) */
+    int shortage;                /* cause of the last such failure: VXC_ENOSPC or VXC_ENOMEM */
     uint64_t retry_us;           /* when to retry after that failure */
     uint64_t wanted_size;        /* spare size needed by an oversized unit; 0 = none */
     struct log_reader reader;
-    struct log_background_read *prefetch; /* NULL while unused */
+    struct log_background_read *background_read; /* NULL while unused */
     /* idle detection */
     uint64_t idle_sequence; /* next_sequence at the last vxc_log_idle() */
     uint64_t idle_since_ms;
     /* flush latency */
-    uint64_t moved_us;      /* when a unit last became durable, or waiting began */
+    uint64_t progress_us;   /* when a unit last became durable, or waiting began */
     struct vxc_peak recent; /* the longest flush, in µs */
     struct vxc_log_stats stats;
 };
@@ -218,7 +218,7 @@ void log_unit_put(struct log_unit *unit, const struct vxc_log_record *record, ui
 /* The CRC of the unit's last record; 0 if it has none. */
 uint32_t log_unit_last_chain(const struct log_unit *unit);
 /* Removes the records from `index` on, in memory only. */
-void log_unit_cut(struct log_unit *unit, uint64_t index);
+void log_unit_truncate(struct log_unit *unit, uint64_t index);
 /* The unit in memory that holds entry `index`, or NULL. */
 struct log_unit *log_unit_find(const struct vxc_log *log, uint64_t index);
 /* Frees the leading units that are durable and released. */
@@ -240,10 +240,10 @@ static inline struct log_segment *log_segment_current(const struct vxc_log *log)
 struct log_segment *log_segment_add(struct vxc_log *log);
 /* Finds the segment for a unit of `size` bytes, rotating if necessary. False: the unit must wait
  * for a job or for space. */
-bool log_segment_room(struct vxc_log *log, uint64_t size, uint64_t first_index, uint64_t prev_term,
-                      uint32_t prev_chain, struct log_segment **segment);
+bool log_segment_find_space(struct vxc_log *log, uint64_t size, uint64_t first_index,
+                            uint64_t prev_term, uint32_t prev_chain, struct log_segment **segment);
 /* Submits the jobs that are due: segment activation and spare preparation. Never blocks. */
-void log_segment_upkeep(struct vxc_log *log);
+void log_segment_maintain(struct vxc_log *log);
 /* After a truncation at `index`, lowers the first_index of segments that started later. */
 void log_segment_truncate(struct vxc_log *log, uint64_t index, uint32_t prev_chain);
 /* Removes the first `count` segments from the log. */
@@ -259,7 +259,7 @@ static inline struct log_segment *log_segment_of(struct vxc_log_job *job)
 void log_job_submit(struct vxc_log *log, struct vxc_log_job *job);
 /* Accounts for a finished job, and returns true if it succeeded. Lack of space or memory sets
  * *failed and schedules a retry; any other error is fatal. */
-bool log_job_succeeded(struct vxc_log *log, int rv, int errnum, bool *failed, const char *what);
+bool log_job_finish(struct vxc_log *log, int rv, int errnum, bool *failed, const char *what);
 
 /* ---- log_growth.c ---- */
 /* VXC_ENOSPC if a new log could not even grow to one segment of the full size. */
@@ -270,12 +270,12 @@ void log_growth_resume(struct vxc_log *log);
 void log_growth_on_rotation(struct vxc_log *log, uint64_t size);
 /* Called when the spare has become ready. */
 void log_growth_on_spare(struct vxc_log *log);
-bool log_growth_may_try(const struct vxc_log *log);
+bool log_growth_may_retry(const struct vxc_log *log);
 
 /* ---- log_spare.c ---- */
 /* Starts preparing a spare if there is none, if it is too small, or if a dropped segment is a
  * better one. */
-void log_spare_upkeep(struct vxc_log *log);
+void log_spare_maintain(struct vxc_log *log);
 /* Prepares the spare on the calling thread. */
 int log_spare_prepare_now(struct vxc_log *log, struct vxc_error *err);
 /* Takes ownership of a dropped segment, and recycles or removes it. */
@@ -289,12 +289,12 @@ void log_spare_deinit(struct vxc_log *log); /* also removes the dropped segments
 
 /* ---- log_write.c ---- */
 /* The longest flush in the last VXC_LOG_RECENT_MS, including one that is still pending. */
-uint64_t log_recent_us(const struct vxc_log *log, uint64_t now_us);
+uint64_t log_recent_flush_us(const struct vxc_log *log, uint64_t now_us);
 /* Blocks until no write or job is in flight, whatever their results. */
-void log_settle(struct vxc_log *log);
+void log_await_io(struct vxc_log *log);
 /* Writes a marker unit if the durability of the latest entries is not yet recorded. */
-void log_mark(struct vxc_log *log);
-void log_unit_forget_waiting(struct vxc_log *log);
+void log_write_marker(struct vxc_log *log);
+void log_unit_discard_unissued(struct vxc_log *log);
 /* Issues the flushed units for which a slot and space are available, and retries writes that found
  * no space. */
 void log_issue(struct vxc_log *log);
@@ -306,7 +306,7 @@ int log_read_entry(struct vxc_log *log, uint64_t index, struct vxc_log_entry *en
 int log_read_chain(struct vxc_log *log, uint64_t index, uint32_t *chain, struct vxc_error *err);
 void log_read_reset(struct vxc_log *log); /* invalidates all read windows */
 /* Invalidates the read window from `offset` on, because a unit was written there. */
-void log_read_written(struct vxc_log *log, uint64_t segment, uint64_t offset);
+void log_read_on_write(struct vxc_log *log, uint64_t segment, uint64_t offset);
 void log_read_deinit(struct vxc_log *log);
 
 /* ---- log_background_read.c ---- */
@@ -326,13 +326,13 @@ int log_check_new_base(const struct vxc_log *log, const struct vxc_log_base *bas
                        struct vxc_error *err);
 /* NULL = out of memory. */
 uint8_t *log_copy_configuration(const struct vxc_log_base *base);
-void log_record_base(struct vxc_log_base_record *record, const struct vxc_log_base *base);
+void log_record_set_base(struct vxc_log_base_record *record, const struct vxc_log_base *base);
 int log_base_error(const struct vxc_log *log, int rv, struct vxc_error *err);
 /* Stores `record` with the next sequence number and makes it log->record. The caller holds
  * base_mutex. VXC_ENOSPC changes only the sequence number. */
 int log_base_store(struct vxc_log *log, struct vxc_log_base_record record);
 /* Like log_base_store(), for use while the log is being opened. Sets *err. */
-int log_base_store_first(struct vxc_log *log, struct vxc_log_base_record record,
-                         struct vxc_error *err);
+int log_base_store_at_open(struct vxc_log *log, struct vxc_log_base_record record,
+                           struct vxc_error *err);
 
 #endif

@@ -62,9 +62,9 @@ static void check_unit(const struct vxc_log *log, uint64_t position)
         vxc_check(unit->segment->active);
         vxc_check(unit->segment->fd == unit->write.fd);
     }
-    if (unit->refused) {
+    if (unit->needs_retry) {
         vxc_check(!unit->written);
-        vxc_check(log->no_blocks); /* otherwise the unit would never be resubmitted */
+        vxc_check(log->write_failed); /* otherwise the unit would never be resubmitted */
     }
 }
 
@@ -137,14 +137,15 @@ static void check_index(const struct vxc_log *log)
         vxc_check(i == 0 || run[-1].first_index < run->first_index);
         vxc_check(i == 0 || run[-1].term <= run->term);
     }
-    for (size_t i = 0; i < index->place_count; i++) {
-        const struct vxc_log_place *place = &index->places[i];
+    for (size_t i = 0; i < index->location_count; i++) {
+        const struct vxc_log_location *location = &index->locations[i];
 
-        vxc_check(place->index <= log->issued_index);
-        vxc_check(place->segment >= log->next_segment - log->segment_count);
-        vxc_check(i == 0 || place[-1].index < place->index);
-        vxc_check(i == 0 || place[-1].segment < place->segment ||
-                  (place[-1].segment == place->segment && place[-1].offset < place->offset));
+        vxc_check(location->index <= log->issued_index);
+        vxc_check(location->segment >= log->next_segment - log->segment_count);
+        vxc_check(i == 0 || location[-1].index < location->index);
+        vxc_check(
+            i == 0 || location[-1].segment < location->segment ||
+            (location[-1].segment == location->segment && location[-1].offset < location->offset));
     }
 }
 
@@ -157,7 +158,7 @@ void vxc_log_invariant(const struct vxc_log *log, uint64_t step)
         check_units(log);
         check_segments(log);
     }
-    if (vxc_scan_is_due(step, log->index.run_count + log->index.place_count)) {
+    if (vxc_scan_is_due(step, log->index.run_count + log->index.location_count)) {
         check_index(log);
     }
 }

@@ -30,7 +30,7 @@ struct write_list {
     struct vxc_log_write **end;
 };
 
-struct threaded {
+struct thread_device {
     struct vxc_log_device device;
     pthread_t thread;
     pthread_mutex_t mutex; /* protects the fields below */
@@ -74,7 +74,7 @@ static void write_all(struct vxc_log_write *first)
 
 static void *threaded_run(void *data)
 {
-    struct threaded *t = data;
+    struct thread_device *t = data;
 
     (void)pthread_setname_np(pthread_self(), "vxc-log"); /* only for diagnostics */
     (void)pthread_mutex_lock(&t->mutex);
@@ -105,7 +105,7 @@ static void *threaded_run(void *data)
 
 static void threaded_submit(struct vxc_log_device *device, struct vxc_log_write *write)
 {
-    struct threaded *t = (struct threaded *)device;
+    struct thread_device *t = (struct thread_device *)device;
 
     (void)pthread_mutex_lock(&t->mutex);
     list_push(&t->waiting, write);
@@ -115,7 +115,7 @@ static void threaded_submit(struct vxc_log_device *device, struct vxc_log_write 
 
 static struct vxc_log_write *threaded_collect(struct vxc_log_device *device)
 {
-    struct threaded *t = (struct threaded *)device;
+    struct thread_device *t = (struct thread_device *)device;
     struct vxc_log_write *write;
 
     (void)pthread_mutex_lock(&t->mutex);
@@ -132,7 +132,7 @@ static struct vxc_log_write *threaded_collect(struct vxc_log_device *device)
 
 static void threaded_free(struct vxc_log_device *device)
 {
-    struct threaded *t = (struct threaded *)device;
+    struct thread_device *t = (struct thread_device *)device;
 
     (void)pthread_mutex_lock(&t->mutex);
     t->stop = true;
@@ -147,7 +147,7 @@ static void threaded_free(struct vxc_log_device *device)
 
 static int threaded_create(struct vxc_log_device **device)
 {
-    struct threaded *t = vxc_calloc(1, sizeof *t);
+    struct thread_device *t = vxc_calloc(1, sizeof *t);
 
     if (t == NULL) {
         return VXC_ENOMEM;

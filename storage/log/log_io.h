@@ -50,7 +50,8 @@ void vxc_log_device_await_event(struct vxc_log_device *device);
 
 /* Like vxc_log_open(), but on the caller's device (taken on success; NULL = use options->io). A
  * device without event_fd runs all jobs inline, so that the simulator has no threads. */
-int vxc_log_open_on(const char *path, const struct vxc_log_options *options,
-                    struct vxc_log_device *device, struct vxc_log **log, struct vxc_error *err);
+int vxc_log_open_on_device(const char *path, const struct vxc_log_options *options,
+                           struct vxc_log_device *device, struct vxc_log **log,
+                           struct vxc_error *err);
 
 #endif

@@ -16,10 +16,10 @@ enum {
     REPORT_MS = 200, /* a healthy disk completes a write sooner */
 };
 
-int vxc_log_open_for_device(int folder, const char *name, int flags, int *fd)
+int vxc_log_open_for_device(int dir_fd, const char *name, int flags, int *fd)
 {
     const struct flock shared = {.l_type = F_RDLCK, .l_whence = SEEK_SET};
-    const int rv = vxc_disk_open_block(folder, name, O_RDWR | flags, fd);
+    const int rv = vxc_disk_open_block(dir_fd, name, O_RDWR | flags, fd);
 
     if (rv == 0) {
         /* on failure, has_unlocked_write() is the fallback */
@@ -54,10 +54,10 @@ static bool is_open_for_writing(int fd)
  * idle child of their host program, or a network file system that refuses all leases, looks the
  * same. Those two cases also affect the base record, which is always open but never written through
  * io_uring. */
-static bool has_unlocked_write(int folder, int segment)
+static bool has_unlocked_write(int dir_fd, int segment)
 {
     const int base =
-        is_open_for_writing(segment) ? openat(folder, "base-a", O_RDONLY | O_CLOEXEC) : -1;
+        is_open_for_writing(segment) ? openat(dir_fd, "base-a", O_RDONLY | O_CLOEXEC) : -1;
     const bool pending = base >= 0 && !is_open_for_writing(base);
 
     if (base >= 0) {
@@ -66,15 +66,15 @@ static bool has_unlocked_write(int folder, int segment)
     return pending;
 }
 
-static int await_file(int folder, const char *name, void *data, vxc_log_pending_cb *on_wait)
+static int await_file(int dir_fd, const char *name, void *data, vxc_log_pending_cb *on_wait)
 {
-    const int fd = openat(folder, name, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    const int fd = openat(dir_fd, name, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     int rv = 0;
 
     if (fd < 0) {
         return errno == ENOENT ? 0 : vxc_error_from_errno(errno);
     }
-    for (uint64_t waited_ms = 0; is_locked(fd) || has_unlocked_write(folder, fd);
+    for (uint64_t waited_ms = 0; is_locked(fd) || has_unlocked_write(dir_fd, fd);
          waited_ms += POLL_MS) {
         if (!on_wait(data, name, waited_ms == REPORT_MS)) {
             rv = VXC_ECANCELED;

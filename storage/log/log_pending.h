@@ -13,7 +13,7 @@
 #include <stdbool.h>
 
 /* vxc_disk_open_block() for a descriptor that will be passed to the log's device. */
-int vxc_log_open_for_device(int folder, const char *name, int flags, int *fd);
+int vxc_log_open_for_device(int dir_fd, const char *name, int flags, int *fd);
 
 /* Called repeatedly during a wait, with the name of the segment. `report` is true once, when the
  * wait has become long enough to be logged. Returns false to cancel the wait. */

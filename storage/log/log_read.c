@@ -18,7 +18,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-void log_read_written(struct vxc_log *log, uint64_t segment, uint64_t offset)
+void log_read_on_write(struct vxc_log *log, uint64_t segment, uint64_t offset)
 {
     struct log_reader *r = &log->reader;
 
@@ -46,7 +46,7 @@ void log_read_reset(struct vxc_log *log)
 void log_read_deinit(struct vxc_log *log)
 {
     close_segment(&log->reader);
-    vxc_disk_memory_free(log->reader.window);
+    vxc_disk_buffer_free(log->reader.window);
     log->reader.window = NULL;
 }
 
@@ -68,7 +68,7 @@ static int open_segment(struct vxc_log *log, const struct log_segment *segment,
         return 0;
     }
     close_segment(r);
-    rv = vxc_disk_open_block(log->folder, segment->name, O_RDONLY, &r->fd);
+    rv = vxc_disk_open_block(log->dir_fd, segment->name, O_RDONLY, &r->fd);
     if (rv != 0) {
         r->fd = -1;
         return vxc_error_set(err, rv, "%s/%s: open: %s", log->path, segment->name, strerror(errno));
@@ -81,12 +81,12 @@ static int open_segment(struct vxc_log *log, const struct log_segment *segment,
 }
 
 /* Ensures that the window holds [offset, offset + size) of the segment. */
-static int fill(struct vxc_log *log, const struct log_segment *segment, uint64_t offset,
-                size_t size, struct vxc_error *err)
+static int fill_window(struct vxc_log *log, const struct log_segment *segment, uint64_t offset,
+                       size_t size, struct vxc_error *err)
 {
     struct log_reader *r = &log->reader;
     size_t wanted = size > LOG_READ_WINDOW ? (size_t)vxc_disk_round_up(size) : LOG_READ_WINDOW;
-    const uint8_t *prefetched = log_background_read_find(log, segment->number, offset, size);
+    const uint8_t *background_bytes = log_background_read_find(log, segment->number, offset, size);
 
     if (r->window_size > 0 && offset >= r->window_offset &&
         offset + size <= r->window_offset + r->window_size) {
@@ -95,10 +95,11 @@ static int fill(struct vxc_log *log, const struct log_segment *segment, uint64_t
     if (wanted > segment->size - offset) {
         wanted = (size_t)(segment->size - offset);
     }
-    if (wanted > r->capacity || (r->capacity > LOG_READ_KEEP && wanted <= LOG_READ_KEEP)) {
-        vxc_disk_memory_free(r->window);
+    if (wanted > r->capacity ||
+        (r->capacity > LOG_READ_BUFFER_KEEP_MAX && wanted <= LOG_READ_BUFFER_KEEP_MAX)) {
+        vxc_disk_buffer_free(r->window);
         r->capacity = wanted > LOG_READ_WINDOW ? wanted : LOG_READ_WINDOW;
-        r->window = vxc_disk_memory(r->capacity);
+        r->window = vxc_disk_buffer_alloc(r->capacity);
         r->window_size = 0;
         if (r->window == NULL) {
             r->capacity = 0;
@@ -106,9 +107,9 @@ static int fill(struct vxc_log *log, const struct log_segment *segment, uint64_t
         }
     }
     r->window_size = 0;
-    if (prefetched != NULL) {
+    if (background_bytes != NULL) {
         wanted = size;
-        memcpy(r->window, prefetched, size);
+        memcpy(r->window, background_bytes, size);
     } else if (vxc_disk_read(r->fd, offset, r->window, wanted) != 0) {
         return vxc_error_set(err, VXC_EIO, "%s/%s: offset %" PRIu64 ": read: %s", log->path,
                              segment->name, offset, strerror(errno));
@@ -122,13 +123,13 @@ static int fill(struct vxc_log *log, const struct log_segment *segment, uint64_t
 static int seek_unit(struct vxc_log *log, uint64_t index, struct vxc_error *err)
 {
     struct log_reader *r = &log->reader;
-    const struct vxc_log_place *place = vxc_log_index_find(&log->index, index);
+    const struct vxc_log_location *location = vxc_log_index_find(&log->index, index);
     uint64_t number, offset;
     const struct log_segment *segment;
 
-    vxc_check(place != NULL);
-    number = place->segment;
-    offset = place->offset;
+    vxc_check(location != NULL);
+    number = location->segment;
+    offset = location->offset;
     if (r->at_unit && r->unit.first_index <= index &&
         (r->segment > number || (r->segment == number && r->unit.offset >= offset))) {
         number = r->segment; /* sequential read: continue from the current unit */
@@ -145,7 +146,7 @@ static int seek_unit(struct vxc_log *log, uint64_t index, struct vxc_error *err)
         }
         rv = open_segment(log, segment, err);
         if (rv == 0) {
-            rv = fill(log, segment, offset, VXC_LOG_BLOCK_SIZE, err);
+            rv = fill_window(log, segment, offset, VXC_LOG_BLOCK_SIZE, err);
         }
         if (rv != 0) {
             return rv;
@@ -167,7 +168,7 @@ static int seek_unit(struct vxc_log *log, uint64_t index, struct vxc_error *err)
                 r->record_index = h.first_index;
                 r->record_offset = VXC_LOG_UNIT_HEADER_SIZE;
             }
-            return fill(log, segment, offset, h.size, err);
+            return fill_window(log, segment, offset, h.size, err);
         }
         offset += h.size;
     }

@@ -38,7 +38,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-struct found {
+struct segment_file {
     uint64_t number;
     uint64_t first_index;
     char name[VXC_LOG_SEGMENT_NAME_SIZE];
@@ -48,7 +48,7 @@ struct scan {
     struct vxc_log *log;
     struct vxc_error *err;
     bool may_write;
-    struct found *files; /* sorted by number, from record.first_segment on */
+    struct segment_file *files; /* sorted by number, from record.first_segment on */
     size_t file_count, file_capacity;
     /* read window over one segment at a time */
     int fd;
@@ -59,8 +59,10 @@ struct scan {
     size_t window_size;
     /* results so far */
     uint64_t sequence; /* expected in the next unit; 0 = not known yet */
-    uint64_t evidence; /* highest durable sequence in the base record or any valid unit header */
-    uint64_t content;  /* sequence of the last unit that is not a marker */
+    uint64_t
+        /* highest durable sequence in the base record or any valid unit header */
+        max_durable_sequence;
+    uint64_t content_sequence; /* sequence of the last unit that is not a marker */
     /* the hole: where the first expected unit is missing */
     size_t hole_file;
     uint64_t hole_offset;
@@ -72,23 +74,23 @@ struct scan {
 
 /* ---- listing the segment files ---- */
 
-static int compare_found(const void *a, const void *b)
+static int compare_segment_files(const void *a, const void *b)
 {
-    const struct found *x = a;
-    const struct found *y = b;
+    const struct segment_file *x = a;
+    const struct segment_file *y = b;
 
     return x->number < y->number ? -1 : x->number > y->number;
 }
 
-static int note_file(struct scan *s, const char *name)
+static int add_file(struct scan *s, const char *name)
 {
-    struct found f;
+    struct segment_file f;
 
     if (!vxc_log_segment_parse(name, &f.number, &f.first_index)) {
         size_t length = strlen(name);
         bool part = length > 5 && strcmp(name + length - 5, ".part") == 0;
         if (part && s->may_write) {
-            (void)unlinkat(s->log->folder, name, 0); /* a leftover; harmless if it stays */
+            (void)unlinkat(s->log->dir_fd, name, 0); /* a leftover; harmless if it stays */
         }
         return 0;
     }
@@ -99,13 +101,13 @@ static int note_file(struct scan *s, const char *name)
         return 0;
     }
     if (s->file_count == s->file_capacity) {
-        size_t more = s->file_capacity == 0 ? 16 : s->file_capacity * 2;
-        struct found *files = vxc_realloc(s->files, more * sizeof *files);
+        size_t new_capacity = s->file_capacity == 0 ? 16 : s->file_capacity * 2;
+        struct segment_file *files = vxc_realloc(s->files, new_capacity * sizeof *files);
         if (files == NULL) {
             return VXC_ENOMEM;
         }
         s->files = files;
-        s->file_capacity = more;
+        s->file_capacity = new_capacity;
     }
     vxc_log_segment_name(f.number, f.first_index, f.name);
     s->files[s->file_count++] = f;
@@ -115,7 +117,7 @@ static int note_file(struct scan *s, const char *name)
 static int list_files(struct scan *s)
 {
     struct vxc_log *log = s->log;
-    int fd = openat(log->folder, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    int fd = openat(log->dir_fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     DIR *dir = fd < 0 ? NULL : fdopendir(fd);
     struct dirent *entry;
     int rv = 0;
@@ -128,7 +130,7 @@ static int list_files(struct scan *s)
         return rv;
     }
     while (rv == 0 && (errno = 0, entry = readdir(dir)) != NULL) {
-        rv = note_file(s, entry->d_name);
+        rv = add_file(s, entry->d_name);
     }
     if (rv == 0 && errno != 0) {
         rv = vxc_error_set(s->err, VXC_EIO, "%s: read directory: %s", log->path, strerror(errno));
@@ -137,7 +139,7 @@ static int list_files(struct scan *s)
     }
     (void)closedir(dir);
     if (s->file_count > 0) {
-        qsort(s->files, s->file_count, sizeof *s->files, compare_found);
+        qsort(s->files, s->file_count, sizeof *s->files, compare_segment_files);
     }
     return rv;
 }
@@ -170,7 +172,8 @@ static int check_files(struct scan *s)
 /* ---- reading ---- */
 
 /* Ensures that the window holds [offset, offset + size). VXC_EIO, VXC_ENOMEM. */
-static int fill(struct scan *s, const struct log_segment *segment, uint64_t offset, uint64_t size)
+static int fill_window(struct scan *s, const struct log_segment *segment, uint64_t offset,
+                       uint64_t size)
 {
     uint64_t wanted = size > LOG_SCAN_WINDOW ? size : LOG_SCAN_WINDOW;
     int rv;
@@ -185,9 +188,9 @@ static int fill(struct scan *s, const struct log_segment *segment, uint64_t offs
     vxc_check(size <= wanted);
     s->window_size = 0;
     if (wanted > s->capacity) {
-        vxc_disk_memory_free(s->window);
+        vxc_disk_buffer_free(s->window);
         s->capacity = (size_t)wanted;
-        s->window = vxc_disk_memory(s->capacity);
+        s->window = vxc_disk_buffer_alloc(s->capacity);
         if (s->window == NULL) {
             s->capacity = 0;
             return vxc_error_set(s->err, VXC_ENOMEM, "%s: out of memory", s->log->path);
@@ -203,7 +206,7 @@ static int fill(struct scan *s, const struct log_segment *segment, uint64_t offs
     return 0;
 }
 
-static const uint8_t *at(const struct scan *s, uint64_t offset)
+static const uint8_t *window_at(const struct scan *s, uint64_t offset)
 {
     return s->window + (offset - s->window_offset);
 }
@@ -211,16 +214,17 @@ static const uint8_t *at(const struct scan *s, uint64_t offset)
 /* ---- segment headers ---- */
 
 static int check_owner(struct scan *s, const struct log_segment *segment,
-                       const struct vxc_log_identity *found)
+                       const struct vxc_log_identity *actual)
 {
     const struct vxc_log_identity *own = &s->log->identity;
 
-    if (found->log_id != own->log_id || found->node_id != own->node_id) {
-        return vxc_error_set(
-            s->err, VXC_EFOREIGN,
-            "%s/%s: offset 16: the segment belongs to node %" PRIu64 ", log id %016" PRIx64
-            ", but this is node %" PRIu64 ", log id %016" PRIx64,
-            s->log->path, segment->name, found->node_id, found->log_id, own->node_id, own->log_id);
+    if (actual->log_id != own->log_id || actual->node_id != own->node_id) {
+        return vxc_error_set(s->err, VXC_EFOREIGN,
+                             "%s/%s: offset 16: the segment belongs to node %" PRIu64
+                             ", log id %016" PRIx64 ", but this is node %" PRIu64
+                             ", log id %016" PRIx64,
+                             s->log->path, segment->name, actual->node_id, actual->log_id,
+                             own->node_id, own->log_id);
     }
     return 0;
 }
@@ -237,7 +241,7 @@ static int open_file(struct scan *s, size_t i)
     if (s->fd >= 0) {
         (void)close(s->fd); /* read-only */
     }
-    rv = vxc_disk_open_block(s->log->folder, s->files[i].name, O_RDONLY, &s->fd);
+    rv = vxc_disk_open_block(s->log->dir_fd, s->files[i].name, O_RDONLY, &s->fd);
     if (rv != 0) {
         s->fd = -1;
         return vxc_error_set(s->err, rv == VXC_ENOTFOUND ? VXC_EIO : rv, "%s/%s: open: %s",
@@ -274,11 +278,11 @@ static int open_segment(struct scan *s, size_t i, struct log_segment *segment, b
                             (long long)st.st_size);
         return 0;
     }
-    rv = fill(s, segment, 0, VXC_LOG_BLOCK_SIZE);
+    rv = fill_window(s, segment, 0, VXC_LOG_BLOCK_SIZE);
     if (rv != 0) {
         return rv;
     }
-    rv = vxc_log_segment_decode(vxc_slice(at(s, 0), VXC_LOG_BLOCK_SIZE), &segment->header,
+    rv = vxc_log_segment_decode(vxc_slice(window_at(s, 0), VXC_LOG_BLOCK_SIZE), &segment->header,
                                 &s->hole_err);
     if (rv == VXC_EVERSION) {
         *s->err = s->hole_err;
@@ -311,7 +315,7 @@ static int open_segment(struct scan *s, size_t i, struct log_segment *segment, b
 }
 
 /* Initializes the start of the log from its first segment. */
-static void begin_at(struct scan *s, const struct log_segment *segment)
+static void init_log_start(struct scan *s, const struct log_segment *segment)
 {
     struct vxc_log *log = s->log;
 
@@ -325,8 +329,8 @@ static void begin_at(struct scan *s, const struct log_segment *segment)
 
 /* ---- units ---- */
 
-static bool is_in_place(const struct scan *s, const struct log_segment *segment, uint64_t offset,
-                        const struct vxc_log_unit_header *h)
+static bool matches_location(const struct scan *s, const struct log_segment *segment,
+                             uint64_t offset, const struct vxc_log_unit_header *h)
 {
     return h->log_id == s->log->identity.log_id && h->segment == segment->number &&
            h->offset == offset && h->size <= segment->size - offset;
@@ -361,27 +365,27 @@ static void describe_hole(struct scan *s, uint64_t offset, const char *text)
 }
 
 /* Adds the unit at `offset` to the log. *bad: it is not a valid next unit (details in hole_err). */
-static int take_unit(struct scan *s, struct log_segment *segment, uint64_t offset, bool *bad)
+static int recover_unit(struct scan *s, struct log_segment *segment, uint64_t offset, bool *bad)
 {
     struct vxc_log *log = s->log;
     struct vxc_log_unit_header h;
     struct vxc_log_fault fault;
     uint64_t term;
     uint32_t chain;
-    int rv = fill(s, segment, offset, VXC_LOG_BLOCK_SIZE);
+    int rv = fill_window(s, segment, offset, VXC_LOG_BLOCK_SIZE);
 
     *bad = true;
     if (rv != 0) {
         return rv;
     }
-    rv = vxc_log_unit_decode(vxc_slice(at(s, offset), VXC_LOG_BLOCK_SIZE), &h, &fault);
+    rv = vxc_log_unit_decode(vxc_slice(window_at(s, offset), VXC_LOG_BLOCK_SIZE), &h, &fault);
     if (rv != 0) {
         describe_hole(s, offset + fault.offset, fault.text);
         return 0;
     }
     if (VXC_PLANTED(recycled_unit_accepted) && h.segment < segment->number) {
         s->sequence = h.sequence;
-    } else if (!is_in_place(s, segment, offset, &h) || h.sequence != s->sequence ||
+    } else if (!matches_location(s, segment, offset, &h) || h.sequence != s->sequence ||
                (h.kind != VXC_LOG_UNIT_TRUNCATE &&
                 (h.first_index != log->last_index + 1 || h.prev_term != log->last_term ||
                  h.prev_chain != log->last_chain)) ||
@@ -389,13 +393,13 @@ static int take_unit(struct scan *s, struct log_segment *segment, uint64_t offse
         describe_hole(s, offset, "misplaced or out-of-sequence write unit");
         return 0;
     }
-    rv = fill(s, segment, offset, h.size);
+    rv = fill_window(s, segment, offset, h.size);
     if (rv != 0) {
         return rv;
     }
     s->visit_rv = 0;
-    rv = vxc_log_unit_check(vxc_slice(at(s, offset), h.size), &h, &term, &chain, add_record, s,
-                            &fault);
+    rv = vxc_log_unit_check(vxc_slice(window_at(s, offset), h.size), &h, &term, &chain, add_record,
+                            s, &fault);
     if (rv != 0) { /* a unit is valid only as a whole, so drop its intact records too */
         describe_hole(s, offset + fault.offset, fault.text);
         vxc_log_index_truncate(&log->index, h.first_index);
@@ -408,17 +412,17 @@ static int take_unit(struct scan *s, struct log_segment *segment, uint64_t offse
     if (h.kind == VXC_LOG_UNIT_TRUNCATE) {
         apply_truncation(log, &h);
     } else if (h.kind == VXC_LOG_UNIT_ENTRIES) {
-        vxc_log_index_place(&log->index, h.first_index, segment->number, offset);
+        vxc_log_index_add_location(&log->index, h.first_index, segment->number, offset);
         segment->entry_bytes += h.body_size;
         log->last_index += h.count;
         log->last_term = term;
         log->last_chain = chain;
     }
     if (h.kind != VXC_LOG_UNIT_MARKER) {
-        s->content = h.sequence;
+        s->content_sequence = h.sequence;
     }
-    if (h.durable_sequence > s->evidence) {
-        s->evidence = h.durable_sequence;
+    if (h.durable_sequence > s->max_durable_sequence) {
+        s->max_durable_sequence = h.durable_sequence;
     }
     s->sequence++;
     segment->offset = offset + h.size;
@@ -429,8 +433,8 @@ static int take_unit(struct scan *s, struct log_segment *segment, uint64_t offse
 
 /* Checks every block from `offset` on for a valid unit header of this segment, and updates
  * max_durable_sequence and *torn_end. */
-static int search(struct scan *s, const struct log_segment *segment, uint64_t offset,
-                  uint64_t *torn_end)
+static int search_unit_headers(struct scan *s, const struct log_segment *segment, uint64_t offset,
+                               uint64_t *torn_end)
 {
     uint64_t o = vxc_disk_next_data(s->fd, offset, segment->size);
 
@@ -439,14 +443,14 @@ static int search(struct scan *s, const struct log_segment *segment, uint64_t of
         int rv;
 
         o = o / VXC_LOG_BLOCK_SIZE * VXC_LOG_BLOCK_SIZE;
-        rv = fill(s, segment, o, VXC_LOG_BLOCK_SIZE);
+        rv = fill_window(s, segment, o, VXC_LOG_BLOCK_SIZE);
         if (rv != 0) {
             return rv;
         }
-        if (vxc_log_unit_decode(vxc_slice(at(s, o), VXC_LOG_BLOCK_SIZE), &h, NULL) == 0 &&
-            is_in_place(s, segment, o, &h)) {
+        if (vxc_log_unit_decode(vxc_slice(window_at(s, o), VXC_LOG_BLOCK_SIZE), &h, NULL) == 0 &&
+            matches_location(s, segment, o, &h)) {
             *torn_end = vxc_max_u64(*torn_end, o + h.size);
-            s->evidence = vxc_max_u64(s->evidence, h.durable_sequence);
+            s->max_durable_sequence = vxc_max_u64(s->max_durable_sequence, h.durable_sequence);
         }
         o += VXC_LOG_BLOCK_SIZE;
         if (o >= s->window_offset + s->window_size) {
@@ -457,27 +461,28 @@ static int search(struct scan *s, const struct log_segment *segment, uint64_t of
 }
 
 /* A hole is corruption if the missing unit, or the bad segment header, was once durable. */
-static int judge_hole(struct scan *s, const struct log_segment *segment, bool header_bad)
+static int classify_hole(struct scan *s, const struct log_segment *segment, bool header_bad)
 {
-    bool damage = s->evidence >= s->sequence ||
-                  (header_bad && segment->number <= s->log->record.head_segment);
+    bool is_corrupt = s->max_durable_sequence >= s->sequence ||
+                      (header_bad && segment->number <= s->log->record.head_segment);
 
-    if (!damage) {
+    if (!is_corrupt) {
         return 0;
     }
     return vxc_error_set(s->err, VXC_ECORRUPT,
                          "%s/%s: %s; the Raft log is corrupt near entry %" PRIu64
                          ", which was already durable (unit %" PRIu64 ", marker %" PRIu64 ")",
                          s->log->path, segment->name, s->hole_err.text, s->log->last_index + 1,
-                         s->sequence, s->evidence);
+                         s->sequence, s->max_durable_sequence);
 }
 
 /* Searches the rest of segment `i` and all later files, then classifies the hole. */
-static int search_rest(struct scan *s, size_t i, const struct log_segment *segment, bool header_bad)
+static int search_beyond_hole(struct scan *s, size_t i, const struct log_segment *segment,
+                              bool header_bad)
 {
     struct log_segment later;
     bool bad;
-    int rv = search(s, segment, s->hole_offset, &s->torn_end);
+    int rv = search_unit_headers(s, segment, s->hole_offset, &s->torn_end);
     struct vxc_error hole_err = s->hole_err;
 
     for (size_t j = i + 1; rv == 0 && j < s->file_count; j++) {
@@ -491,24 +496,24 @@ static int search_rest(struct scan *s, size_t i, const struct log_segment *segme
                               s->log->path, later.name, s->hole_err.text);
         }
         if (rv == 0 && later.size > 0) {
-            rv = search(s, &later, VXC_LOG_BLOCK_SIZE, &ignored);
+            rv = search_unit_headers(s, &later, VXC_LOG_BLOCK_SIZE, &ignored);
         }
     }
     s->hole_err = hole_err;
-    return rv != 0 ? rv : judge_hole(s, segment, header_bad);
+    return rv != 0 ? rv : classify_hole(s, segment, header_bad);
 }
 
 /* ---- the scan ---- */
 
 /* Sets *continues if segment i + 1 starts with the next expected sequence number. */
-static int goes_on(struct scan *s, size_t i, bool *yes)
+static int check_continuation(struct scan *s, size_t i, bool *continues)
 {
     struct log_segment next;
     struct vxc_error hole_err = s->hole_err;
     bool bad;
     int rv;
 
-    *yes = false;
+    *continues = false;
     if (i + 1 == s->file_count) {
         return 0;
     }
@@ -516,7 +521,7 @@ static int goes_on(struct scan *s, size_t i, bool *yes)
     rv = open_segment(s, i + 1, &next, &bad);
     if (rv == 0 && !bad) {
         /* Compare only the sequence: the first unit may be a truncation, and is validated later. */
-        *yes = next.first_sequence == s->sequence;
+        *continues = next.first_sequence == s->sequence;
     }
     s->hole_err = hole_err;
     return rv;
@@ -524,13 +529,13 @@ static int goes_on(struct scan *s, size_t i, bool *yes)
 
 /* A running node may have filled the hole, and recorded it as durable, after this scan read it. The
  * hole was then simply the end of the log. */
-static bool was_filled(struct scan *s, size_t i, struct log_segment *segment)
+static bool hole_was_filled(struct scan *s, size_t i, struct log_segment *segment)
 {
     bool bad = true;
 
     s->window_size = 0;
     return segment->offset < segment->size && open_file(s, i) == 0 &&
-           take_unit(s, segment, segment->offset, &bad) == 0 && !bad;
+           recover_unit(s, segment, segment->offset, &bad) == 0 && !bad;
 }
 
 static int scan_segment(struct scan *s, size_t i, bool *end)
@@ -553,13 +558,13 @@ static int scan_segment(struct scan *s, size_t i, bool *end)
         *end = true;
         s->hole_offset = 0;
         s->sequence = s->sequence == 0 ? log->record.start_sequence : s->sequence;
-        return search_rest(s, i, segment, true);
+        return search_beyond_hole(s, i, segment, true);
     }
     if (i == 0) {
-        begin_at(s, segment);
+        init_log_start(s, segment);
     }
     while (!bad && segment->offset < segment->size) {
-        rv = take_unit(s, segment, segment->offset, &bad);
+        rv = recover_unit(s, segment, segment->offset, &bad);
         if (rv != 0) {
             return rv;
         }
@@ -567,7 +572,7 @@ static int scan_segment(struct scan *s, size_t i, bool *end)
     if (!bad) {
         describe_hole(s, segment->offset, "the segment is full and no valid segment follows it");
     }
-    rv = goes_on(s, i, &bad);
+    rv = check_continuation(s, i, &bad);
     if (rv != 0 || bad) {
         return rv;
     }
@@ -575,13 +580,13 @@ static int scan_segment(struct scan *s, size_t i, bool *end)
     *end = true;
     s->hole_offset = segment->offset;
     if (i + 1 < s->file_count) {
-        struct log_segment again = {.log = log};
+        struct log_segment reopened = {.log = log};
         struct vxc_error hole_err = s->hole_err;
-        rv = open_segment(s, i, &again, &bad);
+        rv = open_segment(s, i, &reopened, &bad);
         s->hole_err = hole_err;
     }
-    rv = rv != 0 ? rv : search_rest(s, i, segment, false);
-    return rv == VXC_ECORRUPT && log->read_only && was_filled(s, i, segment) ? 0 : rv;
+    rv = rv != 0 ? rv : search_beyond_hole(s, i, segment, false);
+    return rv == VXC_ECORRUPT && log->read_only && hole_was_filled(s, i, segment) ? 0 : rv;
 }
 
 /* ---- erasing a torn tail ---- */
@@ -596,7 +601,7 @@ static int io_error(struct scan *s, const char *name, const char *step, int rv)
 static int flush_file(struct scan *s, const char *name, uint64_t zero_from, uint64_t zero_to)
 {
     int fd;
-    int rv = vxc_disk_open_block(s->log->folder, name, O_RDWR, &fd);
+    int rv = vxc_disk_open_block(s->log->dir_fd, name, O_RDWR, &fd);
 
     if (rv != 0) {
         return io_error(s, name, "open", rv);
@@ -615,7 +620,7 @@ static int flush_file(struct scan *s, const char *name, uint64_t zero_from, uint
 }
 
 /* Removes all but the first `keep` segments: first from the base record, then from the disk. */
-static int cut_segments(struct scan *s, size_t keep)
+static int remove_torn_segments(struct scan *s, size_t keep)
 {
     struct vxc_log *log = s->log;
     struct vxc_log_base_record record = log->record;
@@ -626,26 +631,26 @@ static int cut_segments(struct scan *s, size_t keep)
         return 0;
     }
     record.head_segment = record.first_segment + keep - 1;
-    rv = log_base_store_first(log, record, s->err);
+    rv = log_base_store_at_open(log, record, s->err);
     if (rv != 0) {
         return rv;
     }
     for (size_t i = s->file_count; i > keep; i--) {
         const char *name = s->files[i - 1].name;
-        if (fstatat(log->folder, name, &st, 0) == 0) {
+        if (fstatat(log->dir_fd, name, &st, 0) == 0) {
             log->stats.recovered_cut_bytes += (uint64_t)st.st_size;
         }
         if (log_spare_salvage(log, name) != 0) {
             return io_error(s, name, "unlink", vxc_error_from_errno(errno));
         }
     }
-    if (vxc_disk_sync_directory(log->folder) != 0) {
+    if (vxc_disk_sync_directory(log->dir_fd) != 0) {
         return io_error(s, "", "fsync directory", VXC_EIO);
     }
     return 0;
 }
 
-static int cut(struct scan *s)
+static int erase_torn_tail(struct scan *s)
 {
     struct vxc_log *log = s->log;
     bool header_bad = s->file_count > 0 && s->hole_offset == 0;
@@ -659,7 +664,7 @@ static int cut(struct scan *s)
             s->hole_offset = last->offset;
         }
     }
-    rv = cut_segments(s, keep);
+    rv = remove_torn_segments(s, keep);
     for (size_t i = 0; rv == 0 && i < keep; i++) {
         bool last = i + 1 == keep && !header_bad;
         rv = flush_file(s, s->files[i].name, last ? s->hole_offset : 0, last ? s->torn_end : 0);
@@ -680,7 +685,7 @@ static int open_current(struct scan *s)
     if (segment == NULL) {
         return 0;
     }
-    rv = vxc_log_open_for_device(log->folder, segment->name, log->device->open_flags, &segment->fd);
+    rv = vxc_log_open_for_device(log->dir_fd, segment->name, log->device->open_flags, &segment->fd);
     if (rv != 0) {
         segment->fd = -1;
         return io_error(s, segment->name, "open", rv);
@@ -738,7 +743,7 @@ static int recover(struct scan *s)
         rv = check_base(s);
     }
     if (rv == 0 && s->may_write) {
-        rv = cut(s);
+        rv = erase_torn_tail(s);
     }
     if (rv == 0 && s->may_write) {
         rv = open_current(s);
@@ -768,7 +773,7 @@ static int scan_log(struct vxc_log *log, bool may_write, uint64_t *needed_segmen
                      .err = err,
                      .may_write = may_write,
                      .fd = -1,
-                     .evidence = log->record.durable_sequence};
+                     .max_durable_sequence = log->record.durable_sequence};
     int rv;
 
     log_segment_deinit(log);
@@ -782,8 +787,8 @@ static int scan_log(struct vxc_log *log, bool may_write, uint64_t *needed_segmen
         log->next_sequence = s.sequence;
         log->next_segment = log->record.first_segment + log->segment_count;
         log->durable_sequence = s.sequence - 1;
-        log->marked_sequence = s.evidence;
-        log->content_sequence = s.content;
+        log->marked_sequence = s.max_durable_sequence;
+        log->content_sequence = s.content_sequence;
         log->durable_index = log->last_index;
         log->released_index = log->last_index;
         log->issued_index = log->last_index;
@@ -792,7 +797,7 @@ static int scan_log(struct vxc_log *log, bool may_write, uint64_t *needed_segmen
         (void)close(s.fd); /* read-only */
     }
     *needed_segment = first_needed_segment(&s);
-    vxc_disk_memory_free(s.window);
+    vxc_disk_buffer_free(s.window);
     vxc_free(s.files);
     return rv;
 }
@@ -812,6 +817,6 @@ int log_recover(struct vxc_log *log, struct vxc_error *err)
     if (rv != 0 || log->read_only) {
         return rv;
     }
-    rv = log_base_store_first(log, log->record, err);
+    rv = log_base_store_at_open(log, log->record, err);
     return rv != 0 ? rv : scan_log(log, true, &needed, err);
 }

@@ -22,19 +22,19 @@ void log_job_submit(struct vxc_log *log, struct vxc_log_job *job)
 {
     log->jobs++;
     job->data = log;
-    vxc_segment_worker_submit(log->keeper, job);
+    vxc_segment_worker_submit(log->segment_worker, job);
 }
 
-bool log_job_succeeded(struct vxc_log *log, int rv, int errnum, bool *failed, const char *what)
+bool log_job_finish(struct vxc_log *log, int rv, int errnum, bool *failed, const char *what)
 {
     log->jobs--;
     *failed = rv != 0;
-    if (rv != 0 && !vxc_is_lack(rv)) {
+    if (rv != 0 && !vxc_is_resource_error(rv)) {
         vxc_fatal("%s: %s failed: %s", log->path, what, strerror(errnum));
     }
     if (rv != 0) {
-        log->lack = rv;
-        log->stats.lacks_total++;
+        log->shortage = rv;
+        log->stats.shortages_total++;
         log->retry_us = vxc_clock_now_us() + LOG_SPACE_RETRY_MS * 1000;
     }
     return rv == 0;
@@ -42,15 +42,15 @@ bool log_job_succeeded(struct vxc_log *log, int rv, int errnum, bool *failed, co
 
 bool log_segment_no_space(const struct vxc_log *log)
 {
-    return log->no_spare || log->no_name || log->no_segment || log->no_blocks;
+    return log->spare_failed || log->activation_failed || log->rotation_failed || log->write_failed;
 }
 
 /* ---- activation ---- */
 
-static int give_name(struct log_segment *segment, const char **step)
+static int write_header_and_rename(struct log_segment *segment, const char **step)
 {
     struct vxc_log *log = segment->log;
-    uint8_t *block = vxc_disk_memory(VXC_LOG_BLOCK_SIZE);
+    uint8_t *block = vxc_disk_buffer_alloc(VXC_LOG_BLOCK_SIZE);
     int rv = VXC_ENOMEM;
 
     *step = "memory allocation";
@@ -60,7 +60,7 @@ static int give_name(struct log_segment *segment, const char **step)
     vxc_log_segment_encode(&segment->header, block);
     *step = "write";
     rv = vxc_disk_write(segment->fd, 0, block, VXC_LOG_BLOCK_SIZE);
-    vxc_disk_memory_free(block);
+    vxc_disk_buffer_free(block);
     if (rv != 0) {
         return rv;
     }
@@ -69,10 +69,10 @@ static int give_name(struct log_segment *segment, const char **step)
         return vxc_error_from_errno(errno);
     }
     *step = "rename";
-    if (renameat(log->folder, LOG_SPARE_NAME, log->folder, segment->name) != 0) {
+    if (renameat(log->dir_fd, LOG_SPARE_NAME, log->dir_fd, segment->name) != 0) {
         return vxc_error_from_errno(errno);
     }
-    segment->named = true;
+    segment->is_renamed = true;
     return 0;
 }
 
@@ -81,11 +81,11 @@ static int activate(struct log_segment *segment, const char **step)
 {
     struct vxc_log *log = segment->log;
     struct vxc_log_base_record record;
-    int rv = segment->named ? 0 : give_name(segment, step);
+    int rv = segment->is_renamed ? 0 : write_header_and_rename(segment, step);
 
     if (rv == 0) {
         *step = "directory fsync";
-        rv = vxc_disk_sync_directory(log->folder);
+        rv = vxc_disk_sync_directory(log->dir_fd);
     }
     if (rv == 0) { /* once recorded, a missing segment is corruption */
         (void)pthread_mutex_lock(&log->base_mutex);
@@ -104,7 +104,7 @@ static void activate_run(struct vxc_log_job *job)
     const char *step;
 
     job->rv = activate(segment, &step);
-    if (job->rv != 0 && !vxc_is_lack(job->rv)) {
+    if (job->rv != 0 && !vxc_is_resource_error(job->rv)) {
         vxc_fatal("%s/%s: %s failed: %s", log->path, segment->name, step, strerror(errno));
     }
 }
@@ -118,7 +118,7 @@ static void activate_done(struct vxc_log_job *job)
     vxc_check(job == &segment->job);
     segment->activating = false;
     segment->active =
-        log_job_succeeded(log, job->rv, ENOSPC, &log->no_name, "activating a segment");
+        log_job_finish(log, job->rv, ENOSPC, &log->activation_failed, "activating a segment");
 }
 
 static void activate_start(struct vxc_log *log, struct log_segment *segment)
@@ -136,14 +136,14 @@ struct log_segment *log_segment_add(struct vxc_log *log)
     struct log_segment *segment;
 
     if (log->segment_count == log->segment_capacity) {
-        size_t more = log->segment_capacity == 0 ? 16 : log->segment_capacity * 2;
+        size_t new_capacity = log->segment_capacity == 0 ? 16 : log->segment_capacity * 2;
         struct log_segment **segments =
-            vxc_realloc(log->segments, more * sizeof(struct log_segment *));
+            vxc_realloc(log->segments, new_capacity * sizeof(struct log_segment *));
         if (segments == NULL) {
             return NULL;
         }
         log->segments = segments;
-        log->segment_capacity = more;
+        log->segment_capacity = new_capacity;
     }
     segment = vxc_calloc(1, sizeof *segment);
     if (segment != NULL) {
@@ -171,9 +171,9 @@ static bool rotate(struct vxc_log *log, uint64_t need, uint64_t first_index, uin
     }
     log_growth_on_rotation(log, log->spare.size);
     segment = log_segment_add(log);
-    log->no_segment = segment == NULL;
+    log->rotation_failed = segment == NULL;
     if (segment == NULL) {
-        log->lack = VXC_ENOMEM;
+        log->shortage = VXC_ENOMEM;
         return false; /* retried by the next log_issue() */
     }
     segment->number = log->next_segment++;
@@ -197,8 +197,8 @@ static bool rotate(struct vxc_log *log, uint64_t need, uint64_t first_index, uin
     return true;
 }
 
-bool log_segment_room(struct vxc_log *log, uint64_t size, uint64_t first_index, uint64_t prev_term,
-                      uint32_t prev_chain, struct log_segment **segment)
+bool log_segment_find_space(struct vxc_log *log, uint64_t size, uint64_t first_index,
+                            uint64_t prev_term, uint32_t prev_chain, struct log_segment **segment)
 {
     struct log_segment *current = log_segment_current(log);
 
@@ -213,62 +213,63 @@ bool log_segment_room(struct vxc_log *log, uint64_t size, uint64_t first_index, 
 }
 
 /* The bytes waiting to be written, and the preallocated space available for them. */
-struct outlook {
-    uint64_t waiting, room;
+struct space_estimate {
+    uint64_t waiting, available;
 };
 
-static struct outlook look_ahead(const struct vxc_log *log, uint64_t more)
+static struct space_estimate estimate_space(const struct vxc_log *log, uint64_t more)
 {
     const struct log_segment *current = log_segment_current(log);
-    struct outlook o = {.waiting = vxc_disk_round_up(more)};
+    struct space_estimate o = {.waiting = vxc_disk_round_up(more)};
 
     for (uint64_t i = log->units_issued; i < log->units_end; i++) {
         o.waiting += vxc_disk_round_up(log_unit_at(log, i)->size);
     }
     if (current != NULL) {
-        o.room += current->size - current->offset;
+        o.available += current->size - current->offset;
     }
     if (log->spare.state == SPARE_READY) {
-        o.room += log->spare.size - VXC_LOG_BLOCK_SIZE;
+        o.available += log->spare.size - VXC_LOG_BLOCK_SIZE;
     }
     return o;
 }
 
 bool log_segment_is_full(const struct vxc_log *log, uint64_t more)
 {
-    struct outlook o;
+    struct space_estimate o;
 
     if (!log_segment_no_space(log)) {
         return false;
     }
-    if (log->no_blocks) {
+    if (log->write_failed) {
         return true; /* preallocated space is not writable */
     }
-    o = look_ahead(log, more);
-    return o.waiting > o.room;
+    o = estimate_space(log, more);
+    return o.waiting > o.available;
 }
 
 /* Space reserved for entries that free space, so that they fit even without a new segment. */
-static uint64_t reserve(const struct vxc_log *log)
+static uint64_t reserve_bytes(const struct vxc_log *log)
 {
     return vxc_min_u64(VXC_LOG_RESERVE, log->segment_size_max / 16);
 }
 
 struct vxc_log_space vxc_log_space(const struct vxc_log *log)
 {
-    struct vxc_log_space space = {.available = UINT64_MAX, .reserve = reserve(log)};
-    struct outlook o;
+    struct vxc_log_space space = {.available = UINT64_MAX, .reserve = reserve_bytes(log)};
+    struct space_estimate o;
 
     if (log->pair_size < vxc_min_u64(VXC_LOG_SEGMENT_SIZE_MIN, log->segment_size_max)) {
         space.entry_max = log->pair_size - 2 * VXC_LOG_BLOCK_SIZE; /* minus all headers */
-        space.can_grow = !log_segment_no_space(log) && log_growth_may_try(log);
+        space.can_grow = !log_segment_no_space(log) && log_growth_may_retry(log);
     }
     if (!log_segment_no_space(log)) {
         return space;
     }
-    o = look_ahead(log, 0);
-    space.available = log->no_blocks ? 0 : o.room - vxc_min_u64(o.room, o.waiting);
-    space.can_recycle = log->lack == VXC_ENOSPC && !log->no_blocks && !log->no_name &&
+    o = estimate_space(log, 0);
+    space.available = log->write_failed ? 0 : o.available - vxc_min_u64(o.available, o.waiting);
+    space.can_recycle = log->shortage == VXC_ENOSPC && !log->write_failed &&
+                        !log->activation_failed &&
                         (log->segment_count > 1 || log->stats.bytes_dropped > 0 ||
                          (log->spare.state == SPARE_PREPARING && log->prepare.source != NULL));
     return space;
@@ -276,23 +277,23 @@ struct vxc_log_space vxc_log_space(const struct vxc_log *log)
 
 bool vxc_log_awaits_segment(struct vxc_log *log, size_t size)
 {
-    struct outlook o;
+    struct space_estimate o;
 
     if (log_segment_no_space(log) || log->spare.state == SPARE_READY) {
         return false;
     }
-    o = look_ahead(log, size + reserve(log));
-    if (o.waiting <= o.room) {
+    o = estimate_space(log, size + reserve_bytes(log));
+    if (o.waiting <= o.available) {
         return false;
     }
-    vxc_segment_worker_collect(log->keeper);
-    log_segment_upkeep(log);
+    vxc_segment_worker_collect(log->segment_worker);
+    log_segment_maintain(log);
     return !log_segment_no_space(log) && log->spare.state != SPARE_READY;
 }
 
 /* Rotates early if the current segment is below required_size. The first unissued unit, if any,
  * starts the new segment. */
-static void leave_small_segment(struct vxc_log *log)
+static void rotate_if_too_small(struct vxc_log *log)
 {
     const struct log_segment *current = log_segment_current(log);
 
@@ -309,20 +310,20 @@ static void leave_small_segment(struct vxc_log *log)
     }
 }
 
-void log_segment_upkeep(struct vxc_log *log)
+void log_segment_maintain(struct vxc_log *log)
 {
     struct log_segment *current;
 
     if (log_segment_no_space(log) && vxc_clock_now_us() < log->retry_us) {
         return;
     }
-    leave_small_segment(log);
+    rotate_if_too_small(log);
     current = log_segment_current(log);
     if (current != NULL && !current->active && !current->activating) {
         activate_start(log, current);
     }
     if (current == NULL || current->active) {
-        log_spare_upkeep(log);
+        log_spare_maintain(log);
     }
     /* Close the full segments whose units are all durable. Only the latest few are open. */
     for (size_t i = log->segment_count; i > 1 && log->segments[i - 2]->fd >= 0; i--) {

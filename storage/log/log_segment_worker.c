@@ -48,82 +48,82 @@ static struct vxc_log_job *list_pop(struct job_list *list)
     return job;
 }
 
-static void *keeper_run(void *data)
+static void *run_worker(void *data)
 {
-    struct vxc_segment_worker *keeper = data;
+    struct vxc_segment_worker *worker = data;
 
     (void)pthread_setname_np(pthread_self(), "vxc-segments"); /* only for diagnostics */
-    (void)pthread_mutex_lock(&keeper->mutex);
+    (void)pthread_mutex_lock(&worker->mutex);
     for (;;) {
-        struct vxc_log_job *job = list_pop(&keeper->waiting);
+        struct vxc_log_job *job = list_pop(&worker->waiting);
 
         if (job != NULL) {
-            (void)pthread_mutex_unlock(&keeper->mutex);
+            (void)pthread_mutex_unlock(&worker->mutex);
             job->run(job);
-            (void)pthread_mutex_lock(&keeper->mutex);
-            list_push(&keeper->finished, job);
-            (void)eventfd_write(keeper->event_fd, 1); /* can only fail when already readable */
-        } else if (keeper->stop) {
+            (void)pthread_mutex_lock(&worker->mutex);
+            list_push(&worker->finished, job);
+            (void)eventfd_write(worker->event_fd, 1); /* can only fail when already readable */
+        } else if (worker->stop) {
             break;
         } else {
-            (void)pthread_cond_wait(&keeper->work, &keeper->mutex);
+            (void)pthread_cond_wait(&worker->work, &worker->mutex);
         }
     }
-    (void)pthread_mutex_unlock(&keeper->mutex);
+    (void)pthread_mutex_unlock(&worker->mutex);
     return NULL;
 }
 
 struct vxc_segment_worker *vxc_segment_worker_create(int event_fd)
 {
-    struct vxc_segment_worker *keeper = vxc_calloc(1, sizeof *keeper);
+    struct vxc_segment_worker *worker = vxc_calloc(1, sizeof *worker);
 
-    if (keeper == NULL) {
+    if (worker == NULL) {
         return NULL;
     }
-    keeper->event_fd = event_fd;
-    list_init(&keeper->waiting);
-    list_init(&keeper->finished);
-    if (pthread_mutex_init(&keeper->mutex, NULL) != 0) {
-        goto free_keeper;
+    worker->event_fd = event_fd;
+    list_init(&worker->waiting);
+    list_init(&worker->finished);
+    if (pthread_mutex_init(&worker->mutex, NULL) != 0) {
+        goto free_worker;
     }
-    if (pthread_cond_init(&keeper->work, NULL) != 0) {
+    if (pthread_cond_init(&worker->work, NULL) != 0) {
         goto destroy_mutex;
     }
-    if (event_fd >= 0 && vxc_thread_create(&keeper->thread, keeper_run, keeper) != 0) {
+    if (event_fd >= 0 && vxc_thread_create(&worker->thread, run_worker, worker) != 0) {
         goto destroy_cond;
     }
-    return keeper;
+    return worker;
 
 destroy_cond:
-    (void)pthread_cond_destroy(&keeper->work);
+    (void)pthread_cond_destroy(&worker->work);
 destroy_mutex:
-    (void)pthread_mutex_destroy(&keeper->mutex);
-free_keeper:
-    vxc_free(keeper);
+    (void)pthread_mutex_destroy(&worker->mutex);
+free_worker:
+    vxc_free(worker);
     return NULL;
 }
 
-void vxc_segment_worker_submit(struct vxc_segment_worker *keeper, struct vxc_log_job *job)
+void vxc_segment_worker_submit(struct vxc_segment_worker *worker, struct vxc_log_job *job)
 {
-    if (keeper->event_fd < 0) {
+    if (worker->event_fd < 0) {
         job->run(job);
-        list_push(&keeper->finished, job);
+        list_push(&worker->finished, job);
         return;
     }
-    (void)pthread_mutex_lock(&keeper->mutex);
-    list_push(&keeper->waiting, job);
-    (void)pthread_cond_signal(&keeper->work);
-    (void)pthread_mutex_unlock(&keeper->mutex);
+    (void)pthread_mutex_lock(&worker->mutex);
+    list_push(&worker->waiting, job);
+    (void)pthread_cond_signal(&worker->work);
+    (void)pthread_mutex_unlock(&worker->mutex);
 }
 
-void vxc_segment_worker_collect(struct vxc_segment_worker *keeper)
+void vxc_segment_worker_collect(struct vxc_segment_worker *worker)
 {
     for (;;) {
         struct vxc_log_job *job;
 
-        (void)pthread_mutex_lock(&keeper->mutex);
-        job = list_pop(&keeper->finished);
-        (void)pthread_mutex_unlock(&keeper->mutex);
+        (void)pthread_mutex_lock(&worker->mutex);
+        job = list_pop(&worker->finished);
+        (void)pthread_mutex_unlock(&worker->mutex);
         if (job == NULL) {
             return;
         }
@@ -131,20 +131,20 @@ void vxc_segment_worker_collect(struct vxc_segment_worker *keeper)
     }
 }
 
-void vxc_segment_worker_free(struct vxc_segment_worker *keeper)
+void vxc_segment_worker_free(struct vxc_segment_worker *worker)
 {
-    if (keeper == NULL) {
+    if (worker == NULL) {
         return;
     }
-    if (keeper->event_fd >= 0) {
-        (void)pthread_mutex_lock(&keeper->mutex);
-        keeper->stop = true;
-        (void)pthread_cond_signal(&keeper->work);
-        (void)pthread_mutex_unlock(&keeper->mutex);
-        (void)pthread_join(keeper->thread, NULL);
+    if (worker->event_fd >= 0) {
+        (void)pthread_mutex_lock(&worker->mutex);
+        worker->stop = true;
+        (void)pthread_cond_signal(&worker->work);
+        (void)pthread_mutex_unlock(&worker->mutex);
+        (void)pthread_join(worker->thread, NULL);
     }
-    vxc_segment_worker_collect(keeper);
-    (void)pthread_cond_destroy(&keeper->work);
-    (void)pthread_mutex_destroy(&keeper->mutex);
-    vxc_free(keeper);
+    vxc_segment_worker_collect(worker);
+    (void)pthread_cond_destroy(&worker->work);
+    (void)pthread_mutex_destroy(&worker->mutex);
+    vxc_free(worker);
 }

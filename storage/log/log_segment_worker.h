@@ -20,12 +20,12 @@ struct vxc_log_job {
 
 /* event_fd (borrowed) is made readable when a job has finished; -1 = run jobs inside submit. */
 struct vxc_segment_worker *vxc_segment_worker_create(int event_fd);
-void vxc_segment_worker_submit(struct vxc_segment_worker *keeper, struct vxc_log_job *job);
+void vxc_segment_worker_submit(struct vxc_segment_worker *worker, struct vxc_log_job *job);
 
 /* Calls done() of every finished job. */
-void vxc_segment_worker_collect(struct vxc_segment_worker *keeper);
+void vxc_segment_worker_collect(struct vxc_segment_worker *worker);
 
 /* Finishes and collects all submitted jobs, then stops the thread. Accepts NULL. */
-void vxc_segment_worker_free(struct vxc_segment_worker *keeper);
+void vxc_segment_worker_free(struct vxc_segment_worker *worker);
 
 #endif

@@ -50,84 +50,85 @@ static bool was_dropped(const struct prepare_job *p, int fd, uint8_t *block)
 
 /* Keeps the contents of a dropped segment and erases anything else: release 0.1.0 writes units
  * before the rename, so it can leave some with the next segment's number. */
-static int inspect(const struct prepare_job *p, struct log_spare *made, uint64_t size)
+static int erase_unless_recycled(const struct prepare_job *p, struct log_spare *spare,
+                                 uint64_t size)
 {
-    uint8_t *bytes = vxc_disk_memory(LOG_READ_WINDOW);
+    uint8_t *bytes = vxc_disk_buffer_alloc(LOG_READ_WINDOW);
     uint64_t at;
     int rv = 0;
 
     if (bytes == NULL) {
         return VXC_ENOMEM;
     }
-    made->recycled = was_dropped(p, made->fd, bytes);
-    at = made->recycled ? size : vxc_disk_next_data(made->fd, 0, size);
+    spare->recycled = was_dropped(p, spare->fd, bytes);
+    at = spare->recycled ? size : vxc_disk_next_data(spare->fd, 0, size);
     while (rv == 0 && at < size) {
         const size_t part = (size_t)vxc_min_u64(size - at, LOG_READ_WINDOW);
 
-        rv = vxc_disk_read(made->fd, at, bytes, part);
+        rv = vxc_disk_read(spare->fd, at, bytes, part);
         if (rv == 0 && !vxc_disk_is_zero(bytes, part)) {
-            rv = vxc_disk_zero(made->fd, at, at + part);
+            rv = vxc_disk_zero(spare->fd, at, at + part);
         }
-        at = vxc_disk_next_data(made->fd, at + part, size);
+        at = vxc_disk_next_data(spare->fd, at + part, size);
     }
-    vxc_disk_memory_free(bytes);
+    vxc_disk_buffer_free(bytes);
     return rv;
 }
 
 /* Allocates the file's blocks up to `size`. The file is currently `kept` bytes long. */
-static int allocate(struct log_spare *made, uint64_t kept, uint64_t size)
+static int allocate(struct log_spare *spare, uint64_t kept, uint64_t size)
 {
-    const uint64_t written = made->recycled ? kept : 0;
+    const uint64_t written = spare->recycled ? kept : 0;
     bool reserved = true;
-    int rv = vxc_disk_allocate(made->fd, size, &reserved);
+    int rv = vxc_disk_allocate(spare->fd, size, &reserved);
 
-    made->size = size;
+    spare->size = size;
     if (written == size) {
         return 0; /* a full XFS refuses to allocate even blocks that the file already has */
     }
-    if (rv == VXC_ENOSPC && kept == size && vxc_disk_is_filled(made->fd, size)) {
+    if (rv == VXC_ENOSPC && kept == size && vxc_disk_is_fully_allocated(spare->fd, size)) {
         rv = 0; /* an unused spare also has all its blocks already */
     }
     if (rv == 0 && !reserved) { /* only writing reserves space on this file system */
-        rv = vxc_disk_zero(made->fd,
-                           vxc_disk_next_hole(made->fd, written, size) / VXC_LOG_BLOCK_SIZE *
+        rv = vxc_disk_zero(spare->fd,
+                           vxc_disk_next_hole(spare->fd, written, size) / VXC_LOG_BLOCK_SIZE *
                                VXC_LOG_BLOCK_SIZE,
                            size);
     }
-    return rv == 0 && fsync(made->fd) != 0 ? vxc_error_from_errno(errno) : rv;
+    return rv == 0 && fsync(spare->fd) != 0 ? vxc_error_from_errno(errno) : rv;
 }
 
-static int make(const struct prepare_job *p, struct log_spare *made)
+static int prepare_file(const struct prepare_job *p, struct log_spare *spare)
 {
     struct stat st;
     uint64_t kept;
     uint64_t fallback;
     int rv;
 
-    if (fstat(made->fd, &st) != 0) {
+    if (fstat(spare->fd, &st) != 0) {
         return vxc_error_from_errno(errno);
     }
     kept = (uint64_t)st.st_size;
     if (kept < p->size_min || kept > p->size_max || kept % VXC_LOG_BLOCK_SIZE != 0) {
         kept = 0;
     }
-    rv = kept != 0 ? inspect(p, made, kept) : vxc_disk_empty(made->fd);
+    rv = kept != 0 ? erase_unless_recycled(p, spare, kept) : vxc_disk_truncate_to_zero(spare->fd);
     if (rv != 0) {
         return rv;
     }
-    rv = allocate(made, kept, vxc_max_u64(kept, p->size));
+    rv = allocate(spare, kept, vxc_max_u64(kept, p->size));
     fallback = vxc_max_u64(kept, p->size_min);
     if (rv != VXC_ENOSPC || fallback >= p->size) {
         return rv;
     }
-    return ftruncate(made->fd, (off_t)kept) == 0 ? allocate(made, kept, fallback)
-                                                 : vxc_error_from_errno(errno);
+    return ftruncate(spare->fd, (off_t)kept) == 0 ? allocate(spare, kept, fallback)
+                                                  : vxc_error_from_errno(errno);
 }
 
 /* Whether another process, such as `vxc dump`, is reading the segment. */
-static bool is_read(int folder, const char *name)
+static bool has_reader(int dir_fd, const char *name)
 {
-    const int fd = openat(folder, name, O_RDWR | O_CLOEXEC);
+    const int fd = openat(dir_fd, name, O_RDWR | O_CLOEXEC);
     bool locked;
 
     if (fd < 0) {
@@ -139,40 +140,41 @@ static bool is_read(int folder, const char *name)
 }
 
 /* Renames a segment to "spare", or unlinks it if it is being read or the rename fails. */
-static int recycle(int folder, const char *name)
+static int recycle(int dir_fd, const char *name)
 {
-    return !is_read(folder, name) && renameat(folder, name, folder, LOG_SPARE_NAME) == 0
+    return !has_reader(dir_fd, name) && renameat(dir_fd, name, dir_fd, LOG_SPARE_NAME) == 0
                ? 0
-               : unlinkat(folder, name, 0);
+               : unlinkat(dir_fd, name, 0);
 }
 
 static void prepare_run(struct vxc_log_job *job)
 {
     struct prepare_job *p = (struct prepare_job *)job;
-    struct log_spare made = {.state = SPARE_READY, .fd = -1};
+    struct log_spare spare = {.state = SPARE_READY, .fd = -1};
 
     if (p->source != NULL) {
-        (void)recycle(p->folder, p->source->name); /* on failure, the next open removes it */
+        (void)recycle(p->dir_fd, p->source->name); /* on failure, the next open removes it */
     }
-    job->rv = vxc_log_open_for_device(p->folder, LOG_SPARE_NAME, O_CREAT | p->open_flags, &made.fd);
+    job->rv =
+        vxc_log_open_for_device(p->dir_fd, LOG_SPARE_NAME, O_CREAT | p->open_flags, &spare.fd);
     if (job->rv == 0) {
-        job->rv = make(p, &made);
+        job->rv = prepare_file(p, &spare);
     }
     p->errnum = errno;
-    if (job->rv == 0 && made.size < p->size_needed) {
-        (void)close(made.fd); /* the file stays for the next attempt */
+    if (job->rv == 0 && spare.size < p->size_needed) {
+        (void)close(spare.fd); /* the file stays for the next attempt */
         job->rv = VXC_ENOSPC;
     } else if (job->rv == 0) {
-        p->made = made;
-    } else if (made.fd >= 0) {
-        (void)close(made.fd);
-        (void)unlinkat(p->folder, LOG_SPARE_NAME, 0); /* release the partly allocated space */
+        p->result = spare;
+    } else if (spare.fd >= 0) {
+        (void)close(spare.fd);
+        (void)unlinkat(p->dir_fd, LOG_SPARE_NAME, 0); /* release the partly allocated space */
     }
 }
 
 /* ---- dropped segments ---- */
 
-static void forget(struct vxc_log *log, struct log_segment *segment)
+static void free_dropped(struct vxc_log *log, struct log_segment *segment)
 {
     log->stats.bytes_dropped -= segment->size;
     vxc_free(segment);
@@ -183,7 +185,7 @@ static void unlink_run(struct vxc_log_job *job)
     const struct log_segment *segment = log_segment_of(job);
 
     /* on failure, the next open removes it */
-    (void)unlinkat(segment->log->folder, segment->name, 0);
+    (void)unlinkat(segment->log->dir_fd, segment->name, 0);
 }
 
 static void unlink_done(struct vxc_log_job *job)
@@ -192,7 +194,7 @@ static void unlink_done(struct vxc_log_job *job)
 
     log->jobs--;
     log->retry_us = 0; /* there may be space now */
-    forget(log, log_segment_of(job));
+    free_dropped(log, log_segment_of(job));
 }
 
 static void unlink_start(struct vxc_log *log, struct log_segment *segment)
@@ -258,9 +260,9 @@ static void prepare_done(struct vxc_log_job *job)
 
     log->spare.state = SPARE_NONE;
     vxc_free(log->prepare.source);
-    if (log_job_succeeded(log, job->rv, log->prepare.errnum, &log->no_spare,
-                          "preparing a segment")) {
-        log->spare = log->prepare.made;
+    if (log_job_finish(log, job->rv, log->prepare.errnum, &log->spare_failed,
+                       "preparing a segment")) {
+        log->spare = log->prepare.result;
         log_growth_on_spare(log);
     }
 }
@@ -269,7 +271,7 @@ static void prepare_init(struct vxc_log *log)
 {
     log->prepare =
         (struct prepare_job){.job = {.run = prepare_run, .done = prepare_done},
-                             .folder = log->folder,
+                             .dir_fd = log->dir_fd,
                              .open_flags = log->device->open_flags,
                              .size = vxc_max_u64(log->segment_size, log->wanted_size),
                              .size_min = log->pair_size,
@@ -288,10 +290,10 @@ void log_spare_close(struct vxc_log *log)
     }
 }
 
-void log_spare_upkeep(struct vxc_log *log)
+void log_spare_maintain(struct vxc_log *log)
 {
     const bool recycles = wants_dropped(log);
-    const bool grows = log->spare.size < log->segment_size && log_growth_may_try(log);
+    const bool grows = log->spare.size < log->segment_size && log_growth_may_retry(log);
 
     if (log->spare.state == SPARE_PREPARING ||
         (log->spare.state == SPARE_READY && !recycles && !grows)) {
@@ -320,25 +322,25 @@ int log_spare_prepare_now(struct vxc_log *log, struct vxc_error *err)
                              "%s: cannot preallocate a Raft log segment of %llu bytes: %s",
                              log->path, (unsigned long long)p->size, strerror(p->errnum));
     }
-    log->spare = p->made;
+    log->spare = p->result;
     log_growth_on_spare(log);
     return 0;
 }
 
-static uint64_t file_size(int folder, const char *name)
+static uint64_t file_size(int dir_fd, const char *name)
 {
     struct stat st;
 
-    return fstatat(folder, name, &st, 0) == 0 ? (uint64_t)st.st_size : 0;
+    return fstatat(dir_fd, name, &st, 0) == 0 ? (uint64_t)st.st_size : 0;
 }
 
 int log_spare_salvage(const struct vxc_log *log, const char *name)
 {
-    const uint64_t size = file_size(log->folder, name);
+    const uint64_t size = file_size(log->dir_fd, name);
 
-    return size > file_size(log->folder, LOG_SPARE_NAME) && size <= log->segment_size_max
-               ? recycle(log->folder, name)
-               : unlinkat(log->folder, name, 0);
+    return size > file_size(log->dir_fd, LOG_SPARE_NAME) && size <= log->segment_size_max
+               ? recycle(log->dir_fd, name)
+               : unlinkat(log->dir_fd, name, 0);
 }
 
 void log_spare_deinit(struct vxc_log *log)
@@ -349,6 +351,6 @@ void log_spare_deinit(struct vxc_log *log)
 
         log->dropped = segment->older;
         (void)log_spare_salvage(log, segment->name); /* on failure, the next open removes it */
-        forget(log, segment);
+        free_dropped(log, segment);
     }
 }

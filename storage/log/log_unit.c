@@ -24,7 +24,7 @@ static unsigned pool_class(size_t capacity)
     return class;
 }
 
-static struct log_unit *unit_take(struct vxc_log *log, size_t capacity)
+static struct log_unit *unit_acquire(struct vxc_log *log, size_t capacity)
 {
     unsigned class = pool_class(capacity);
     struct log_unit *unit = log->pool[class];
@@ -39,7 +39,7 @@ static struct log_unit *unit_take(struct vxc_log *log, size_t capacity)
         return NULL;
     }
     unit->capacity = (size_t)LOG_UNIT_CAPACITY_MIN << class;
-    unit->data = vxc_disk_memory(unit->capacity);
+    unit->data = vxc_disk_buffer_alloc(unit->capacity);
     if (unit->data == NULL) {
         vxc_free(unit);
         return NULL;
@@ -49,12 +49,12 @@ static struct log_unit *unit_take(struct vxc_log *log, size_t capacity)
 
 static void unit_free(struct log_unit *unit)
 {
-    vxc_disk_memory_free(unit->data);
+    vxc_disk_buffer_free(unit->data);
     vxc_free(unit->offsets);
     vxc_free(unit);
 }
 
-static void unit_give_back(struct vxc_log *log, struct log_unit *unit)
+static void unit_release(struct vxc_log *log, struct log_unit *unit)
 {
     unsigned class = pool_class(unit->capacity);
 
@@ -72,22 +72,22 @@ static void unit_give_back(struct vxc_log *log, struct log_unit *unit)
 static int ring_reserve(struct vxc_log *log)
 {
     size_t size = log->units == NULL ? 0 : log->unit_mask + 1;
-    size_t more = size == 0 ? RING_SIZE_FIRST : size * 2;
+    size_t new_capacity = size == 0 ? RING_SIZE_FIRST : size * 2;
     struct log_unit **units;
 
     if (log->units_end - log->units_begin < size) {
         return 0;
     }
-    units = vxc_calloc(more, sizeof *units);
+    units = vxc_calloc(new_capacity, sizeof *units);
     if (units == NULL) {
         return VXC_ENOMEM;
     }
     for (uint64_t i = log->units_begin; i < log->units_end; i++) {
-        units[i & (more - 1)] = log->units[i & log->unit_mask];
+        units[i & (new_capacity - 1)] = log->units[i & log->unit_mask];
     }
     vxc_free(log->units);
     log->units = units;
-    log->unit_mask = more - 1;
+    log->unit_mask = new_capacity - 1;
     return 0;
 }
 
@@ -103,7 +103,7 @@ int log_unit_begin(struct vxc_log *log, uint16_t kind, size_t size, struct log_u
     if (kind == VXC_LOG_UNIT_ENTRIES && capacity < log->unit_capacity) {
         capacity = log->unit_capacity;
     }
-    u = unit_take(log, capacity);
+    u = unit_acquire(log, capacity);
     if (u == NULL) {
         return VXC_ENOMEM;
     }
@@ -116,7 +116,7 @@ int log_unit_begin(struct vxc_log *log, uint16_t kind, size_t size, struct log_u
     u->sequence = 0;
     u->segment = NULL;
     u->written = false;
-    u->refused = false;
+    u->needs_retry = false;
     log->stats.bytes_in_memory += u->capacity;
     log->units[log->units_end++ & log->unit_mask] = u;
     *unit = u;
@@ -128,13 +128,14 @@ int log_unit_reserve(const struct vxc_log *log, struct log_unit *unit, uint32_t 
     *fits = unit->size + size <= unit->capacity &&
             (unit->count == 0 || unit->size + size <= log->unit_target);
     if (*fits && unit->count == unit->offsets_capacity) {
-        uint32_t more = unit->offsets_capacity == 0 ? OFFSETS_FIRST : unit->offsets_capacity * 2;
-        uint32_t *offsets = vxc_realloc(unit->offsets, more * sizeof *offsets);
+        uint32_t new_capacity =
+            unit->offsets_capacity == 0 ? OFFSETS_FIRST : unit->offsets_capacity * 2;
+        uint32_t *offsets = vxc_realloc(unit->offsets, new_capacity * sizeof *offsets);
         if (offsets == NULL) {
             return VXC_ENOMEM;
         }
         unit->offsets = offsets;
-        unit->offsets_capacity = more;
+        unit->offsets_capacity = new_capacity;
     }
     return 0;
 }
@@ -152,7 +153,7 @@ uint32_t log_unit_last_chain(const struct log_unit *unit)
     return unit->count == 0 ? 0 : vxc_log_record_crc(unit->data + unit->offsets[unit->count - 1]);
 }
 
-void log_unit_cut(struct log_unit *unit, uint64_t index)
+void log_unit_truncate(struct log_unit *unit, uint64_t index)
 {
     /* An emptied unit starts at `index`, so that the ring stays sorted for log_unit_find(). */
     if (index <= unit->first_index) {
@@ -194,14 +195,14 @@ void log_unit_collect(struct vxc_log *log)
             return;
         }
         log->units_begin++;
-        unit_give_back(log, unit);
+        unit_release(log, unit);
     }
 }
 
 void log_unit_pop(struct vxc_log *log)
 {
     vxc_check(log->units_end > log->units_begin);
-    unit_give_back(log, log_unit_at(log, --log->units_end));
+    unit_release(log, log_unit_at(log, --log->units_end));
 }
 
 void log_unit_deinit(struct vxc_log *log)

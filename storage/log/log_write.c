@@ -26,7 +26,7 @@
 
 enum { PEAK_PERIOD_US = VXC_LOG_RECENT_MS * 1000 / 2 };
 
-static void note_flush(struct vxc_log *log, uint64_t now_us, uint64_t took_us)
+static void record_flush_latency(struct vxc_log *log, uint64_t now_us, uint64_t took_us)
 {
     vxc_latency_add(&log->stats.flushes, took_us);
     log->stats.flush_us_last = took_us;
@@ -38,12 +38,12 @@ static void note_flush(struct vxc_log *log, uint64_t now_us, uint64_t took_us)
 static uint64_t waiting_us(const struct vxc_log *log, uint64_t now_us)
 {
     return log->units_durable == log->units_flushed || log_segment_no_space(log) ||
-                   now_us < log->moved_us
+                   now_us < log->progress_us
                ? 0
-               : now_us - log->moved_us;
+               : now_us - log->progress_us;
 }
 
-uint64_t log_recent_us(const struct vxc_log *log, uint64_t now_us)
+uint64_t log_recent_flush_us(const struct vxc_log *log, uint64_t now_us)
 {
     return vxc_max_u64(waiting_us(log, now_us), vxc_peak_get(&log->recent, now_us, PEAK_PERIOD_US));
 }
@@ -62,7 +62,7 @@ static struct log_unit *open_unit(const struct vxc_log *log)
     return unit->kind == VXC_LOG_UNIT_ENTRIES ? unit : NULL;
 }
 
-static int unit_for(struct vxc_log *log, uint32_t size, struct log_unit **found)
+static int find_unit_for_record(struct vxc_log *log, uint32_t size, struct log_unit **found)
 {
     struct log_unit *unit = open_unit(log);
     bool fits = false;
@@ -75,7 +75,7 @@ static int unit_for(struct vxc_log *log, uint32_t size, struct log_unit **found)
         }
     }
     if (log_segment_is_full(log, fits ? size : VXC_LOG_UNIT_HEADER_SIZE + size)) {
-        log_segment_upkeep(log);
+        log_segment_maintain(log);
         return VXC_ENOSPC;
     }
     if (!fits) {
@@ -114,7 +114,7 @@ int vxc_log_append(struct vxc_log *log, uint64_t index, uint64_t term, uint16_t 
     if (payload.size > VXC_ENTRY_SIZE_MAX) {
         return VXC_ETOOBIG;
     }
-    rv = unit_for(log, vxc_log_record_size(payload.size), &unit);
+    rv = find_unit_for_record(log, vxc_log_record_size(payload.size), &unit);
     if (rv != 0) {
         return rv;
     }
@@ -134,7 +134,7 @@ int vxc_log_append(struct vxc_log *log, uint64_t index, uint64_t term, uint16_t 
 /* ---- issue ---- */
 
 /* Sizes the next unit's buffer at twice this unit's size, but shrinks it only slowly. */
-static void learn_capacity(struct vxc_log *log, size_t size)
+static void adapt_unit_capacity(struct vxc_log *log, size_t size)
 {
     size_t want = 2 * size;
     size_t slow = log->unit_capacity - log->unit_capacity / 8;
@@ -159,8 +159,8 @@ static bool issue_unit(struct vxc_log *log, struct log_unit *unit)
                                          .last_chain = log_unit_last_chain(unit)};
     struct log_segment *segment;
 
-    if (!log_segment_room(log, size, unit->first_index, unit->prev_term, unit->prev_chain,
-                          &segment)) {
+    if (!log_segment_find_space(log, size, unit->first_index, unit->prev_term, unit->prev_chain,
+                                &segment)) {
         return false;
     }
     header.body_size = (uint32_t)unit->size - VXC_LOG_UNIT_HEADER_SIZE;
@@ -185,9 +185,10 @@ static bool issue_unit(struct vxc_log *log, struct log_unit *unit)
     }
     if (unit->count > 0) {
         log->issued_index = unit->first_index + unit->count - 1;
-        vxc_log_index_place(&log->index, unit->first_index, segment->number, segment->offset);
+        vxc_log_index_add_location(&log->index, unit->first_index, segment->number,
+                                   segment->offset);
         segment->entry_bytes += header.body_size;
-        learn_capacity(log, unit->size);
+        adapt_unit_capacity(log, unit->size);
     }
     segment->offset += size;
     log->stats.units_total++;
@@ -196,16 +197,16 @@ static bool issue_unit(struct vxc_log *log, struct log_unit *unit)
 }
 
 /* Resubmits the writes that found no space, with the same bytes and offsets. */
-static void issue_again(struct vxc_log *log)
+static void retry_failed_writes(struct vxc_log *log)
 {
-    if (!log->no_blocks || vxc_clock_now_us() < log->retry_us) {
+    if (!log->write_failed || vxc_clock_now_us() < log->retry_us) {
         return;
     }
     for (uint64_t i = log->units_durable; i < log->units_issued; i++) {
         struct log_unit *unit = log_unit_at(log, i);
 
-        if (unit->refused) {
-            unit->refused = false;
+        if (unit->needs_retry) {
+            unit->needs_retry = false;
             unit->issued_us = vxc_clock_now_us();
             log->device->submit(log->device, &unit->write);
         }
@@ -214,20 +215,20 @@ static void issue_again(struct vxc_log *log)
 
 void log_issue(struct vxc_log *log)
 {
-    issue_again(log);
+    retry_failed_writes(log);
     while (log->units_issued < log->units_flushed &&
            log->units_issued - log->units_durable < VXC_LOG_INFLIGHT_MAX &&
            issue_unit(log, log_unit_at(log, log->units_issued))) {
         log->units_issued++;
     }
-    log_segment_upkeep(log);
+    log_segment_maintain(log);
 }
 
 /* Marks all units as flushed, and issues as many as possible. */
 static void issue_all(struct vxc_log *log)
 {
     if (log->units_durable == log->units_flushed) {
-        log->moved_us = vxc_clock_now_us(); /* the wait starts now */
+        log->progress_us = vxc_clock_now_us(); /* the wait starts now */
     }
     log->units_flushed = log->units_end;
     log_issue(log);
@@ -252,19 +253,19 @@ int vxc_log_flush(struct vxc_log *log)
 /* ---- completion ---- */
 
 /* A retry is safe: the bytes are still in memory, and were not reported as durable. */
-static void refuse(struct vxc_log *log, struct log_unit *unit)
+static void schedule_write_retry(struct vxc_log *log, struct log_unit *unit)
 {
-    unit->refused = true;
-    log->no_blocks = true;
-    log->lack = VXC_ENOSPC;
-    log->stats.lacks_total++;
+    unit->needs_retry = true;
+    log->write_failed = true;
+    log->shortage = VXC_ENOSPC;
+    log->stats.shortages_total++;
     log->retry_us = vxc_clock_now_us() + LOG_SPACE_RETRY_MS * 1000;
 }
 
-static bool has_refused(const struct vxc_log *log)
+static bool has_write_to_retry(const struct vxc_log *log)
 {
     for (uint64_t i = log->units_durable; i < log->units_issued; i++) {
-        if (log_unit_at(log, i)->refused) {
+        if (log_unit_at(log, i)->needs_retry) {
             return true;
         }
     }
@@ -280,7 +281,7 @@ static void collect_writes(struct vxc_log *log)
         uint64_t now_us = vxc_clock_now_us();
 
         if (write->result != 0 && vxc_error_from_errno(write->result) == VXC_ENOSPC) {
-            refuse(log, unit);
+            schedule_write_retry(log, unit);
             continue;
         }
         if (write->result != 0) {
@@ -288,14 +289,14 @@ static void collect_writes(struct vxc_log *log)
                       unit->segment->name, write->size, write->offset, strerror(write->result));
         }
         unit->written = true;
-        log->no_blocks = log->no_blocks && has_refused(log);
-        log_read_written(log, unit->segment->number, write->offset);
-        note_flush(log, now_us, now_us - unit->issued_us);
+        log->write_failed = log->write_failed && has_write_to_retry(log);
+        log_read_on_write(log, unit->segment->number, write->offset);
+        record_flush_latency(log, now_us, now_us - unit->issued_us);
     }
 }
 
 /* Advances over the contiguous prefix of written units. True if durable_index changed. */
-static bool advance(struct vxc_log *log)
+static bool advance_durable(struct vxc_log *log)
 {
     uint64_t before = log->durable_index;
     const uint64_t units_before = log->units_durable;
@@ -313,7 +314,7 @@ static bool advance(struct vxc_log *log)
         log->units_durable++;
     }
     if (log->units_durable != units_before) {
-        log->moved_us = vxc_clock_now_us();
+        log->progress_us = vxc_clock_now_us();
     }
     return log->durable_index != before;
 }
@@ -329,9 +330,9 @@ bool vxc_log_poll(struct vxc_log *log)
         eventfd_t count;
         (void)eventfd_read(log->device->event_fd, &count); /* fails only if already clear */
     }
-    vxc_segment_worker_collect(log->keeper);
+    vxc_segment_worker_collect(log->segment_worker);
     collect_writes(log);
-    moved = advance(log);
+    moved = advance_durable(log);
     log_issue(log);
     log_unit_collect(log);
     return moved;
@@ -344,7 +345,7 @@ static bool is_waiting_for_disk(const struct vxc_log *log)
         return true;
     }
     for (uint64_t i = log->units_durable; i < log->units_issued; i++) {
-        if (!log_unit_at(log, i)->written && !log_unit_at(log, i)->refused) {
+        if (!log_unit_at(log, i)->written && !log_unit_at(log, i)->needs_retry) {
             return true;
         }
     }
@@ -368,14 +369,14 @@ static bool drain(struct vxc_log *log)
 
     log->units_flushed = log->units_issued;
     (void)vxc_log_poll(log);
-    while (log->units_durable < log->units_issued && !log->no_blocks) {
+    while (log->units_durable < log->units_issued && !log->write_failed) {
         wait_for_progress(log);
     }
     log->units_flushed = units_flushed;
     return log->units_durable == log->units_issued;
 }
 
-void log_settle(struct vxc_log *log)
+void log_await_io(struct vxc_log *log)
 {
     (void)vxc_log_poll(log);
     while (is_waiting_for_disk(log)) {
@@ -400,7 +401,7 @@ void vxc_log_sync(struct vxc_log *log)
 
 /* ---- markers ---- */
 
-void log_mark(struct vxc_log *log)
+void log_write_marker(struct vxc_log *log)
 {
     struct log_unit *unit;
 
@@ -442,13 +443,13 @@ uint64_t vxc_log_idle(struct vxc_log *log, uint64_t now_ms)
     if (now_ms - log->idle_since_ms < VXC_LOG_MARKER_IDLE_MS) {
         return VXC_LOG_MARKER_IDLE_MS - (now_ms - log->idle_since_ms);
     }
-    log_mark(log);
+    log_write_marker(log);
     return log->content_sequence <= log->marked_sequence ? UINT64_MAX : VXC_LOG_MARKER_IDLE_MS;
 }
 
 /* ---- truncation ---- */
 
-void log_unit_forget_waiting(struct vxc_log *log)
+void log_unit_discard_unissued(struct vxc_log *log)
 {
     while (log->units_end > log->units_issued) {
         log_unit_pop(log);
@@ -457,11 +458,11 @@ void log_unit_forget_waiting(struct vxc_log *log)
 }
 
 /* Removes the entries from `index` on, in memory only. */
-static void forget_entries(struct vxc_log *log, uint64_t index, uint64_t prev_term,
-                           uint32_t prev_chain)
+static void truncate_in_memory(struct vxc_log *log, uint64_t index, uint64_t prev_term,
+                               uint32_t prev_chain)
 {
     for (uint64_t i = log->units_begin; i < log->units_end; i++) {
-        log_unit_cut(log_unit_at(log, i), index);
+        log_unit_truncate(log_unit_at(log, i), index);
     }
     log_segment_truncate(log, index, prev_chain);
     vxc_log_index_truncate(&log->index, index);
@@ -478,10 +479,10 @@ static void forget_entries(struct vxc_log *log, uint64_t index, uint64_t prev_te
 }
 
 /* Truncates within the unissued units, which needs no disk write. */
-static void truncate_waiting(struct vxc_log *log, uint64_t index, uint64_t prev_term,
-                             uint32_t prev_chain)
+static void truncate_unissued(struct vxc_log *log, uint64_t index, uint64_t prev_term,
+                              uint32_t prev_chain)
 {
-    forget_entries(log, index, prev_term, prev_chain);
+    truncate_in_memory(log, index, prev_term, prev_chain);
     while (log->units_end > log->units_issued &&
            log_unit_at(log, log->units_end - 1)->kind == VXC_LOG_UNIT_ENTRIES &&
            log_unit_at(log, log->units_end - 1)->count == 0) {
@@ -516,15 +517,15 @@ int vxc_log_truncate(struct vxc_log *log, uint64_t index, struct vxc_error *err)
         return rv;
     }
     if (index > log->issued_index) {
-        truncate_waiting(log, index, prev_term, prev_chain);
+        truncate_unissued(log, index, prev_term, prev_chain);
         return 0;
     }
     if (log_segment_is_full(log, VXC_LOG_UNIT_HEADER_SIZE) || !drain(log)) {
         return vxc_error_set(err, VXC_ENOSPC, "%s: not enough disk space to truncate the Raft log",
                              log->path);
     }
-    log_unit_forget_waiting(log);
-    forget_entries(log, index, prev_term, prev_chain);
+    log_unit_discard_unissued(log);
+    truncate_in_memory(log, index, prev_term, prev_chain);
     log->issued_index = index - 1;
     rv = log_unit_begin(log, VXC_LOG_UNIT_TRUNCATE, 0, &unit);
     if (rv != 0) {

@@ -29,44 +29,44 @@
 
 enum {
     VXC_RESTORE_ENTRY_HEAD_SIZE = 72,
-    VXC_RESTORE_ENTRY_ENTRY_MAX = 440, /* bytes; a bootstrap entry needs less than 100 */
-    VXC_RESTORE_ENTRY_SIZE_MAX = VXC_RESTORE_ENTRY_HEAD_SIZE + VXC_RESTORE_ENTRY_ENTRY_MAX,
+    VXC_RESTORE_ENTRY_PAYLOAD_MAX = 440, /* bytes; a bootstrap entry needs less than 100 */
+    VXC_RESTORE_ENTRY_SIZE_MAX = VXC_RESTORE_ENTRY_HEAD_SIZE + VXC_RESTORE_ENTRY_PAYLOAD_MAX,
 };
 
 struct vxc_restore_entry {
-    uint64_t index;     /* of the entry: the log's base + 1 */
-    uint64_t term;      /* of the entry; unique to this node */
-    uint64_t vote_term; /* highest entry term of all nodes; no node votes in a term up to it */
-    uint64_t known;     /* the state's next fencing token */
-    uint64_t token;     /* the first fencing token, as stored in the entry; 0 = not chosen yet */
-    bool started;       /* a node has started with this entry */
-    uint32_t token_at;  /* offset of the token (u64) in the entry */
+    uint64_t index;        /* of the entry: the log's base + 1 */
+    uint64_t term;         /* of the entry; unique to this node */
+    uint64_t vote_term;    /* highest entry term of all nodes; no node votes in a term up to it */
+    uint64_t known_token;  /* the state's next fencing token */
+    uint64_t token;        /* the first fencing token, as stored in the entry; 0 = not chosen yet */
+    bool started;          /* a node has started with this entry */
+    uint32_t token_offset; /* offset of the token (u64) in the entry */
     struct vxc_slice entry; /* payload of a command entry */
 };
 
 /* Appends the record to `out`. VXC_EINVAL if the entry is too large or cannot hold the token;
  * VXC_ENOMEM. */
-int vxc_restore_entry_encode(const struct vxc_restore_entry *beginning, struct vxc_buffer *out);
+int vxc_restore_entry_encode(const struct vxc_restore_entry *restore, struct vxc_buffer *out);
 /* VXC_ECORRUPT, VXC_EVERSION. The entry points into `bytes`. */
-int vxc_restore_entry_decode(struct vxc_slice bytes, struct vxc_restore_entry *beginning);
+int vxc_restore_entry_decode(struct vxc_slice bytes, struct vxc_restore_entry *restore);
 
 /* The first token for a restore at `wall_us`, given the highest known token. */
-uint64_t vxc_restore_entry_token(uint64_t wall_us, uint64_t known);
+uint64_t vxc_restore_entry_token(uint64_t wall_us, uint64_t known_token);
 
 /* Chooses the token and durably appends the entry, with the token at token_offset, to the log,
  * which must end just before it. Sets restore->token. VXC_ENOSPC, VXC_ENOMEM. */
-int vxc_restore_entry_append(const char *data, struct vxc_log *log,
-                             struct vxc_restore_entry *beginning, struct vxc_error *err);
+int vxc_restore_entry_append(const char *data_dir, struct vxc_log *log,
+                             struct vxc_restore_entry *restore, struct vxc_error *err);
 
 /* Writes DATA/restored atomically. The caller must flush the directory. */
-int vxc_restore_entry_write(const char *data, const struct vxc_restore_entry *beginning,
+int vxc_restore_entry_write(const char *data_dir, const struct vxc_restore_entry *restore,
                             struct vxc_error *err);
 
 /* Index of the restore entry if no node has started in this data directory yet; otherwise 0. */
-uint64_t vxc_restore_entry_waiting(const char *data);
+uint64_t vxc_restore_entry_pending_index(const char *data_dir);
 
 /* Called on each start. On the first start after a restore, chooses the token again; otherwise does
  * nothing. */
-int vxc_restore_entry_start(const char *data, uint64_t node_id, struct vxc_error *err);
+int vxc_restore_entry_start(const char *data_dir, uint64_t node_id, struct vxc_error *err);
 
 #endif

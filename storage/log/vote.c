@@ -103,8 +103,8 @@ int vxc_vote_decode(const void *bytes, uint64_t size, struct vxc_vote *vote, uin
 
 /* Validates one copy. Another node's copy fails the open (VXC_EFOREIGN), because a repair must
  * never change the owner. */
-static int judge(void *data, const void *bytes, size_t size, uint64_t *sequence,
-                 struct vxc_error *err)
+static int check_copy(void *data, const void *bytes, size_t size, uint64_t *sequence,
+                      struct vxc_error *err)
 {
     const uint64_t *node_id = data;
     struct record r;
@@ -127,26 +127,27 @@ int vxc_vote_open(const char *path, int create, uint64_t node_id, struct vxc_vot
 {
     uint8_t bytes[VOTE_SIZE];
     struct vxc_vote_file *f = vxc_calloc(1, sizeof *f);
-    int folder;
+    int dir_fd;
     int rv;
 
     if (f == NULL) {
         return vxc_error_set(err, VXC_ENOMEM, "%s: out of memory", path);
     }
-    rv = vxc_disk_open_directory(path, create != 0, &folder);
+    rv = vxc_disk_open_directory(path, create != 0, &dir_fd);
     if (rv != 0) {
         (void)vxc_error_set(err, rv, "%s: %s", path, strerror(errno));
         goto free_file;
     }
-    rv = vxc_pair_open(&f->pair, folder, "vote", bytes, sizeof bytes, false, judge, &node_id, err);
+    rv = vxc_pair_open(&f->pair, dir_fd, "vote", bytes, sizeof bytes, false, check_copy, &node_id,
+                       err);
     if (rv == VXC_ENOTFOUND && create) {
         f->record = (struct record){.node_id = node_id, .sequence = 1};
         record_encode(&f->record, bytes);
-        rv = vxc_pair_create(&f->pair, folder, "vote", bytes, sizeof bytes, err);
+        rv = vxc_pair_create(&f->pair, dir_fd, "vote", bytes, sizeof bytes, err);
     } else if (rv == VXC_ENOTFOUND) {
         (void)vxc_error_set(err, rv, "vote-a and vote-b are missing");
     }
-    (void)close(folder); /* read-only */
+    (void)close(dir_fd); /* read-only */
     if (rv != 0) {
         (void)vxc_error_prefix(err, "%s", path);
         goto free_file;
@@ -162,7 +163,7 @@ free_file:
     return rv;
 }
 
-static int store(struct vxc_vote_file *file, struct record record)
+static int store_record(struct vxc_vote_file *file, struct record record)
 {
     uint8_t bytes[VOTE_SIZE];
     int rv;
@@ -194,7 +195,7 @@ int vxc_vote_bind(struct vxc_vote_file *file, uint64_t cluster_id_lo, uint64_t c
     }
     record.cluster_id_lo = cluster_id_lo;
     record.cluster_id_hi = cluster_id_hi;
-    rv = store(file, record);
+    rv = store_record(file, record);
     return rv == 0
                ? 0
                : vxc_error_set(err, rv,
@@ -223,7 +224,7 @@ int vxc_vote_store(struct vxc_vote_file *file, const struct vxc_vote *vote)
     vxc_check(vote->term > file->record.vote.term || file->record.vote.voted_for == 0 ||
               vote->voted_for == file->record.vote.voted_for);
     record.vote = *vote;
-    return store(file, record);
+    return store_record(file, record);
 }
 
 void vxc_vote_close(struct vxc_vote_file *file)

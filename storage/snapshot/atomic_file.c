@@ -17,16 +17,16 @@
 
 enum { COPY_BYTES = 1024 * 1024 }; /* per write-back step */
 
-static int failed(struct vxc_error *err, const char *doing, const char *path)
+static int io_error(struct vxc_error *err, const char *action, const char *path)
 {
     /* A file size limit is reported as a full disk. */
     int code = errno == EFBIG ? VXC_ENOSPC : vxc_error_from_errno(errno);
 
-    return vxc_error_set(err, code, "%s: %s: %s", path, doing, strerror(errno));
+    return vxc_error_set(err, code, "%s: %s: %s", path, action, strerror(errno));
 }
 
 /* Whether `path` still refers to `fd`; another process may just have renamed it. */
-static bool is_named(int fd, const char *path)
+static bool is_at_path(int fd, const char *path)
 {
     struct stat mine;
     struct stat named;
@@ -36,7 +36,7 @@ static bool is_named(int fd, const char *path)
 }
 
 /* The name of the part for error messages. */
-static const char *name_of(const struct vxc_atomic_file *a)
+static const char *display_name(const struct vxc_atomic_file *a)
 {
     return a->named ? a->part : a->in_place ? vxc_temporary_directory() : a->path;
 }
@@ -67,15 +67,15 @@ static int open_named(struct vxc_atomic_file *a, struct vxc_error *err)
 {
     a->fd = vxc_fork_safe_open(AT_FDCWD, a->part, O_RDWR | O_CREAT | O_NOFOLLOW);
     if (a->fd < 0) {
-        return failed(err, "create", a->part);
+        return io_error(err, "create", a->part);
     }
-    if (flock(a->fd, LOCK_EX | LOCK_NB) != 0 || !is_named(a->fd, a->part)) {
+    if (flock(a->fd, LOCK_EX | LOCK_NB) != 0 || !is_at_path(a->fd, a->part)) {
         (void)close(a->fd); /* another save owns it, so leave it intact */
         a->fd = -1;
         return fail_locked(a, err);
     }
     a->named = true;
-    return vxc_disk_empty(a->fd) == 0 ? 0 : failed(err, "empty", a->part);
+    return vxc_disk_truncate_to_zero(a->fd) == 0 ? 0 : io_error(err, "empty", a->part);
 }
 
 int vxc_atomic_file_open(struct vxc_atomic_file *a, const char *path, struct vxc_error *err)
@@ -96,12 +96,12 @@ static int remove_stale_part(const struct vxc_atomic_file *a, struct vxc_error *
     int rv;
 
     if (fd < 0) {
-        return errno == ENOENT ? 0 : failed(err, "open", a->part);
+        return errno == ENOENT ? 0 : io_error(err, "open", a->part);
     }
-    if (flock(fd, LOCK_EX | LOCK_NB) != 0 || !is_named(fd, a->part)) {
+    if (flock(fd, LOCK_EX | LOCK_NB) != 0 || !is_at_path(fd, a->part)) {
         rv = fail_locked(a, err);
     } else {
-        rv = unlink(a->part) == 0 ? 0 : failed(err, "remove", a->part);
+        rv = unlink(a->part) == 0 ? 0 : io_error(err, "remove", a->part);
     }
     (void)close(fd);
     return rv;
@@ -111,7 +111,7 @@ static int open_in_temporary_directory(struct vxc_atomic_file *a, struct vxc_err
 {
     a->in_place = true;
     a->fd = vxc_unnamed_open_temporary();
-    return a->fd < 0 ? failed(err, "create a temporary file", name_of(a)) : 0;
+    return a->fd < 0 ? io_error(err, "create a temporary file", display_name(a)) : 0;
 }
 
 int vxc_atomic_file_open_destination(struct vxc_atomic_file *a, const char *path,
@@ -119,7 +119,7 @@ int vxc_atomic_file_open_destination(struct vxc_atomic_file *a, const char *path
 {
     struct vxc_destination destination;
     char parent[PATH_MAX];
-    int rv = vxc_destination_find(path, &destination, err);
+    int rv = vxc_destination_resolve(path, &destination, err);
 
     *a = (struct vxc_atomic_file){.path = path, .fd = -1};
     rv = rv != 0 ? rv : set_names(a, destination.path, err);
@@ -127,7 +127,7 @@ int vxc_atomic_file_open_destination(struct vxc_atomic_file *a, const char *path
         return rv;
     }
     if (destination.kind == VXC_DESTINATION_MOUNT) {
-        return eaccess(a->target, W_OK) != 0 ? failed(err, "write", path)
+        return eaccess(a->target, W_OK) != 0 ? io_error(err, "write", path)
                                              : open_in_temporary_directory(a, err);
     }
     if (destination.kind != VXC_DESTINATION_FILE) {
@@ -137,7 +137,7 @@ int vxc_atomic_file_open_destination(struct vxc_atomic_file *a, const char *path
     }
     a->fd = vxc_unnamed_open(parent_of(a, parent));
     if (a->fd < 0) {
-        return errno == EOPNOTSUPP ? open_named(a, err) : failed(err, "create", a->target);
+        return errno == EOPNOTSUPP ? open_named(a, err) : io_error(err, "create", a->target);
     }
     (void)vxc_close_on_fork(a->fd);
     (void)flock(a->fd, LOCK_EX | LOCK_NB); /* protects it once it is linked as the part */
@@ -153,10 +153,10 @@ int vxc_atomic_file_write(struct vxc_atomic_file *a, const void *bytes, size_t s
 
     a->size += size;
     if (vxc_disk_write(a->fd, end, bytes, size) != 0) {
-        return failed(err, "write", name_of(a));
+        return io_error(err, "write", display_name(a));
     }
     if (vxc_disk_trickle(&a->trickle, a->fd, end + size) != 0) {
-        return failed(err, "flush", name_of(a));
+        return io_error(err, "flush", display_name(a));
     }
     vxc_disk_drop_behind(a->fd, end, end + size);
     return 0;
@@ -164,7 +164,7 @@ int vxc_atomic_file_write(struct vxc_atomic_file *a, const void *bytes, size_t s
 
 int vxc_atomic_file_flush(struct vxc_atomic_file *a, struct vxc_error *err)
 {
-    return fsync(a->fd) == 0 ? 0 : failed(err, "flush", name_of(a));
+    return fsync(a->fd) == 0 ? 0 : io_error(err, "flush", display_name(a));
 }
 
 /* ---- publishing ---- */
@@ -194,33 +194,33 @@ static bool overwrite(int from, int to)
 static int publish_in_place(struct vxc_atomic_file *a, struct vxc_error *err)
 {
     const int fd = vxc_fork_safe_open(AT_FDCWD, a->target, O_WRONLY);
-    int rv = fd >= 0 && overwrite(a->fd, fd) ? 0 : failed(err, "overwrite", a->path);
+    int rv = fd >= 0 && overwrite(a->fd, fd) ? 0 : io_error(err, "overwrite", a->path);
 
     if (fd >= 0 && close(fd) != 0 && rv == 0) {
-        rv = failed(err, "overwrite", a->path);
+        rv = io_error(err, "overwrite", a->path);
     }
     return rv;
 }
 
 /* Links an unnamed file as the part, because a link cannot replace the target directly. */
-static int name_part(struct vxc_atomic_file *a, struct vxc_error *err)
+static int link_part(struct vxc_atomic_file *a, struct vxc_error *err)
 {
     if (vxc_unnamed_link(a->fd, AT_FDCWD, a->part) != 0) {
-        return errno == EEXIST ? fail_locked(a, err) : failed(err, "create", a->part);
+        return errno == EEXIST ? fail_locked(a, err) : io_error(err, "create", a->part);
     }
     a->named = true;
     return 0;
 }
 
-static int rename_part(struct vxc_atomic_file *a, int folder, const char *parent,
+static int rename_part(struct vxc_atomic_file *a, int directory_fd, const char *parent,
                        struct vxc_error *err)
 {
     if (rename(a->part, a->target) != 0) {
-        return errno == EBUSY ? publish_in_place(a, err) : failed(err, "rename", a->part);
+        return errno == EBUSY ? publish_in_place(a, err) : io_error(err, "rename", a->part);
     }
     a->named = false;
-    if (vxc_disk_sync_directory(folder) != 0) {
-        return failed(err, "flush", parent);
+    if (vxc_disk_sync_directory(directory_fd) != 0) {
+        return io_error(err, "flush", parent);
     }
     return vxc_atomic_file_flush(a, err); /* persists the link count of a formerly unnamed part */
 }
@@ -229,18 +229,18 @@ int vxc_atomic_file_publish(struct vxc_atomic_file *a, struct vxc_error *err)
 {
     char copy[PATH_MAX];
     const char *parent = parent_of(a, copy);
-    int folder;
+    int directory_fd;
     int rv;
 
     if (a->in_place) {
         return publish_in_place(a, err);
     }
-    if (vxc_disk_open_directory(parent, false, &folder) != 0) {
-        return failed(err, "open", parent);
+    if (vxc_disk_open_directory(parent, false, &directory_fd) != 0) {
+        return io_error(err, "open", parent);
     }
-    rv = a->named ? 0 : name_part(a, err);
-    rv = rv != 0 ? rv : rename_part(a, folder, parent, err);
-    (void)close(folder);
+    rv = a->named ? 0 : link_part(a, err);
+    rv = rv != 0 ? rv : rename_part(a, directory_fd, parent, err);
+    (void)close(directory_fd);
     return rv;
 }
 

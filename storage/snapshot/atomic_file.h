@@ -35,20 +35,20 @@ struct vxc_atomic_file {
 /* Creates and locks the part, truncating a stale one. Call vxc_atomic_file_close() even after a
  * failure. VXC_EINVAL: PATH exists and is not a regular file; VXC_ELOCKED: another process is
  * writing the part. */
-int vxc_atomic_file_open(struct vxc_atomic_file *aside, const char *path, struct vxc_error *err);
+int vxc_atomic_file_open(struct vxc_atomic_file *file, const char *path, struct vxc_error *err);
 /* Like vxc_atomic_file_open(), for a user-specified path (destination.h). A symbolic link is kept
  * and its target replaced. A bind-mounted file is overwritten on publishing, which is not atomic.
  * Read the part through `fd`, not by name. VXC_EINVAL: the path is a stream or not a file. */
-int vxc_atomic_file_open_destination(struct vxc_atomic_file *aside, const char *path,
+int vxc_atomic_file_open_destination(struct vxc_atomic_file *file, const char *path,
                                      struct vxc_error *err);
 /* Appends to the part, with write-back in small steps. */
-int vxc_atomic_file_write(struct vxc_atomic_file *aside, const void *bytes, size_t size,
+int vxc_atomic_file_write(struct vxc_atomic_file *file, const void *bytes, size_t size,
                           struct vxc_error *err);
 /* Makes everything written so far durable. */
-int vxc_atomic_file_flush(struct vxc_atomic_file *aside, struct vxc_error *err);
+int vxc_atomic_file_flush(struct vxc_atomic_file *file, struct vxc_error *err);
 /* Renames the part to its final name. After a failure the name may exist without being durable. */
-int vxc_atomic_file_publish(struct vxc_atomic_file *aside, struct vxc_error *err);
+int vxc_atomic_file_publish(struct vxc_atomic_file *file, struct vxc_error *err);
 /* Closes the file, and removes the part if it was not published. */
-void vxc_atomic_file_close(struct vxc_atomic_file *aside);
+void vxc_atomic_file_close(struct vxc_atomic_file *file);
 
 #endif

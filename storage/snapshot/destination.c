@@ -13,7 +13,7 @@
 
 enum { LINKS_MAX = 40 }; /* symbolic links in a row; the kernel's limit */
 
-static int failed(const char *path, struct vxc_error *err)
+static int path_error(const char *path, struct vxc_error *err)
 {
     const bool is_bad_name = errno == ELOOP || errno == ENAMETOOLONG || errno == ENOTDIR;
 
@@ -23,7 +23,7 @@ static int failed(const char *path, struct vxc_error *err)
 
 /* Classifies a link in /proc, which denotes an open file regardless of its target text. Returns
  * false for an ordinary link. */
-static bool take_descriptor(struct vxc_destination *d, const char *directory)
+static bool classify_proc_link(struct vxc_destination *d, const char *directory)
 {
     char real[PATH_MAX], own[PATH_MAX];
     const char *slash = strrchr(d->path, '/');
@@ -53,7 +53,7 @@ static bool follow_links(struct vxc_destination *d)
             return errno == EINVAL; /* not a link */
         }
         directory = dirname(memcpy(copy, d->path, sizeof copy));
-        if (take_descriptor(d, directory) || size < 0) { /* a closed descriptor has no link */
+        if (classify_proc_link(d, directory) || size < 0) { /* a closed descriptor has no link */
             return true;
         }
         target[size] = '\0';
@@ -76,18 +76,18 @@ static bool is_mount_point(const char *path)
            (status.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0;
 }
 
-int vxc_destination_find(const char *path, struct vxc_destination *d, struct vxc_error *err)
+int vxc_destination_resolve(const char *path, struct vxc_destination *d, struct vxc_error *err)
 {
     struct stat status;
     const bool exists = stat(path, &status) == 0; /* this also enforces fs.protected_symlinks */
 
     *d = (struct vxc_destination){.kind = VXC_DESTINATION_FILE, .fd = -1};
     if (!exists && (errno != ENOENT || *path == '\0')) {
-        return failed(path, err);
+        return path_error(path, err);
     }
     (void)snprintf(d->path, sizeof d->path, "%s", path); /* stat() has checked its length */
     if (!follow_links(d)) {
-        return failed(path, err);
+        return path_error(path, err);
     }
     if (!exists || d->kind == VXC_DESTINATION_DESCRIPTOR) {
         return 0;

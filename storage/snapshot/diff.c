@@ -5,12 +5,12 @@
 struct side {
     struct vxc_store_cursor *cursor;
     size_t skip;
-    bool there;
+    bool exists;
     struct vxc_slice key; /* without the skipped prefix */
     struct vxc_slice body;
 };
 
-static int step(struct side *side, struct vxc_error *err)
+static int advance_side(struct side *side, struct vxc_error *err)
 {
     struct vxc_slice key;
     int rv;
@@ -19,7 +19,7 @@ static int step(struct side *side, struct vxc_error *err)
         return 0;
     }
     rv = vxc_store_cursor_next(side->cursor, &key, &side->body, err);
-    side->there = rv == 0;
+    side->exists = rv == 0;
     if (rv == 0) {
         side->key = vxc_slice(key.data + side->skip, key.size - side->skip);
     }
@@ -27,8 +27,8 @@ static int step(struct side *side, struct vxc_error *err)
 }
 
 /* Positions the side at the first row with `prefix`. A NULL prefix means no rows. */
-static int begin(struct side *side, struct vxc_store *store, enum vxc_database db,
-                 const struct vxc_row_key *prefix, struct vxc_error *err)
+static int open_side(struct side *side, struct vxc_store *store, enum vxc_database db,
+                     const struct vxc_row_key *prefix, struct vxc_error *err)
 {
     int rv;
 
@@ -39,10 +39,10 @@ static int begin(struct side *side, struct vxc_store *store, enum vxc_database d
     side->skip = prefix->size;
     rv = vxc_store_cursor_open(store, db, vxc_row_key_slice(prefix), vxc_slice(NULL, 0),
                                &side->cursor, err);
-    return rv != 0 ? rv : step(side, err);
+    return rv != 0 ? rv : advance_side(side, err);
 }
 
-static void end(struct side *side)
+static void close_side(struct side *side)
 {
     if (side->cursor != NULL) {
         vxc_store_cursor_close(side->cursor);
@@ -54,20 +54,20 @@ static int compare_rows(struct side *before, struct side *after, struct vxc_snap
 {
     int rv = 0;
 
-    while (rv == 0 && (before->there || after->there)) {
-        int order = !before->there  ? 1
-                    : !after->there ? -1
-                                    : vxc_slice_compare(before->key, after->key);
+    while (rv == 0 && (before->exists || after->exists)) {
+        int order = !before->exists  ? 1
+                    : !after->exists ? -1
+                                     : vxc_slice_compare(before->key, after->key);
         if (order < 0) {
             d->removed++;
-            rv = step(before, err);
+            rv = advance_side(before, err);
         } else if (order > 0) {
             d->added++;
-            rv = step(after, err);
+            rv = advance_side(after, err);
         } else {
             d->changed += vxc_slice_equal(before->body, after->body) ? 0 : 1;
-            rv = step(before, err);
-            rv = rv != 0 ? rv : step(after, err);
+            rv = advance_side(before, err);
+            rv = rv != 0 ? rv : advance_side(after, err);
         }
     }
     return rv;
@@ -86,21 +86,21 @@ static int compare(const struct diff *diff, struct vxc_snapshot_difference *d,
 {
     struct side before = {0};
     struct side after = {0};
-    int rv = begin(&before, diff->before, d->db, before_prefix, err);
+    int rv = open_side(&before, diff->before, d->db, before_prefix, err);
 
-    rv = rv != 0 ? rv : begin(&after, diff->after, d->db, after_prefix, err);
+    rv = rv != 0 ? rv : open_side(&after, diff->after, d->db, after_prefix, err);
     rv = rv != 0 ? rv : compare_rows(&before, &after, d, err);
-    end(&before);
-    end(&after);
+    close_side(&before);
+    close_side(&after);
     return rv;
 }
 
 static void report(const struct diff *diff, const struct vxc_snapshot_difference *d)
 {
-    bool whole = vxc_database_has_objects(d->db) &&
-                 (d->before_header.data == NULL || d->after_header.data == NULL);
+    bool is_added_or_removed = vxc_database_has_objects(d->db) &&
+                               (d->before_header.data == NULL || d->after_header.data == NULL);
 
-    if (whole || d->added + d->removed + d->changed > 0) {
+    if (is_added_or_removed || d->added + d->removed + d->changed > 0) {
         diff->on_difference(diff->data, d);
     }
 }
@@ -108,7 +108,7 @@ static void report(const struct diff *diff, const struct vxc_snapshot_difference
 /* ---- objects ---- */
 
 struct object {
-    bool there;
+    bool exists;
     uint64_t id;
     struct vxc_slice header;
 };
@@ -118,15 +118,15 @@ static int next_object(struct vxc_store *store, enum vxc_database db, uint64_t f
 {
     int rv = vxc_snapshot_next_object(store, db, from, &object->id, &object->header, err);
 
-    object->there = rv == 0;
+    object->exists = rv == 0;
     return rv == VXC_ENOTFOUND ? 0 : rv;
 }
 
-static int follow(struct vxc_store *store, enum vxc_database db, struct object *object,
-                  struct vxc_error *err)
+static int advance_object(struct vxc_store *store, enum vxc_database db, struct object *object,
+                          struct vxc_error *err)
 {
     if (object->id == UINT64_MAX) {
-        object->there = false;
+        object->exists = false;
         return 0;
     }
     return next_object(store, db, object->id + 1, object, err);
@@ -173,16 +173,16 @@ static int compare_objects(const struct diff *diff, enum vxc_database db, struct
     int rv = next_object(diff->before, db, 0, &before, err);
 
     rv = rv != 0 ? rv : next_object(diff->after, db, 0, &after, err);
-    while (rv == 0 && (before.there || after.there)) {
-        bool first = before.there && (!after.there || before.id <= after.id);
-        bool second = after.there && (!before.there || after.id <= before.id);
+    while (rv == 0 && (before.exists || after.exists)) {
+        bool in_before = before.exists && (!after.exists || before.id <= after.id);
+        bool in_after = after.exists && (!before.exists || after.id <= before.id);
 
-        rv = compare_object(diff, db, first ? &before : NULL, second ? &after : NULL, err);
-        if (rv == 0 && first) {
-            rv = follow(diff->before, db, &before, err);
+        rv = compare_object(diff, db, in_before ? &before : NULL, in_after ? &after : NULL, err);
+        if (rv == 0 && in_before) {
+            rv = advance_object(diff->before, db, &before, err);
         }
-        if (rv == 0 && second) {
-            rv = follow(diff->after, db, &after, err);
+        if (rv == 0 && in_after) {
+            rv = advance_object(diff->after, db, &after, err);
         }
     }
     return rv;

@@ -8,8 +8,8 @@
 #include <zlib.h>
 
 static const uint8_t MAGIC[8] = "VXCIMAGE";
-static const uint8_t CHUNK_MARK[4] = "CHNK";
-static const uint8_t TRAILER_MARK[4] = "TAIL";
+static const uint8_t CHUNK_MAGIC[4] = "CHNK";
+static const uint8_t TRAILER_MAGIC[4] = "TAIL";
 
 /* Field offsets in the header (docs/reference/format.md). The CRC covers what follows it. */
 enum {
@@ -37,7 +37,7 @@ static_assert((int)AT_CONFIGURATION == (int)VXC_SNAPSHOT_HEADER_SIZE_MIN,
 
 /* Field offsets in a chunk's head. */
 enum { CHUNK_CRC = 4, CHUNK_NUMBER = 8, CHUNK_RAW = 12, CHUNK_STORED = 16, CHUNK_FLAGS = 20 };
-enum { CHUNK_PACKED = 1 };
+enum { CHUNK_FLAG_COMPRESSED = 1 };
 
 /* Field offsets in the trailer. */
 enum { TRAILER_SIZE = 4, TRAILER_DATABASES = 8, TRAILER_CHUNKS = 16 };
@@ -47,24 +47,24 @@ enum {
     TRAILER_SIZE_MIN = VXC_SNAPSHOT_TRAILER_HEAD_SIZE + TRAILER_TAIL_SIZE,
 };
 
-static int damaged(struct vxc_error *err, uint64_t offset, const char *what)
+static int corrupt(struct vxc_error *err, uint64_t offset, const char *what)
 {
     return vxc_error_set(err, VXC_ECORRUPT, "offset %" PRIu64 ": %s", offset, what);
 }
 
 /* ---- compression ---- */
 
-static const char *const compression_names[VXC_SNAPSHOT_CODECS] = {"none", "lz4", "zlib"};
+static const char *const compression_names[VXC_SNAPSHOT_CODEC_COUNT] = {"none", "lz4", "zlib"};
 
 const char *vxc_snapshot_codec_name(enum vxc_snapshot_codec compression)
 {
-    vxc_check((unsigned)compression < VXC_SNAPSHOT_CODECS);
+    vxc_check((unsigned)compression < VXC_SNAPSHOT_CODEC_COUNT);
     return compression_names[compression];
 }
 
 int vxc_snapshot_codec_parse(const char *text, enum vxc_snapshot_codec *compression)
 {
-    for (unsigned i = 0; i < VXC_SNAPSHOT_CODECS; i++) {
+    for (unsigned i = 0; i < VXC_SNAPSHOT_CODEC_COUNT; i++) {
         if (strcmp(text, compression_names[i]) == 0) {
             *compression = (enum vxc_snapshot_codec)i;
             return 0;
@@ -73,7 +73,7 @@ int vxc_snapshot_codec_parse(const char *text, enum vxc_snapshot_codec *compress
     return VXC_EINVAL;
 }
 
-uint64_t vxc_snapshot_rows(const struct vxc_snapshot_metadata *info)
+uint64_t vxc_snapshot_row_count(const struct vxc_snapshot_metadata *info)
 {
     uint64_t rows = 0;
 
@@ -89,18 +89,20 @@ size_t vxc_snapshot_stored_size_max(const struct vxc_snapshot_metadata *info)
     return info->chunk_size;
 }
 
-bool vxc_snapshot_pack(enum vxc_snapshot_codec compression, const uint8_t *raw, uint32_t raw_size,
-                       uint8_t *out, size_t capacity, uint32_t *stored_size)
+bool vxc_snapshot_chunk_compress(enum vxc_snapshot_codec compression, const uint8_t *raw,
+                                 uint32_t raw_size, uint8_t *out, size_t capacity,
+                                 uint32_t *stored_size)
 {
-    size_t room = capacity < raw_size ? capacity : raw_size;
+    size_t size_max = capacity < raw_size ? capacity : raw_size;
 
     if (compression == VXC_SNAPSHOT_CODEC_LZ4) {
-        int size = LZ4_compress_default((const char *)raw, (char *)out, (int)raw_size, (int)room);
+        int size =
+            LZ4_compress_default((const char *)raw, (char *)out, (int)raw_size, (int)size_max);
         *stored_size = (uint32_t)size;
         return size > 0 && (uint32_t)size < raw_size;
     }
     if (compression == VXC_SNAPSHOT_CODEC_ZLIB) {
-        uLongf size = room;
+        uLongf size = size_max;
         if (compress2(out, &size, raw, raw_size, Z_DEFAULT_COMPRESSION) != Z_OK) {
             return false; /* it would not be smaller */
         }
@@ -110,22 +112,23 @@ bool vxc_snapshot_pack(enum vxc_snapshot_codec compression, const uint8_t *raw, 
     return false;
 }
 
-int vxc_snapshot_unpack(enum vxc_snapshot_codec compression, const struct vxc_snapshot_chunk *chunk,
-                        const uint8_t *stored, uint8_t *raw, uint64_t offset, struct vxc_error *err)
+int vxc_snapshot_chunk_decompress(enum vxc_snapshot_codec compression,
+                                  const struct vxc_snapshot_chunk *chunk, const uint8_t *stored,
+                                  uint8_t *raw, uint64_t offset, struct vxc_error *err)
 {
-    bool whole;
+    bool is_complete;
 
     if (compression == VXC_SNAPSHOT_CODEC_LZ4) {
         int size = LZ4_decompress_safe((const char *)stored, (char *)raw, (int)chunk->stored_size,
                                        (int)chunk->raw_size);
-        whole = size >= 0 && (uint32_t)size == chunk->raw_size;
+        is_complete = size >= 0 && (uint32_t)size == chunk->raw_size;
     } else {
         uLongf size = chunk->raw_size;
-        whole = compression == VXC_SNAPSHOT_CODEC_ZLIB &&
-                uncompress(raw, &size, stored, chunk->stored_size) == Z_OK &&
-                size == chunk->raw_size;
+        is_complete = compression == VXC_SNAPSHOT_CODEC_ZLIB &&
+                      uncompress(raw, &size, stored, chunk->stored_size) == Z_OK &&
+                      size == chunk->raw_size;
     }
-    return whole ? 0 : damaged(err, offset, "cannot decompress the chunk");
+    return is_complete ? 0 : corrupt(err, offset, "cannot decompress the chunk");
 }
 
 /* ---- header ---- */
@@ -167,11 +170,11 @@ int vxc_snapshot_header_encode(const struct vxc_snapshot_metadata *info, struct 
 int vxc_snapshot_header_size(const uint8_t *prefix, uint32_t *size, struct vxc_error *err)
 {
     if (memcmp(prefix, MAGIC, sizeof MAGIC) != 0) {
-        return damaged(err, 0, "not a snapshot file");
+        return corrupt(err, 0, "not a snapshot file");
     }
     *size = vxc_load_u32(prefix + AT_SIZE);
     if (*size < VXC_SNAPSHOT_PREFIX_SIZE + 2 || *size > VXC_SNAPSHOT_HEADER_SIZE_LIMIT) {
-        return damaged(err, AT_SIZE, "invalid header size");
+        return corrupt(err, AT_SIZE, "invalid header size");
     }
     return 0;
 }
@@ -179,16 +182,16 @@ int vxc_snapshot_header_size(const uint8_t *prefix, uint32_t *size, struct vxc_e
 static int check_header(const struct vxc_snapshot_metadata *info, const uint8_t *bytes,
                         uint32_t size, struct vxc_error *err)
 {
-    if (bytes[AT_COMPRESSION] >= VXC_SNAPSHOT_CODECS) {
-        return damaged(err, AT_COMPRESSION, "unknown compression method");
+    if (bytes[AT_COMPRESSION] >= VXC_SNAPSHOT_CODEC_COUNT) {
+        return corrupt(err, AT_COMPRESSION, "unknown compression method");
     }
     if (info->chunk_size < VXC_SNAPSHOT_CHUNK_SIZE_MIN ||
         info->chunk_size > VXC_SNAPSHOT_CHUNK_SIZE_MAX) {
-        return damaged(err, AT_CHUNK_SIZE, "invalid chunk size");
+        return corrupt(err, AT_CHUNK_SIZE, "invalid chunk size");
     }
     if (info->configuration_size > VXC_SNAPSHOT_CONFIGURATION_MAX ||
         info->configuration_size != size - AT_CONFIGURATION) {
-        return damaged(err, AT_CONFIGURATION_SIZE, "invalid Raft configuration size");
+        return corrupt(err, AT_CONFIGURATION_SIZE, "invalid Raft configuration size");
     }
     return 0;
 }
@@ -199,7 +202,7 @@ int vxc_snapshot_header_decode(const uint8_t *bytes, uint32_t size,
     int rv;
 
     if (vxc_load_u32(bytes + AT_CRC) != vxc_crc32(0, bytes + AT_SIZE, size - AT_SIZE)) {
-        return damaged(err, AT_CRC, "checksum mismatch in the header");
+        return corrupt(err, AT_CRC, "checksum mismatch in the header");
     }
     if (vxc_load_u16(bytes + AT_VERSION) > VXC_SNAPSHOT_VERSION) {
         return vxc_error_set(
@@ -208,7 +211,7 @@ int vxc_snapshot_header_decode(const uint8_t *bytes, uint32_t size,
             vxc_load_u16(bytes + AT_VERSION), VXC_SNAPSHOT_VERSION);
     }
     if (size < AT_CONFIGURATION || vxc_load_u16(bytes + AT_VERSION) == 0) {
-        return damaged(err, AT_SIZE, "invalid header");
+        return corrupt(err, AT_SIZE, "invalid header");
     }
     info->version = vxc_load_u16(bytes + AT_VERSION);
     info->chunk_size = vxc_load_u32(bytes + AT_CHUNK_SIZE);
@@ -234,15 +237,15 @@ int vxc_snapshot_header_decode(const uint8_t *bytes, uint32_t size,
 
 /* ---- chunks ---- */
 
-int vxc_snapshot_part_of(const uint8_t *bytes, uint64_t offset, enum vxc_snapshot_part *part,
-                         struct vxc_error *err)
+int vxc_snapshot_section_of(const uint8_t *bytes, uint64_t offset,
+                            enum vxc_snapshot_section *section, struct vxc_error *err)
 {
-    if (memcmp(bytes, CHUNK_MARK, sizeof CHUNK_MARK) == 0) {
-        *part = VXC_SNAPSHOT_PART_CHUNK;
-    } else if (memcmp(bytes, TRAILER_MARK, sizeof TRAILER_MARK) == 0) {
-        *part = VXC_SNAPSHOT_PART_TRAILER;
+    if (memcmp(bytes, CHUNK_MAGIC, sizeof CHUNK_MAGIC) == 0) {
+        *section = VXC_SNAPSHOT_SECTION_CHUNK;
+    } else if (memcmp(bytes, TRAILER_MAGIC, sizeof TRAILER_MAGIC) == 0) {
+        *section = VXC_SNAPSHOT_SECTION_TRAILER;
     } else {
-        return damaged(err, offset, "expected a chunk or the trailer");
+        return corrupt(err, offset, "expected a chunk or the trailer");
     }
     return 0;
 }
@@ -257,11 +260,11 @@ static uint32_t chunk_crc(const uint8_t *head, const uint8_t *stored, uint32_t s
 void vxc_snapshot_chunk_encode(struct vxc_snapshot_chunk *chunk, const uint8_t *stored,
                                uint8_t out[VXC_SNAPSHOT_CHUNK_HEAD_SIZE])
 {
-    memcpy(out, CHUNK_MARK, sizeof CHUNK_MARK);
+    memcpy(out, CHUNK_MAGIC, sizeof CHUNK_MAGIC);
     vxc_store_u32(out + CHUNK_NUMBER, chunk->number);
     vxc_store_u32(out + CHUNK_RAW, chunk->raw_size);
     vxc_store_u32(out + CHUNK_STORED, chunk->stored_size);
-    vxc_store_u32(out + CHUNK_FLAGS, chunk->packed ? CHUNK_PACKED : 0);
+    vxc_store_u32(out + CHUNK_FLAGS, chunk->is_compressed ? CHUNK_FLAG_COMPRESSED : 0);
     chunk->crc = chunk_crc(out, stored, chunk->stored_size);
     vxc_store_u32(out + CHUNK_CRC, chunk->crc);
 }
@@ -276,19 +279,20 @@ int vxc_snapshot_chunk_decode(const uint8_t head[VXC_SNAPSHOT_CHUNK_HEAD_SIZE], 
     chunk->number = vxc_load_u32(head + CHUNK_NUMBER);
     chunk->raw_size = vxc_load_u32(head + CHUNK_RAW);
     chunk->stored_size = vxc_load_u32(head + CHUNK_STORED);
-    chunk->packed = (flags & CHUNK_PACKED) != 0;
+    chunk->is_compressed = (flags & CHUNK_FLAG_COMPRESSED) != 0;
     if (chunk->number != number) {
-        return damaged(err, offset + CHUNK_NUMBER, "chunk out of order");
+        return corrupt(err, offset + CHUNK_NUMBER, "chunk out of order");
     }
     if (chunk->raw_size == 0 || chunk->raw_size > info->chunk_size) {
-        return damaged(err, offset + CHUNK_RAW, "invalid chunk size");
+        return corrupt(err, offset + CHUNK_RAW, "invalid chunk size");
     }
-    if (chunk->stored_size == 0 || (chunk->packed ? chunk->stored_size >= chunk->raw_size
-                                                  : chunk->stored_size != chunk->raw_size)) {
-        return damaged(err, offset + CHUNK_STORED, "invalid chunk size");
+    if (chunk->stored_size == 0 || (chunk->is_compressed ? chunk->stored_size >= chunk->raw_size
+                                                         : chunk->stored_size != chunk->raw_size)) {
+        return corrupt(err, offset + CHUNK_STORED, "invalid chunk size");
     }
-    if (flags > CHUNK_PACKED || (chunk->packed && info->compression == VXC_SNAPSHOT_CODEC_PLAIN)) {
-        return damaged(err, offset + CHUNK_FLAGS, "unknown chunk flags");
+    if (flags > CHUNK_FLAG_COMPRESSED ||
+        (chunk->is_compressed && info->compression == VXC_SNAPSHOT_CODEC_PLAIN)) {
+        return corrupt(err, offset + CHUNK_FLAGS, "unknown chunk flags");
     }
     return 0;
 }
@@ -299,7 +303,7 @@ int vxc_snapshot_chunk_check(const struct vxc_snapshot_chunk *chunk,
 {
     return chunk->crc == chunk_crc(head, stored, chunk->stored_size)
                ? 0
-               : damaged(err, offset, "checksum mismatch in a chunk");
+               : corrupt(err, offset, "checksum mismatch in a chunk");
 }
 
 /* ---- trailer ---- */
@@ -309,7 +313,7 @@ int vxc_snapshot_trailer_begin(const struct vxc_snapshot_metadata *info, struct 
     uint8_t head[VXC_SNAPSHOT_TRAILER_HEAD_SIZE] = {0};
     size_t start = out->size;
 
-    memcpy(head, TRAILER_MARK, sizeof TRAILER_MARK);
+    memcpy(head, TRAILER_MAGIC, sizeof TRAILER_MAGIC);
     vxc_store_u32(head + TRAILER_DATABASES, VXC_DB_COUNT);
     vxc_store_u64(head + TRAILER_CHUNKS, info->chunks);
     vxc_store_u64(head + TRAILER_RAW, info->raw_bytes);
@@ -352,7 +356,7 @@ int vxc_snapshot_trailer_size(const uint8_t *head, uint64_t offset, uint32_t *si
 {
     *size = vxc_load_u32(head + TRAILER_SIZE);
     if (*size < TRAILER_SIZE_MIN || *size > VXC_SNAPSHOT_TRAILER_SIZE_MAX) {
-        return damaged(err, offset + TRAILER_SIZE, "invalid trailer size");
+        return corrupt(err, offset + TRAILER_SIZE, "invalid trailer size");
     }
     return 0;
 }
@@ -365,7 +369,7 @@ static int read_databases(struct vxc_reader *reader, uint32_t count,
     for (uint32_t i = 0; i < count; i++) {
         uint8_t size = vxc_reader_u8(reader);
         struct vxc_slice name = vxc_reader_raw(reader, size);
-        struct vxc_snapshot_database database;
+        struct vxc_snapshot_database_stats database;
         int db = 0;
 
         database.rows = vxc_reader_u64(reader);
@@ -388,20 +392,20 @@ int vxc_snapshot_trailer_decode(const uint8_t *bytes, uint32_t size, uint64_t of
     struct vxc_reader reader;
 
     if (vxc_load_u32(bytes + size - 4) != trailer_crc(bytes, size)) {
-        return damaged(err, offset, "checksum mismatch in the trailer");
+        return corrupt(err, offset, "checksum mismatch in the trailer");
     }
     if (vxc_load_u32(bytes + TRAILER_DATABASES + 4) != 0) {
-        return damaged(err, offset + TRAILER_DATABASES + 4, "unknown trailer flags");
+        return corrupt(err, offset + TRAILER_DATABASES + 4, "unknown trailer flags");
     }
     if (vxc_load_u64(bytes + TRAILER_CHUNKS) != info->chunks ||
         vxc_load_u64(bytes + TRAILER_RAW) != info->raw_bytes ||
         vxc_load_u64(bytes + TRAILER_AT) != offset) {
-        return damaged(err, offset + TRAILER_CHUNKS, "wrong chunk count in the trailer");
+        return corrupt(err, offset + TRAILER_CHUNKS, "wrong chunk count in the trailer");
     }
     reader = vxc_reader(vxc_slice(bytes + VXC_SNAPSHOT_TRAILER_HEAD_SIZE, size - TRAILER_SIZE_MIN));
     if (read_databases(&reader, vxc_load_u32(bytes + TRAILER_DATABASES), info) != 0 ||
         !vxc_reader_at_end(&reader)) {
-        return damaged(err, offset + VXC_SNAPSHOT_TRAILER_HEAD_SIZE,
+        return corrupt(err, offset + VXC_SNAPSHOT_TRAILER_HEAD_SIZE,
                        "invalid database list in the trailer");
     }
     memcpy(info->sha256, bytes + size - TRAILER_TAIL_SIZE, VXC_SNAPSHOT_SHA256_SIZE);
@@ -415,12 +419,12 @@ int vxc_snapshot_trailer_find(const uint8_t *bytes, uint32_t size, uint64_t offs
     for (uint32_t at = 0; at + TRAILER_SIZE_MIN <= size; at++) {
         const uint8_t *trailer = bytes + at;
 
-        if (memcmp(trailer, TRAILER_MARK, sizeof TRAILER_MARK) == 0 &&
+        if (memcmp(trailer, TRAILER_MAGIC, sizeof TRAILER_MAGIC) == 0 &&
             vxc_load_u32(trailer + TRAILER_SIZE) == size - at) {
             info->chunks = vxc_load_u64(trailer + TRAILER_CHUNKS);
             info->raw_bytes = vxc_load_u64(trailer + TRAILER_RAW);
             return vxc_snapshot_trailer_decode(trailer, size - at, offset + at, info, err);
         }
     }
-    return damaged(err, offset + size, "unexpected end of file: the trailer is missing");
+    return corrupt(err, offset + size, "unexpected end of file: the trailer is missing");
 }

@@ -44,14 +44,14 @@ struct vxc_snapshot_chunk {
     uint32_t number;
     uint32_t raw_size;
     uint32_t stored_size; /* bytes after the head */
-    bool packed;          /* otherwise stored raw */
+    bool is_compressed;   /* otherwise stored raw */
 };
 
-enum vxc_snapshot_part { VXC_SNAPSHOT_PART_CHUNK, VXC_SNAPSHOT_PART_TRAILER };
+enum vxc_snapshot_section { VXC_SNAPSHOT_SECTION_CHUNK, VXC_SNAPSHOT_SECTION_TRAILER };
 
 /* Identifies a chunk or the trailer from its first four bytes. VXC_ECORRUPT. */
-int vxc_snapshot_part_of(const uint8_t *bytes, uint64_t offset, enum vxc_snapshot_part *part,
-                         struct vxc_error *err);
+int vxc_snapshot_section_of(const uint8_t *bytes, uint64_t offset,
+                            enum vxc_snapshot_section *section, struct vxc_error *err);
 
 /* Encodes the chunk's head, and sets chunk->crc. */
 void vxc_snapshot_chunk_encode(struct vxc_snapshot_chunk *chunk, const uint8_t *stored,
@@ -69,12 +69,13 @@ int vxc_snapshot_chunk_check(const struct vxc_snapshot_chunk *chunk,
 size_t vxc_snapshot_stored_size_max(const struct vxc_snapshot_metadata *info);
 /* Returns false if compression saves nothing; the chunk is then stored raw. `out` has
  * vxc_snapshot_stored_size_max() bytes. */
-bool vxc_snapshot_pack(enum vxc_snapshot_codec compression, const uint8_t *raw, uint32_t raw_size,
-                       uint8_t *out, size_t capacity, uint32_t *stored_size);
+bool vxc_snapshot_chunk_compress(enum vxc_snapshot_codec compression, const uint8_t *raw,
+                                 uint32_t raw_size, uint8_t *out, size_t capacity,
+                                 uint32_t *stored_size);
 /* VXC_ECORRUPT unless the result has exactly raw_size bytes. */
-int vxc_snapshot_unpack(enum vxc_snapshot_codec compression, const struct vxc_snapshot_chunk *chunk,
-                        const uint8_t *stored, uint8_t *raw, uint64_t offset,
-                        struct vxc_error *err);
+int vxc_snapshot_chunk_decompress(enum vxc_snapshot_codec compression,
+                                  const struct vxc_snapshot_chunk *chunk, const uint8_t *stored,
+                                  uint8_t *raw, uint64_t offset, struct vxc_error *err);
 
 /* ---- trailer ---- */
 

@@ -60,7 +60,7 @@ int vxc_install_encode(const struct vxc_install *install, struct vxc_buffer *out
     return 0;
 }
 
-static int damaged(struct vxc_error *err, const char *what)
+static int corrupt(struct vxc_error *err, const char *what)
 {
     return vxc_error_set(err, VXC_ECORRUPT, "%s", what);
 }
@@ -71,10 +71,10 @@ int vxc_install_decode(struct vxc_slice bytes, struct vxc_install *install, stru
 
     if (bytes.size < VXC_INSTALL_HEAD_SIZE || bytes.size > VXC_INSTALL_SIZE_MAX ||
         memcmp(head, magic, sizeof magic) != 0) {
-        return damaged(err, "invalid file header");
+        return corrupt(err, "invalid file header");
     }
     if (vxc_load_u32(head + AT_CRC) != vxc_crc32(0, head + AT_VERSION, bytes.size - AT_VERSION)) {
-        return damaged(err, "checksum mismatch");
+        return corrupt(err, "checksum mismatch");
     }
     if (vxc_load_u16(head + AT_VERSION) != VERSION) {
         return vxc_error_set(err, VXC_EVERSION, "format version %u was written by a newer release",
@@ -92,46 +92,47 @@ int vxc_install_decode(struct vxc_slice bytes, struct vxc_install *install, stru
     if (install->base.configuration.size != vxc_load_u32(head + AT_CONFIGURATION_SIZE) ||
         install->base.configuration.size == 0 || install->base.index == 0 ||
         install->base.term == 0 || install->base.configuration_index > install->base.index) {
-        return damaged(err, "inconsistent contents");
+        return corrupt(err, "inconsistent contents");
     }
     return 0;
 }
 
 /* ---- paths ---- */
 
-struct place {
-    const char *data;
-    const struct vxc_install_watch *watch;
+struct directories {
+    const char *data_dir;
+    const struct vxc_install_observer *observer;
     int fd;       /* the data directory */
     int incoming; /* DATA/incoming; -1 = absent */
 };
 
-static void step(const struct place *p, const char *name)
+static void report_step(const struct directories *p, const char *name)
 {
-    if (p->watch != NULL) {
-        p->watch->on_step(p->watch->data, name);
+    if (p->observer != NULL) {
+        p->observer->on_step(p->observer->data, name);
     }
 }
 
-static int failed(const struct place *p, struct vxc_error *err, const char *doing, const char *name)
+static int io_error(const struct directories *p, struct vxc_error *err, const char *action,
+                    const char *name)
 {
-    return vxc_error_set(err, vxc_error_from_errno(errno), "%s/%s: %s: %s", p->data, name, doing,
-                         strerror(errno));
+    return vxc_error_set(err, vxc_error_from_errno(errno), "%s/%s: %s: %s", p->data_dir, name,
+                         action, strerror(errno));
 }
 
-static int open_place(struct place *p, struct vxc_error *err)
+static int open_directories(struct directories *p, struct vxc_error *err)
 {
     p->incoming = -1;
-    p->fd = open(p->data, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    p->fd = open(p->data_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (p->fd < 0) {
-        return vxc_error_set(err, vxc_error_from_errno(errno), "%s: open: %s", p->data,
+        return vxc_error_set(err, vxc_error_from_errno(errno), "%s: open: %s", p->data_dir,
                              strerror(errno));
     }
     p->incoming = openat(p->fd, "incoming", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    return p->incoming < 0 && errno != ENOENT ? failed(p, err, "open", "incoming") : 0;
+    return p->incoming < 0 && errno != ENOENT ? io_error(p, err, "open", "incoming") : 0;
 }
 
-static void close_place(struct place *p)
+static void close_directories(struct directories *p)
 {
     if (p->incoming >= 0) {
         (void)close(p->incoming);
@@ -141,42 +142,42 @@ static void close_place(struct place *p)
     }
 }
 
-static bool is_there(int folder, const char *name)
+static bool exists_in(int directory_fd, const char *name)
 {
-    return folder >= 0 && faccessat(folder, name, F_OK, 0) == 0;
+    return directory_fd >= 0 && faccessat(directory_fd, name, F_OK, 0) == 0;
 }
 
-static int flush_folder(const struct place *p, struct vxc_error *err)
+static int flush_data_dir(const struct directories *p, struct vxc_error *err)
 {
-    return vxc_disk_sync_directory(p->fd) == 0 ? 0 : failed(p, err, "flush", "");
+    return vxc_disk_sync_directory(p->fd) == 0 ? 0 : io_error(p, err, "flush", "");
 }
 
 /* ---- the intent ---- */
 
-static int write_record(const struct place *p, struct vxc_slice bytes, struct vxc_error *err)
+static int write_intent(const struct directories *p, struct vxc_slice bytes, struct vxc_error *err)
 {
     int fd = openat(p->fd, "install.part", O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     int rv = 0;
 
     if (fd < 0) {
-        return failed(p, err, "create", "install.part");
+        return io_error(p, err, "create", "install.part");
     }
     if (vxc_disk_write(fd, 0, bytes.data, bytes.size) != 0 || fsync(fd) != 0) {
-        rv = failed(p, err, "write", "install.part");
+        rv = io_error(p, err, "write", "install.part");
     }
     if (close(fd) != 0 && rv == 0) {
-        rv = failed(p, err, "write", "install.part");
+        rv = io_error(p, err, "write", "install.part");
     }
-    step(p, "intent written");
+    report_step(p, "intent written");
     if (rv == 0 && renameat(p->fd, "install.part", p->fd, "install") != 0) {
-        rv = failed(p, err, "rename", "install.part");
+        rv = io_error(p, err, "rename", "install.part");
     }
     if (rv != 0) {
         (void)unlinkat(p->fd, "install.part", 0); /* the earlier error is the one reported */
         return rv;
     }
-    step(p, "intent named");
-    rv = flush_folder(p, err);
+    report_step(p, "intent named");
+    rv = flush_data_dir(p, err);
     if (rv != 0) {
         (void)unlinkat(p->fd, "install", 0);
     }
@@ -197,34 +198,34 @@ bool vxc_install_keeps_log(const struct vxc_log *log, const struct vxc_log_base 
     return term == base->term || term == 0;
 }
 
-int vxc_install_plan(const char *data, const struct vxc_install *install,
-                     const struct vxc_install_watch *watch, struct vxc_error *err)
+int vxc_install_plan(const char *data_dir, const struct vxc_install *install,
+                     const struct vxc_install_observer *observer, struct vxc_error *err)
 {
-    struct place p = {.data = data, .watch = watch};
+    struct directories p = {.data_dir = data_dir, .observer = observer};
     struct vxc_buffer bytes = {0};
-    int rv = open_place(&p, err);
+    int rv = open_directories(&p, err);
 
-    if (rv == 0 && !is_there(p.incoming, "state/data.mdb")) {
+    if (rv == 0 && !exists_in(p.incoming, "state/data.mdb")) {
         rv = vxc_error_set(err, VXC_ENOTFOUND, "%s/incoming/state: the received state is missing",
-                           data);
+                           data_dir);
     }
     /* Make the new state's directory entry durable before the intent refers to it. */
     if (rv == 0 && vxc_disk_sync_directory(p.incoming) != 0) {
-        rv = failed(&p, err, "flush", "incoming");
+        rv = io_error(&p, err, "flush", "incoming");
     }
-    rv = rv != 0 ? rv : flush_folder(&p, err);
+    rv = rv != 0 ? rv : flush_data_dir(&p, err);
     if (rv == 0) {
         rv = vxc_install_encode(install, &bytes);
-        rv = rv != 0 ? vxc_error_set(err, rv, "%s/install: %s", data, vxc_strerror(rv))
-                     : write_record(&p, vxc_buffer_slice(&bytes), err);
+        rv = rv != 0 ? vxc_error_set(err, rv, "%s/install: %s", data_dir, vxc_strerror(rv))
+                     : write_intent(&p, vxc_buffer_slice(&bytes), err);
     }
     vxc_buffer_free(&bytes);
-    close_place(&p);
+    close_directories(&p);
     return rv;
 }
 
 /* Reads the intent. Returns VXC_ENOTFOUND, without setting `err`, if there is none. */
-static int read_record(const struct place *p, uint8_t bytes[VXC_INSTALL_SIZE_MAX + 1],
+static int read_intent(const struct directories *p, uint8_t bytes[VXC_INSTALL_SIZE_MAX + 1],
                        struct vxc_install *install, struct vxc_error *err)
 {
     int fd = openat(p->fd, "install", O_RDONLY | O_CLOEXEC);
@@ -232,26 +233,26 @@ static int read_record(const struct place *p, uint8_t bytes[VXC_INSTALL_SIZE_MAX
     int rv;
 
     if (fd < 0) {
-        return errno == ENOENT ? VXC_ENOTFOUND : failed(p, err, "open", "install");
+        return errno == ENOENT ? VXC_ENOTFOUND : io_error(p, err, "open", "install");
     }
     size = read(fd, bytes, VXC_INSTALL_SIZE_MAX + 1);
-    rv = size < 0 ? failed(p, err, "read", "install")
+    rv = size < 0 ? io_error(p, err, "read", "install")
                   : vxc_install_decode(vxc_slice(bytes, (size_t)size), install, err);
     (void)close(fd);
     if (rv == VXC_ECORRUPT) {
         (void)vxc_error_prefix(err, "%s/install (progress record of a snapshot installation)",
-                               p->data);
+                               p->data_dir);
     } else if (rv == VXC_EVERSION) {
-        (void)vxc_error_prefix(err, "%s/install", p->data);
+        (void)vxc_error_prefix(err, "%s/install", p->data_dir);
     }
     return rv;
 }
 
 /* ---- the steps ---- */
 
-static void remove_inside(const struct place *p, const char *name)
+static void remove_from_incoming(const struct directories *p, const char *name)
 {
-    char *path = vxc_format("%s/incoming/%s", p->data, name);
+    char *path = vxc_format("%s/incoming/%s", p->data_dir, name);
 
     if (path != NULL) { /* otherwise the next start removes it */
         vxc_snapshot_remove_directory(path);
@@ -261,39 +262,39 @@ static void remove_inside(const struct place *p, const char *name)
 
 /* Moves the old state away and the new one into place, skipping any move that was done before a
  * crash. */
-static int replace_state(const struct place *p, struct vxc_error *err)
+static int replace_state(const struct directories *p, struct vxc_error *err)
 {
-    if (!is_there(p->incoming, "state")) {
-        return is_there(p->fd, "state")
+    if (!exists_in(p->incoming, "state")) {
+        return exists_in(p->fd, "state")
                    ? 0
                    : vxc_error_set(err, VXC_ECORRUPT,
                                    "%s: cannot complete the snapshot installation: both the "
                                    "received state and the current state are missing",
-                                   p->data);
+                                   p->data_dir);
     }
-    if (is_there(p->fd, "state")) {
-        remove_inside(p, "old");
-        step(p, "before the old state moves");
+    if (exists_in(p->fd, "state")) {
+        remove_from_incoming(p, "old");
+        report_step(p, "before the old state moves");
         if (renameat(p->fd, "state", p->incoming, "old") != 0) {
-            return failed(p, err, "move aside", "state");
+            return io_error(p, err, "move aside", "state");
         }
-        step(p, "old state moved");
+        report_step(p, "old state moved");
     }
     if (renameat(p->incoming, "state", p->fd, "state") != 0) {
-        return failed(p, err, "move into place", "incoming/state");
+        return io_error(p, err, "move into place", "incoming/state");
     }
-    step(p, "new state moved");
+    report_step(p, "new state moved");
     if (vxc_disk_sync_directory(p->incoming) != 0) {
-        return failed(p, err, "flush", "incoming");
+        return io_error(p, err, "flush", "incoming");
     }
-    return flush_folder(p, err);
+    return flush_data_dir(p, err);
 }
 
-static int reset_log(const struct place *p, const struct vxc_install *install, uint64_t node_id,
-                     struct vxc_error *err)
+static int reset_log(const struct directories *p, const struct vxc_install *install,
+                     uint64_t node_id, struct vxc_error *err)
 {
     const struct vxc_log_options options =
-        vxc_log_options_of_node(p->data, node_id, VXC_LOG_IO_THREAD);
+        vxc_log_options_of_node(p->data_dir, node_id, VXC_LOG_IO_THREAD);
     struct vxc_log *log;
     char *path;
     int rv;
@@ -301,7 +302,7 @@ static int reset_log(const struct place *p, const struct vxc_install *install, u
     if (install->keep_log) {
         return 0;
     }
-    path = vxc_format("%s/log", p->data);
+    path = vxc_format("%s/log", p->data_dir);
     if (path == NULL) {
         return vxc_error_set(err, VXC_ENOMEM, "out of memory");
     }
@@ -310,20 +311,20 @@ static int reset_log(const struct place *p, const struct vxc_install *install, u
     if (rv != 0) {
         return rv;
     }
-    step(p, "before the log is emptied");
+    report_step(p, "before the log is emptied");
     rv = vxc_log_reset(log, &install->base, err);
-    step(p, "log emptied");
+    report_step(p, "log emptied");
     vxc_log_close(log);
     return rv;
 }
 
 /* Raises the stored term to the snapshot's. This node cannot have voted in that newer term. */
-static int raise_vote(const struct place *p, const struct vxc_install *install, uint64_t node_id,
-                      struct vxc_error *err)
+static int raise_term(const struct directories *p, const struct vxc_install *install,
+                      uint64_t node_id, struct vxc_error *err)
 {
     struct vxc_vote_file *file;
     struct vxc_vote vote;
-    char *path = vxc_format("%s/vote", p->data);
+    char *path = vxc_format("%s/vote", p->data_dir);
     int rv;
 
     if (path == NULL) {
@@ -337,42 +338,42 @@ static int raise_vote(const struct place *p, const struct vxc_install *install, 
     if (vote.term < install->base.term) {
         vote = (struct vxc_vote){.term = install->base.term};
         rv = vxc_vote_store(file, &vote);
-        step(p, "vote raised");
+        report_step(p, "vote raised");
     }
     vxc_vote_close(file);
     return rv == 0 ? 0
                    : vxc_error_set(err, rv, "%s/vote: not enough disk space to rewrite the file",
-                                   p->data);
+                                   p->data_dir);
 }
 
-static int remove_record(const struct place *p, struct vxc_error *err)
+static int remove_intent(const struct directories *p, struct vxc_error *err)
 {
-    step(p, "before the intent goes");
+    report_step(p, "before the intent goes");
     if (unlinkat(p->fd, "install", 0) != 0) {
-        return failed(p, err, "remove", "install");
+        return io_error(p, err, "remove", "install");
     }
-    step(p, "intent gone");
-    return flush_folder(p, err);
+    report_step(p, "intent gone");
+    return flush_data_dir(p, err);
 }
 
-static int carry_out(const struct place *p, const struct vxc_install *install, uint64_t node_id,
-                     struct vxc_error *err)
+static int execute_intent(const struct directories *p, const struct vxc_install *install,
+                          uint64_t node_id, struct vxc_error *err)
 {
     int rv = replace_state(p, err);
 
     rv = rv != 0 ? rv : reset_log(p, install, node_id, err);
-    rv = rv != 0 ? rv : raise_vote(p, install, node_id, err);
-    return rv != 0 ? rv : remove_record(p, err);
+    rv = rv != 0 ? rv : raise_term(p, install, node_id, err);
+    return rv != 0 ? rv : remove_intent(p, err);
 }
 
 /* Whether a partial snapshot download exists, with the record that is needed to resume it. */
-static bool has_arrival(const struct place *p)
+static bool has_partial_download(const struct directories *p)
 {
-    return is_there(p->incoming, "image.part") && is_there(p->incoming, "image.source");
+    return exists_in(p->incoming, "image.part") && exists_in(p->incoming, "image.source");
 }
 
 /* Cleans up DATA/incoming, except for a resumable download. The next start retries any failure. */
-static void remove_leftovers(const struct place *p, bool installed)
+static void remove_leftovers(const struct directories *p, bool installed)
 {
     char *path;
 
@@ -380,39 +381,40 @@ static void remove_leftovers(const struct place *p, bool installed)
     if (p->incoming < 0) {
         return;
     }
-    remove_inside(p, "state");
-    remove_inside(p, "old");
-    step(p, "leftovers half gone");
-    if (!installed && has_arrival(p)) {
+    remove_from_incoming(p, "state");
+    remove_from_incoming(p, "old");
+    report_step(p, "leftovers half gone");
+    if (!installed && has_partial_download(p)) {
         return;
     }
-    path = vxc_format("%s/incoming", p->data);
+    path = vxc_format("%s/incoming", p->data_dir);
     if (path != NULL) {
         vxc_snapshot_remove_directory(path);
         vxc_free(path);
     }
 }
 
-int vxc_install_finish(const char *data, uint64_t node_id, const struct vxc_install_watch *watch,
-                       bool *installed, struct vxc_error *err)
+int vxc_install_finish(const char *data_dir, uint64_t node_id,
+                       const struct vxc_install_observer *observer, bool *installed,
+                       struct vxc_error *err)
 {
-    struct place p = {.data = data, .watch = watch};
+    struct directories p = {.data_dir = data_dir, .observer = observer};
     uint8_t bytes[VXC_INSTALL_SIZE_MAX + 1];
     struct vxc_install install;
     bool found;
-    int rv = open_place(&p, err);
+    int rv = open_directories(&p, err);
 
     if (rv != 0) {
-        close_place(&p);
+        close_directories(&p);
         return rv;
     }
-    rv = read_record(&p, bytes, &install, err);
+    rv = read_intent(&p, bytes, &install, err);
     found = rv == 0;
-    rv = rv == 0 ? carry_out(&p, &install, node_id, err) : rv == VXC_ENOTFOUND ? 0 : rv;
+    rv = rv == 0 ? execute_intent(&p, &install, node_id, err) : rv == VXC_ENOTFOUND ? 0 : rv;
     if (rv == 0) {
         remove_leftovers(&p, found);
         *installed = found;
     }
-    close_place(&p);
-    return rv != 0 ? rv : vxc_restore_entry_start(data, node_id, err);
+    close_directories(&p);
+    return rv != 0 ? rv : vxc_restore_entry_start(data_dir, node_id, err);
 }

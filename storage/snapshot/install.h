@@ -47,7 +47,7 @@ int vxc_install_encode(const struct vxc_install *install, struct vxc_buffer *out
 int vxc_install_decode(struct vxc_slice bytes, struct vxc_install *install, struct vxc_error *err);
 
 /* Test hook, called before and after each step that changes a file. Pass NULL for none. */
-struct vxc_install_watch {
+struct vxc_install_observer {
     void *data;
     void (*on_step)(void *data, const char *step);
 };
@@ -59,13 +59,14 @@ bool vxc_install_keeps_log(const struct vxc_log *log, const struct vxc_log_base 
 
 /* Writes the intent durably. The new state must be durable in DATA/incoming/state; VXC_ENOTFOUND if
  * it is missing. A failure leaves no intent. */
-int vxc_install_plan(const char *data, const struct vxc_install *install,
-                     const struct vxc_install_watch *watch, struct vxc_error *err);
+int vxc_install_plan(const char *data_dir, const struct vxc_install *install,
+                     const struct vxc_install_observer *observer, struct vxc_error *err);
 
 /* Executes the intent if there is one (*installed), and empties DATA/incoming. Without an intent, a
  * partial download is kept (cluster/snapshot/fetch.h). After a failure, the next call resumes.
  * VXC_ECORRUPT, VXC_EFOREIGN, VXC_ENOSPC, VXC_EIO. */
-int vxc_install_finish(const char *data, uint64_t node_id, const struct vxc_install_watch *watch,
-                       bool *installed, struct vxc_error *err);
+int vxc_install_finish(const char *data_dir, uint64_t node_id,
+                       const struct vxc_install_observer *observer, bool *installed,
+                       struct vxc_error *err);
 
 #endif

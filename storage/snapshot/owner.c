@@ -16,7 +16,7 @@ enum { DEPTH_MAX = 2 }; /* levels of directories that are read: DATA and DATA/st
 
 /* Returns 0 or an errno value. Closes `fd`, which may be an O_PATH descriptor. */
 /* NOLINTNEXTLINE(misc-no-recursion): at most DEPTH_MAX deep */
-static int set_tree(int fd, int depth, uid_t user, gid_t group)
+static int chown_tree(int fd, int depth, uid_t user, gid_t group)
 {
     const struct dirent *entry;
     struct stat status;
@@ -38,7 +38,7 @@ static int set_tree(int fd, int depth, uid_t user, gid_t group)
         if (!vxc_snapshot_is_volume_entry(entry->d_name)) {
             const int child = openat(fd, entry->d_name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
 
-            error = child >= 0 ? set_tree(child, depth + 1, user, group) : errno;
+            error = child >= 0 ? chown_tree(child, depth + 1, user, group) : errno;
             error = error == ENOENT ? 0 : error; /* a running node removed it */
         }
     }
@@ -57,7 +57,7 @@ static int set_tree(int fd, int depth, uid_t user, gid_t group)
 int vxc_owner_set(const char *path, uid_t user, gid_t group, struct vxc_error *err)
 {
     const int fd = open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
-    const int error = fd < 0 ? errno : set_tree(fd, 0, user, group);
+    const int error = fd < 0 ? errno : chown_tree(fd, 0, user, group);
 
     return error == 0 ? 0
                       : vxc_error_set(err, vxc_error_from_errno(error),

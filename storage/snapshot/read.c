@@ -66,7 +66,7 @@ static int read_failed(const struct vxc_snapshot_reader *r, struct vxc_error *er
 }
 
 /* Reads exactly `size` bytes and advances the offset. A premature end is VXC_ECORRUPT. */
-static int take(struct vxc_snapshot_reader *r, void *out, size_t size, struct vxc_error *err)
+static int read_exact(struct vxc_snapshot_reader *r, void *out, size_t size, struct vxc_error *err)
 {
     uint8_t *p = out;
 
@@ -90,8 +90,8 @@ static int take(struct vxc_snapshot_reader *r, void *out, size_t size, struct vx
     return 0;
 }
 
-static int hash(struct vxc_snapshot_reader *r, const void *bytes, size_t size,
-                struct vxc_error *err)
+static int update_sha(struct vxc_snapshot_reader *r, const void *bytes, size_t size,
+                      struct vxc_error *err)
 {
     return r->sha == NULL || EVP_DigestUpdate(r->sha, bytes, size) == 1
                ? 0
@@ -109,7 +109,7 @@ static int read_header(struct vxc_snapshot_reader *r, struct vxc_error *err)
     if (r->sha == NULL || EVP_DigestInit_ex(r->sha, EVP_sha256(), NULL) != 1) {
         return vxc_error_set(err, VXC_ENOMEM, "out of memory");
     }
-    rv = take(r, prefix, sizeof prefix, err);
+    rv = read_exact(r, prefix, sizeof prefix, err);
     rv = rv != 0 ? rv : vxc_snapshot_header_size(prefix, &size, err);
     if (rv != 0) {
         return rv;
@@ -119,14 +119,14 @@ static int read_header(struct vxc_snapshot_reader *r, struct vxc_error *err)
         return vxc_error_set(err, VXC_ENOMEM, "out of memory");
     }
     memcpy(bytes, prefix, sizeof prefix);
-    rv = take(r, bytes + sizeof prefix, size - sizeof prefix, err);
+    rv = read_exact(r, bytes + sizeof prefix, size - sizeof prefix, err);
     rv = rv != 0 ? rv : vxc_snapshot_header_decode(bytes, size, &r->info, err);
-    rv = rv != 0 ? rv : hash(r, bytes, size, err);
+    rv = rv != 0 ? rv : update_sha(r, bytes, size, err);
     vxc_free(bytes);
     return rv;
 }
 
-static int make_room(struct vxc_snapshot_reader *r, struct vxc_error *err)
+static int allocate_buffers(struct vxc_snapshot_reader *r, struct vxc_error *err)
 {
     r->stored = vxc_malloc(vxc_snapshot_stored_size_max(&r->info));
     r->raw = vxc_malloc(r->info.chunk_size);
@@ -134,7 +134,7 @@ static int make_room(struct vxc_snapshot_reader *r, struct vxc_error *err)
                                                : 0;
 }
 
-static int begin(struct vxc_snapshot_reader *reader, struct vxc_error *err)
+static int start_reading(struct vxc_snapshot_reader *reader, struct vxc_error *err)
 {
     const char *path = reader->path;
     const int fd = reader->fd;
@@ -149,7 +149,7 @@ static int begin(struct vxc_snapshot_reader *reader, struct vxc_error *err)
         reader->file_size = S_ISREG(status.st_mode) ? (uint64_t)status.st_size : 0;
         rv = read_header(reader, err);
     }
-    rv = rv != 0 ? rv : make_room(reader, err);
+    rv = rv != 0 ? rv : allocate_buffers(reader, err);
     if (rv != 0) {
         vxc_snapshot_reader_close(reader);
         (void)vxc_error_prefix(err, "%s", path);
@@ -157,31 +157,31 @@ static int begin(struct vxc_snapshot_reader *reader, struct vxc_error *err)
     return rv;
 }
 
-int vxc_snapshot_reader_attach(const struct vxc_snapshot_read_input *input,
-                               const struct vxc_snapshot_metadata *before, uint64_t offset,
-                               struct vxc_snapshot_reader *reader, struct vxc_error *err)
+int vxc_snapshot_reader_open_callback(const struct vxc_snapshot_reader_input *input,
+                                      const struct vxc_snapshot_metadata *resume, uint64_t offset,
+                                      struct vxc_snapshot_reader *reader, struct vxc_error *err)
 {
     int rv = 0;
 
     *reader = (struct vxc_snapshot_reader){
         .path = "the received snapshot", .fd = -1, .offset = offset, .input = *input};
-    if (before != NULL) {
-        reader->info = *before;
+    if (resume != NULL) {
+        reader->info = *resume;
     } else {
         rv = read_header(reader, err);
     }
-    rv = rv != 0 ? rv : make_room(reader, err);
+    rv = rv != 0 ? rv : allocate_buffers(reader, err);
     if (rv != 0) {
         vxc_snapshot_reader_close(reader);
     }
     return rv;
 }
 
-int vxc_snapshot_reader_begin(int fd, const char *path, struct vxc_snapshot_reader *reader,
-                              struct vxc_error *err)
+int vxc_snapshot_reader_open_fd(int fd, const char *path, struct vxc_snapshot_reader *reader,
+                                struct vxc_error *err)
 {
     *reader = (struct vxc_snapshot_reader){.path = path, .fd = fd};
-    return begin(reader, err);
+    return start_reading(reader, err);
 }
 
 int vxc_snapshot_reader_open(const char *path, struct vxc_snapshot_reader *reader,
@@ -194,7 +194,7 @@ int vxc_snapshot_reader_open(const char *path, struct vxc_snapshot_reader *reade
                              "%s: %s", path, strerror(errno));
     }
     (void)posix_fadvise(fd, 0, 0, POSIX_FADV_SEQUENTIAL); /* a hint */
-    return vxc_snapshot_reader_begin(fd, path, reader, err);
+    return vxc_snapshot_reader_open_fd(fd, path, reader, err);
 }
 
 int vxc_snapshot_reader_open_input(const char *path, const struct vxc_snapshot_progress *progress,
@@ -216,7 +216,7 @@ int vxc_snapshot_reader_open_input(const char *path, const struct vxc_snapshot_p
     (void)fcntl(fd, F_SETPIPE_SZ, PIPE_BYTES); /* only for speed */
     *reader = (struct vxc_snapshot_reader){
         .path = name, .fd = fd, .is_stream = true, .progress = progress};
-    return begin(reader, err);
+    return start_reading(reader, err);
 }
 
 void vxc_snapshot_reader_close(struct vxc_snapshot_reader *reader)
@@ -232,7 +232,7 @@ void vxc_snapshot_reader_close(struct vxc_snapshot_reader *reader)
 
 /* ---- chunks ---- */
 
-static int read_chunk(struct vxc_snapshot_reader *r, const uint8_t *mark, struct vxc_slice *raw,
+static int read_chunk(struct vxc_snapshot_reader *r, const uint8_t *magic, struct vxc_slice *raw,
                       struct vxc_error *err)
 {
     const uint64_t at = r->offset - 4;
@@ -240,18 +240,18 @@ static int read_chunk(struct vxc_snapshot_reader *r, const uint8_t *mark, struct
     struct vxc_snapshot_chunk chunk;
     int rv;
 
-    memcpy(head, mark, 4);
-    rv = take(r, head + 4, sizeof head - 4, err);
+    memcpy(head, magic, 4);
+    rv = read_exact(r, head + 4, sizeof head - 4, err);
     rv = rv != 0 ? rv : vxc_snapshot_chunk_decode(head, at, &r->info, r->info.chunks, &chunk, err);
-    rv = rv != 0 ? rv : take(r, r->stored, chunk.stored_size, err);
+    rv = rv != 0 ? rv : read_exact(r, r->stored, chunk.stored_size, err);
     rv = rv != 0 ? rv : vxc_snapshot_chunk_check(&chunk, head, r->stored, at, err);
-    rv = rv != 0 ? rv : hash(r, head, sizeof head, err);
-    rv = rv != 0 ? rv : hash(r, r->stored, chunk.stored_size, err);
-    if (rv == 0 && chunk.packed) {
-        rv = vxc_snapshot_unpack(r->info.compression, &chunk, r->stored, r->raw, at, err);
+    rv = rv != 0 ? rv : update_sha(r, head, sizeof head, err);
+    rv = rv != 0 ? rv : update_sha(r, r->stored, chunk.stored_size, err);
+    if (rv == 0 && chunk.is_compressed) {
+        rv = vxc_snapshot_chunk_decompress(r->info.compression, &chunk, r->stored, r->raw, at, err);
     }
     if (rv == 0) {
-        *raw = vxc_slice(chunk.packed ? r->raw : r->stored, chunk.raw_size);
+        *raw = vxc_slice(chunk.is_compressed ? r->raw : r->stored, chunk.raw_size);
         r->info.chunks++;
         r->info.raw_bytes += chunk.raw_size;
     }
@@ -267,7 +267,7 @@ static int check_end(struct vxc_snapshot_reader *r, const uint8_t *bytes, uint32
     ssize_t more_size;
     int rv = vxc_snapshot_trailer_decode(bytes, size, at, &r->info, err);
 
-    rv = rv != 0 ? rv : hash(r, bytes, size - tail, err);
+    rv = rv != 0 ? rv : update_sha(r, bytes, size - tail, err);
     if (rv != 0) {
         return rv;
     }
@@ -290,7 +290,7 @@ static int check_end(struct vxc_snapshot_reader *r, const uint8_t *bytes, uint32
     return VXC_ENOTFOUND;
 }
 
-static int read_trailer(struct vxc_snapshot_reader *r, const uint8_t *mark, struct vxc_error *err)
+static int read_trailer(struct vxc_snapshot_reader *r, const uint8_t *magic, struct vxc_error *err)
 {
     const uint64_t at = r->offset - 4;
     uint8_t *bytes = vxc_malloc(VXC_SNAPSHOT_TRAILER_SIZE_MAX);
@@ -300,12 +300,12 @@ static int read_trailer(struct vxc_snapshot_reader *r, const uint8_t *mark, stru
     if (bytes == NULL) {
         return vxc_error_set(err, VXC_ENOMEM, "out of memory");
     }
-    memcpy(bytes, mark, 4);
-    rv = take(r, bytes + 4, VXC_SNAPSHOT_TRAILER_HEAD_SIZE - 4, err);
+    memcpy(bytes, magic, 4);
+    rv = read_exact(r, bytes + 4, VXC_SNAPSHOT_TRAILER_HEAD_SIZE - 4, err);
     rv = rv != 0 ? rv : vxc_snapshot_trailer_size(bytes, at, &size, err);
     if (rv == 0) {
-        rv = take(r, bytes + VXC_SNAPSHOT_TRAILER_HEAD_SIZE, size - VXC_SNAPSHOT_TRAILER_HEAD_SIZE,
-                  err);
+        rv = read_exact(r, bytes + VXC_SNAPSHOT_TRAILER_HEAD_SIZE,
+                        size - VXC_SNAPSHOT_TRAILER_HEAD_SIZE, err);
     }
     rv = rv != 0 ? rv : check_end(r, bytes, size, at, err);
     vxc_free(bytes);
@@ -315,20 +315,20 @@ static int read_trailer(struct vxc_snapshot_reader *r, const uint8_t *mark, stru
 int vxc_snapshot_reader_next(struct vxc_snapshot_reader *reader, struct vxc_slice *raw,
                              struct vxc_error *err)
 {
-    uint8_t mark[4];
-    enum vxc_snapshot_part part;
+    uint8_t magic[4];
+    enum vxc_snapshot_section section;
     int rv;
 
-    if (reader->ended != 0) {
-        return reader->ended;
+    if (reader->end_code != 0) {
+        return reader->end_code;
     }
-    rv = take(reader, mark, sizeof mark, err);
-    rv = rv != 0 ? rv : vxc_snapshot_part_of(mark, reader->offset - 4, &part, err);
+    rv = read_exact(reader, magic, sizeof magic, err);
+    rv = rv != 0 ? rv : vxc_snapshot_section_of(magic, reader->offset - 4, &section, err);
     if (rv == 0) {
-        rv = part == VXC_SNAPSHOT_PART_CHUNK ? read_chunk(reader, mark, raw, err)
-                                             : read_trailer(reader, mark, err);
+        rv = section == VXC_SNAPSHOT_SECTION_CHUNK ? read_chunk(reader, magic, raw, err)
+                                                   : read_trailer(reader, magic, err);
     }
-    reader->ended = rv;
+    reader->end_code = rv;
     if (rv != 0 && rv != VXC_ENOTFOUND) {
         (void)vxc_error_prefix(err, "%s", reader->path);
     }

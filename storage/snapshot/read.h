@@ -14,7 +14,7 @@
 #include <openssl/evp.h>
 
 /* A callback that supplies the bytes, instead of a file. */
-struct vxc_snapshot_read_input {
+struct vxc_snapshot_reader_input {
     void *data;
     /* Waits for data and reads up to `size` bytes. Returns their number, or 0 at the end. */
     size_t (*read)(void *data, void *out, size_t size);
@@ -27,10 +27,10 @@ struct vxc_snapshot_reader {
     const struct vxc_snapshot_progress *progress; /* borrowed; can cancel the wait for a stream */
     uint64_t file_size;                           /* 0 = unknown */
     uint64_t offset;                              /* of the next byte to read */
-    int ended; /* VXC_ENOTFOUND after a valid trailer, or the first failure */
-    struct vxc_snapshot_metadata info;    /* the counts are final only at the end */
-    EVP_MD_CTX *sha;                      /* NULL = the SHA-256 is not checked */
-    struct vxc_snapshot_read_input input; /* used if `fd` is -1 */
+    int end_code; /* VXC_ENOTFOUND after a valid trailer, or the first failure */
+    struct vxc_snapshot_metadata info;      /* the counts are final only at the end */
+    EVP_MD_CTX *sha;                        /* NULL = the SHA-256 is not checked */
+    struct vxc_snapshot_reader_input input; /* used if `fd` is -1 */
     uint8_t *stored;
     uint8_t *raw;
 };
@@ -42,13 +42,13 @@ int vxc_snapshot_reader_open(const char *path, struct vxc_snapshot_reader *reade
 int vxc_snapshot_reader_open_input(const char *path, const struct vxc_snapshot_progress *progress,
                                    struct vxc_snapshot_reader *reader, struct vxc_error *err);
 /* Opens a reader on `fd`, and takes ownership of it even on failure. */
-int vxc_snapshot_reader_begin(int fd, const char *path, struct vxc_snapshot_reader *reader,
-                              struct vxc_error *err);
+int vxc_snapshot_reader_open_fd(int fd, const char *path, struct vxc_snapshot_reader *reader,
+                                struct vxc_error *err);
 /* Opens a reader on `input`. If `resume` is set, the input continues with the chunk at `offset`,
  * and *resume has the header and the counts so far. */
-int vxc_snapshot_reader_attach(const struct vxc_snapshot_read_input *input,
-                               const struct vxc_snapshot_metadata *before, uint64_t offset,
-                               struct vxc_snapshot_reader *reader, struct vxc_error *err);
+int vxc_snapshot_reader_open_callback(const struct vxc_snapshot_reader_input *input,
+                                      const struct vxc_snapshot_metadata *resume, uint64_t offset,
+                                      struct vxc_snapshot_reader *reader, struct vxc_error *err);
 /* Returns the next chunk of the state, borrowed until the next call; VXC_ENOTFOUND after a valid
  * trailer. */
 int vxc_snapshot_reader_next(struct vxc_snapshot_reader *reader, struct vxc_slice *raw,

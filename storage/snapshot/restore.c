@@ -22,32 +22,32 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define IDENTITY_FOLDER "restoring" /* where the hook writes `node` */
+#define IDENTITY_DIRECTORY "restoring" /* where the hook writes `node` */
 
 struct restore {
     struct vxc_snapshot_reader *reader; /* borrowed, like `directory`, `hooks` and `progress` */
-    const char *folder;
+    const char *directory;
     uint64_t node_id;
     const struct vxc_snapshot_restore_hooks *hooks;
     const struct vxc_snapshot_progress *progress;
     int fd; /* of `directory` */
-    bool made;
+    bool created;
     char *state, *log, *vote, *identity; /* paths within `directory` */
     /* The log's base, taken from the edited state. */
     struct vxc_log_base base;
     struct vxc_buffer configuration;
-    struct vxc_restore_entry *beginning; /* from the hook; NULL = the log is empty */
+    struct vxc_restore_entry *restore_entry; /* from the hook; NULL = the log is empty */
 };
 
 /* Returns NULL if out of memory. */
 static char *path_of(const struct restore *r, const char *name)
 {
-    return vxc_format("%s/%s", r->folder, name);
+    return vxc_format("%s/%s", r->directory, name);
 }
 
-static int failed(struct vxc_error *err, const char *doing, const char *path)
+static int io_error(struct vxc_error *err, const char *action, const char *path)
 {
-    return vxc_error_set(err, vxc_error_from_errno(errno), "%s: %s: %s", path, doing,
+    return vxc_error_set(err, vxc_error_from_errno(errno), "%s: %s: %s", path, action,
                          strerror(errno));
 }
 
@@ -59,15 +59,16 @@ static int unpack(struct restore *r, const char *state, struct vxc_error *err)
     int rv;
 
     if (vxc_disk_open_directory(state, true, &fd) != 0) {
-        return failed(err, "create directory", state);
+        return io_error(err, "create directory", state);
     }
     rv = vxc_snapshot_unpack_state(r->reader, fd, state, false, r->progress, err);
     (void)close(fd);
-    return rv != 0 ? rv : vxc_snapshot_check_state(state, &r->reader->info, r->progress, err);
+    return rv != 0 ? rv : vxc_snapshot_verify_state(state, &r->reader->info, r->progress, err);
 }
 
 /* Takes the log's base from the edited state. */
-static int note_base(struct restore *r, const struct vxc_store_meta *meta, struct vxc_error *err)
+static int take_log_base(struct restore *r, const struct vxc_store_meta *meta,
+                         struct vxc_error *err)
 {
     /* the hook must leave a state that ends with a complete entry */
     vxc_check(meta->applied_index > 0);
@@ -87,7 +88,7 @@ static int note_base(struct restore *r, const struct vxc_store_meta *meta, struc
     return 0;
 }
 
-static int edit(struct restore *r, const char *state, struct vxc_error *err)
+static int edit_state(struct restore *r, const char *state, struct vxc_error *err)
 {
     const struct vxc_store_options options = {.synchronous = true};
     struct vxc_store_stats stats;
@@ -97,8 +98,8 @@ static int edit(struct restore *r, const char *state, struct vxc_error *err)
     if (rv != 0) {
         return rv;
     }
-    rv = r->hooks->edit(r->hooks->data, store, &r->reader->info, err);
-    rv = rv != 0 ? rv : note_base(r, vxc_store_meta(store), err);
+    rv = r->hooks->edit_state(r->hooks->data, store, &r->reader->info, err);
+    rv = rv != 0 ? rv : take_log_base(r, vxc_store_meta(store), err);
     if (rv == 0) {
         vxc_store_sync(store);
         vxc_store_wait(store);
@@ -111,10 +112,10 @@ static int edit(struct restore *r, const char *state, struct vxc_error *err)
 
 /* ---- log, vote, node ---- */
 
-static int make_log(struct restore *r, const char *path, struct vxc_error *err)
+static int create_log(struct restore *r, const char *path, struct vxc_error *err)
 {
     const struct vxc_log_options options =
-        vxc_log_options_of_node(r->folder, r->node_id, VXC_LOG_IO_THREAD);
+        vxc_log_options_of_node(r->directory, r->node_id, VXC_LOG_IO_THREAD);
     struct vxc_log *log;
     int rv = vxc_log_open(path, &options, &log, err);
 
@@ -122,9 +123,9 @@ static int make_log(struct restore *r, const char *path, struct vxc_error *err)
         return rv;
     }
     rv = vxc_log_reset(log, &r->base, err);
-    if (rv == 0 && r->hooks->begin != NULL) {
-        rv = r->hooks->begin(r->hooks->data, &r->base, &r->beginning, err);
-        rv = rv != 0 ? rv : vxc_restore_entry_append(r->folder, log, r->beginning, err);
+    if (rv == 0 && r->hooks->make_restore_entry != NULL) {
+        rv = r->hooks->make_restore_entry(r->hooks->data, &r->base, &r->restore_entry, err);
+        rv = rv != 0 ? rv : vxc_restore_entry_append(r->directory, log, r->restore_entry, err);
     }
     vxc_log_close(log);
     return rv;
@@ -132,15 +133,16 @@ static int make_log(struct restore *r, const char *path, struct vxc_error *err)
 
 /* Creates the vote file, with no vote cast, at the highest of the terms that the new cluster starts
  * with. */
-static int make_vote(struct restore *r, const char *path, struct vxc_error *err)
+static int create_vote(struct restore *r, const char *path, struct vxc_error *err)
 {
     struct vxc_vote_file *file;
     struct vxc_vote vote;
     int rv = vxc_vote_open(path, 1, r->node_id, &file, &vote, err);
 
     if (rv == 0) {
-        vote = (struct vxc_vote){
-            .term = r->beginning != NULL ? r->beginning->vote_term : r->base.term, .voted_for = 0};
+        vote = (struct vxc_vote){.term = r->restore_entry != NULL ? r->restore_entry->vote_term
+                                                                  : r->base.term,
+                                 .voted_for = 0};
         rv = vxc_vote_store(file, &vote);
         vxc_vote_close(file);
         if (rv != 0) {
@@ -150,45 +152,45 @@ static int make_vote(struct restore *r, const char *path, struct vxc_error *err)
     return rv;
 }
 
-static int make_node(struct restore *r, const char *path, struct vxc_error *err)
+static int create_identity(struct restore *r, const char *path, struct vxc_error *err)
 {
     int rv;
 
     if (mkdir(path, 0700) != 0) {
-        return failed(err, "create directory", path);
+        return io_error(err, "create directory", path);
     }
-    rv = r->hooks->identify(r->hooks->data, path, err);
-    rv = rv != 0 ? rv : vxc_owner_inherit(r->folder, err);
+    rv = r->hooks->write_identity(r->hooks->data, path, err);
+    rv = rv != 0 ? rv : vxc_owner_inherit(r->directory, err);
     if (rv != 0) {
         return rv;
     }
     if (vxc_disk_sync_directory(r->fd) != 0) { /* everything else must be durable before `node` */
-        return failed(err, "flush", r->folder);
+        return io_error(err, "flush", r->directory);
     }
-    if (renameat(r->fd, IDENTITY_FOLDER "/node", r->fd, "node") != 0) {
-        return failed(err, "move the identity file into place", path);
+    if (renameat(r->fd, IDENTITY_DIRECTORY "/node", r->fd, "node") != 0) {
+        return io_error(err, "move the identity file into place", path);
     }
     vxc_snapshot_remove_directory(path);
-    return vxc_disk_sync_directory(r->fd) == 0 ? 0 : failed(err, "flush", r->folder);
+    return vxc_disk_sync_directory(r->fd) == 0 ? 0 : io_error(err, "flush", r->directory);
 }
 
 /* ---- the whole restore ---- */
 
-static int make_parts(struct restore *r, struct vxc_error *err)
+static int create_contents(struct restore *r, struct vxc_error *err)
 {
     int rv = unpack(r, r->state, err);
 
-    rv = rv != 0 ? rv : edit(r, r->state, err);
-    rv = rv != 0 ? rv : make_log(r, r->log, err);
-    rv = rv != 0 ? rv : make_vote(r, r->vote, err);
-    if (rv == 0 && r->beginning != NULL) {
-        rv = vxc_restore_entry_write(r->folder, r->beginning, err);
+    rv = rv != 0 ? rv : edit_state(r, r->state, err);
+    rv = rv != 0 ? rv : create_log(r, r->log, err);
+    rv = rv != 0 ? rv : create_vote(r, r->vote, err);
+    if (rv == 0 && r->restore_entry != NULL) {
+        rv = vxc_restore_entry_write(r->directory, r->restore_entry, err);
     }
-    return rv != 0 ? rv : make_node(r, r->identity, err);
+    return rv != 0 ? rv : create_identity(r, r->identity, err);
 }
 
 /* Removes everything that the restore has created. */
-static void remove_parts(void *data)
+static void remove_contents(void *data)
 {
     const struct restore *r = data;
 
@@ -199,36 +201,36 @@ static void remove_parts(void *data)
     vxc_snapshot_remove_directory(r->vote);
     vxc_snapshot_remove_directory(r->log);
     vxc_snapshot_remove_directory(r->state);
-    if (r->made) {
-        (void)rmdir(r->folder);
+    if (r->created) {
+        (void)rmdir(r->directory);
     }
 }
 
-static int make_all(struct restore *r, struct vxc_error *err)
+static int create_or_clean_up(struct restore *r, struct vxc_error *err)
 {
-    struct vxc_last_wish wish = {.run = remove_parts, .data = r};
+    struct vxc_fatal_hook cleanup = {.run = remove_contents, .data = r};
     int rv;
 
-    vxc_last_wish_add(&wish);
-    rv = make_parts(r, err);
-    vxc_last_wish_withdraw(&wish);
+    vxc_fatal_hook_add(&cleanup);
+    rv = create_contents(r, err);
+    vxc_fatal_hook_remove(&cleanup);
     if (rv != 0) {
-        remove_parts(r);
+        remove_contents(r);
     }
     return rv;
 }
 
 /* Returns false if out of memory. Call free_paths() either way. */
-static bool name_parts(struct restore *r)
+static bool build_paths(struct restore *r)
 {
     r->state = path_of(r, "state");
     r->log = path_of(r, "log");
     r->vote = path_of(r, "vote");
-    r->identity = path_of(r, IDENTITY_FOLDER);
+    r->identity = path_of(r, IDENTITY_DIRECTORY);
     return r->state != NULL && r->log != NULL && r->vote != NULL && r->identity != NULL;
 }
 
-static void free_names(struct restore *r)
+static void free_paths(struct restore *r)
 {
     vxc_free(r->state);
     vxc_free(r->log);
@@ -236,23 +238,23 @@ static void free_names(struct restore *r)
     vxc_free(r->identity);
 }
 
-int vxc_snapshot_restore(struct vxc_snapshot_reader *reader, const char *folder, uint64_t node_id,
-                         const struct vxc_snapshot_restore_hooks *hooks,
+int vxc_snapshot_restore(struct vxc_snapshot_reader *reader, const char *directory,
+                         uint64_t node_id, const struct vxc_snapshot_restore_hooks *hooks,
                          const struct vxc_snapshot_progress *progress, struct vxc_error *err)
 {
     struct restore r = {.reader = reader,
-                        .folder = folder,
+                        .directory = directory,
                         .node_id = node_id,
                         .hooks = hooks,
                         .progress = progress};
-    int rv = name_parts(&r) ? vxc_snapshot_take_directory(folder, &r.fd, &r.made, err)
-                            : vxc_error_set(err, VXC_ENOMEM, "out of memory");
+    int rv = build_paths(&r) ? vxc_snapshot_open_empty_directory(directory, &r.fd, &r.created, err)
+                             : vxc_error_set(err, VXC_ENOMEM, "out of memory");
 
     if (rv == 0) {
-        rv = make_all(&r, err);
+        rv = create_or_clean_up(&r, err);
         (void)close(r.fd);
     }
-    free_names(&r);
+    free_paths(&r);
     vxc_buffer_free(&r.configuration);
     return rv;
 }

@@ -13,7 +13,7 @@
 #include <string.h>
 #include <unistd.h>
 
-static int failed(const struct vxc_scratch *s, struct vxc_error *err)
+static int create_error(const struct vxc_scratch *s, struct vxc_error *err)
 {
     return vxc_error_set(err, vxc_error_from_errno(errno),
                          "%s: create a temporary file: %s; set TMPDIR to another directory",
@@ -21,16 +21,16 @@ static int failed(const struct vxc_scratch *s, struct vxc_error *err)
 }
 
 /* Creates the directory and returns the path of the file in it, or NULL with errno set. */
-static const char *make_folder(struct vxc_scratch *s, char file[PATH_MAX])
+static const char *create_directory(struct vxc_scratch *s, char file[PATH_MAX])
 {
-    const int size = snprintf(s->folder, sizeof s->folder, "%s/vxc-state.XXXXXX", s->parent);
+    const int size = snprintf(s->directory, sizeof s->directory, "%s/vxc-state.XXXXXX", s->parent);
 
     errno = ENAMETOOLONG;
-    if (size < 0 || (size_t)size >= sizeof s->folder || mkdtemp(s->folder) == NULL) {
-        s->folder[0] = '\0';
+    if (size < 0 || (size_t)size >= sizeof s->directory || mkdtemp(s->directory) == NULL) {
+        s->directory[0] = '\0';
         return NULL;
     }
-    (void)snprintf(file, PATH_MAX, "%s/data.mdb", s->folder);
+    (void)snprintf(file, PATH_MAX, "%s/data.mdb", s->directory);
     return file;
 }
 
@@ -40,10 +40,10 @@ int vxc_scratch_open(struct vxc_scratch *s, const char *parent, struct vxc_error
 
     *s = (struct vxc_scratch){.parent = parent != NULL ? parent : vxc_temporary_directory()};
     s->fd = vxc_unnamed_open(s->parent);
-    if (s->fd < 0 && errno == EOPNOTSUPP && make_folder(s, file) != NULL) {
+    if (s->fd < 0 && errno == EOPNOTSUPP && create_directory(s, file) != NULL) {
         s->fd = open(file, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     }
-    return s->fd < 0 ? failed(s, err) : 0;
+    return s->fd < 0 ? create_error(s, err) : 0;
 }
 
 int vxc_scratch_open_store(struct vxc_scratch *s, const struct vxc_store_options *options,
@@ -61,11 +61,11 @@ int vxc_scratch_open_store(struct vxc_scratch *s, const struct vxc_store_options
         (void)sigaddset(&blocked, deferred[i]);
     }
     (void)pthread_sigmask(SIG_BLOCK, &blocked, &before);
-    if (s->folder[0] == '\0' && (make_folder(s, file) == NULL ||
-                                 (s->fd >= 0 && vxc_unnamed_link(s->fd, AT_FDCWD, file) != 0))) {
-        rv = failed(s, err);
+    if (s->directory[0] == '\0' && (create_directory(s, file) == NULL ||
+                                    (s->fd >= 0 && vxc_unnamed_link(s->fd, AT_FDCWD, file) != 0))) {
+        rv = create_error(s, err);
     }
-    rv = rv != 0 ? rv : vxc_store_open(s->folder, options, store, err);
+    rv = rv != 0 ? rv : vxc_store_open(s->directory, options, store, err);
     vxc_scratch_close(s);
     (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
     return rv;
@@ -77,8 +77,8 @@ void vxc_scratch_close(struct vxc_scratch *s)
         (void)close(s->fd); /* its contents are not needed */
         s->fd = -1;
     }
-    if (s->folder[0] != '\0') {
-        vxc_snapshot_remove_directory(s->folder);
-        s->folder[0] = '\0';
+    if (s->directory[0] != '\0') {
+        vxc_snapshot_remove_directory(s->directory);
+        s->directory[0] = '\0';
     }
 }

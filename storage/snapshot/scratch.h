@@ -11,9 +11,9 @@
 #include "storage/state/store/store.h"
 
 struct vxc_scratch {
-    const char *parent; /* borrowed */
-    int fd;             /* -1 = no file */
-    char folder[1024];  /* contains the file; "" while the file is unnamed */
+    const char *parent;   /* borrowed */
+    int fd;               /* -1 = no file */
+    char directory[1024]; /* contains the file; "" while the file is unnamed */
 };
 
 /* Creates the file in `parent` (NULL = the temporary directory). Call vxc_scratch_close() even

@@ -24,26 +24,26 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { GIVE_WAY_BYTES = 512 * 1024 }; /* checked in about 200 us */
+enum { YIELD_BYTES = 512 * 1024 }; /* checked in about 200 us */
 
 /* A scratch file is not written back up to this size, because it is usually discarded first. If the
  * kernel wrote more at once, that could stall the Raft log of a node on the same disk. */
 #define SCRATCH_DIRTY_BYTES_MAX (1024ull * VXC_MIB)
 
-static int failed(struct vxc_error *err, const char *doing, const char *path)
+static int io_error(struct vxc_error *err, const char *action, const char *path)
 {
     int code = errno == EFBIG ? VXC_ENOSPC : vxc_error_from_errno(errno);
 
-    return vxc_error_set(err, code, "%s: %s: %s", path, doing, strerror(errno));
+    return vxc_error_set(err, code, "%s: %s: %s", path, action, strerror(errno));
 }
 
 /* ---- reading to the end ---- */
 
 /* Yields the CPU every YIELD_BYTES, because the machine may be serving clients. The shortest sleep
  * ends the time slice, for which their threads could wait milliseconds. */
-static void give_way(uint64_t before, uint64_t after)
+static void yield_cpu(uint64_t before, uint64_t after)
 {
-    if (before / GIVE_WAY_BYTES != after / GIVE_WAY_BYTES) {
+    if (before / YIELD_BYTES != after / YIELD_BYTES) {
         (void)usleep(1); /* an interruption is harmless */
     }
 }
@@ -57,23 +57,23 @@ static int read_all(struct vxc_snapshot_reader *r, int out, const char *out_path
     const enum vxc_snapshot_step step = out >= 0 ? VXC_SNAPSHOT_EXTRACTING : VXC_SNAPSHOT_CHECKING;
     const uint64_t spare_bytes = out >= 0 ? vxc_page_cache_measure().spare_bytes : UINT64_MAX;
     const uint64_t dirty_bytes = vxc_min_u64(dirty_bytes_max, spare_bytes);
-    struct vxc_disk_trickle trickle = {.step_at = dirty_bytes, .begun = dirty_bytes};
+    struct vxc_disk_trickle trickle = {.step_start = dirty_bytes, .step_end = dirty_bytes};
     uint64_t written = 0;
     struct vxc_slice raw;
     int rv;
 
     while ((rv = vxc_snapshot_reader_next(r, &raw, err)) == 0) {
         if (out >= 0 && vxc_disk_write(out, written, raw.data, raw.size) != 0) {
-            return failed(err, "write", out_path);
+            return io_error(err, "write", out_path);
         }
         if (out < 0) {
-            give_way(written, written + raw.size);
+            yield_cpu(written, written + raw.size);
         } else if (written > spare_bytes) {
             vxc_disk_drop_behind(out, written, written + raw.size);
         }
         written += raw.size;
         if (out >= 0 && vxc_disk_trickle(&trickle, out, written) != 0) {
-            return failed(err, "flush", out_path);
+            return io_error(err, "flush", out_path);
         }
         rv = vxc_snapshot_report_progress(progress, step, r->offset, r->file_size, err);
         if (rv != 0) {
@@ -107,18 +107,18 @@ int vxc_snapshot_inspect(const char *path, const struct vxc_snapshot_progress *p
     return rv != 0 ? rv : inspect(&reader, progress, info, err);
 }
 
-int vxc_snapshot_inspect_aside(const struct vxc_atomic_file *aside,
-                               const struct vxc_snapshot_progress *progress,
-                               struct vxc_snapshot_metadata *info, struct vxc_error *err)
+int vxc_snapshot_inspect_unpublished(const struct vxc_atomic_file *file,
+                                     const struct vxc_snapshot_progress *progress,
+                                     struct vxc_snapshot_metadata *info, struct vxc_error *err)
 {
     struct vxc_snapshot_reader reader;
-    const int fd = fcntl(aside->fd, F_DUPFD_CLOEXEC, 0);
+    const int fd = fcntl(file->fd, F_DUPFD_CLOEXEC, 0);
     int rv;
 
     if (fd < 0) {
-        return failed(err, "read back", aside->path);
+        return io_error(err, "read back", file->path);
     }
-    rv = vxc_snapshot_reader_begin(fd, aside->path, &reader, err);
+    rv = vxc_snapshot_reader_open_fd(fd, file->path, &reader, err);
     EVP_MD_CTX_free(reader.sha);
     reader.sha = NULL;
     return rv != 0 ? rv : inspect(&reader, progress, info, err);
@@ -127,44 +127,46 @@ int vxc_snapshot_inspect_aside(const struct vxc_atomic_file *aside,
 /* ---- unpacking ---- */
 
 /* Creates the file that becomes data.mdb, unnamed if requested and supported. Updates *unnamed. */
-static int create_state_file(int folder, const char *path, const char *part, bool *unnamed)
+static int create_state_file(int directory_fd, const char *path, const char *part, bool *unnamed)
 {
     const int fd = *unnamed ? vxc_unnamed_open(path) : -1;
 
     *unnamed = *unnamed && (fd >= 0 || errno != EOPNOTSUPP);
-    return *unnamed ? fd : openat(folder, part, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    return *unnamed ? fd
+                    : openat(directory_fd, part, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 }
 
-int vxc_snapshot_unpack_state(struct vxc_snapshot_reader *reader, int folder, const char *path,
-                              bool unnamed, const struct vxc_snapshot_progress *progress,
-                              struct vxc_error *err)
+int vxc_snapshot_unpack_state(struct vxc_snapshot_reader *reader, int directory_fd,
+                              const char *path, bool unnamed,
+                              const struct vxc_snapshot_progress *progress, struct vxc_error *err)
 {
     static const char part[] = "data.mdb.part";
-    const int fd = create_state_file(folder, path, part, &unnamed);
+    const int fd = create_state_file(directory_fd, path, part, &unnamed);
     int rv;
 
     if (fd < 0) {
-        return failed(err, "create data.mdb", path);
+        return io_error(err, "create data.mdb", path);
     }
     rv = read_all(reader, fd, path, 0, progress, err);
     if (rv == 0 && fsync(fd) != 0) {
-        rv = failed(err, "flush data.mdb", path);
+        rv = io_error(err, "flush data.mdb", path);
     }
-    if (rv == 0 && unnamed && (vxc_unnamed_link(fd, folder, "data.mdb") != 0 || fsync(fd) != 0)) {
-        rv = failed(err, "create data.mdb", path);
+    if (rv == 0 && unnamed &&
+        (vxc_unnamed_link(fd, directory_fd, "data.mdb") != 0 || fsync(fd) != 0)) {
+        rv = io_error(err, "create data.mdb", path);
     }
     if (close(fd) != 0 && rv == 0) {
-        rv = failed(err, "write data.mdb", path);
+        rv = io_error(err, "write data.mdb", path);
     }
-    if (rv == 0 && !unnamed && renameat(folder, part, folder, "data.mdb") != 0) {
-        rv = failed(err, "rename data.mdb.part", path);
+    if (rv == 0 && !unnamed && renameat(directory_fd, part, directory_fd, "data.mdb") != 0) {
+        rv = io_error(err, "rename data.mdb.part", path);
     }
-    if (rv == 0 && vxc_disk_sync_directory(folder) != 0) {
-        rv = failed(err, "flush", path);
+    if (rv == 0 && vxc_disk_sync_directory(directory_fd) != 0) {
+        rv = io_error(err, "flush", path);
     }
     if (rv != 0) {
-        (void)unlinkat(folder, part, 0); /* at most one of the two exists */
-        (void)unlinkat(folder, "data.mdb", 0);
+        (void)unlinkat(directory_fd, part, 0); /* at most one of the two exists */
+        (void)unlinkat(directory_fd, "data.mdb", 0);
     }
     return rv;
 }
@@ -183,15 +185,15 @@ bool vxc_snapshot_is_volume_entry(const char *name)
 }
 
 /* Returns VXC_EEXISTS, naming the first entry, unless the directory is empty. */
-static int check_empty(int folder, const char *path, struct vxc_error *err)
+static int check_empty(int directory_fd, const char *path, struct vxc_error *err)
 {
     const struct dirent *entry;
-    int fd = dup(folder);
+    int fd = dup(directory_fd);
     DIR *dir = fd < 0 ? NULL : fdopendir(fd);
     int rv = 0;
 
     if (dir == NULL) {
-        rv = failed(err, "read directory", path);
+        rv = io_error(err, "read directory", path);
         if (fd >= 0) {
             (void)close(fd);
         }
@@ -210,7 +212,8 @@ static int check_empty(int folder, const char *path, struct vxc_error *err)
     return rv;
 }
 
-int vxc_snapshot_take_directory(const char *path, int *folder, bool *made, struct vxc_error *err)
+int vxc_snapshot_open_empty_directory(const char *path, int *directory_fd, bool *created,
+                                      struct vxc_error *err)
 {
     struct stat status;
     const bool absent = stat(path, &status) != 0; /* or inaccessible, which the open reports */
@@ -219,13 +222,13 @@ int vxc_snapshot_take_directory(const char *path, int *folder, bool *made, struc
     if (!absent && !S_ISDIR(status.st_mode)) {
         return vxc_error_set(err, VXC_EEXISTS, "%s: exists and is not a directory", path);
     }
-    if (vxc_disk_open_directory(path, true, folder) != 0) {
-        return failed(err, "open directory", path);
+    if (vxc_disk_open_directory(path, true, directory_fd) != 0) {
+        return io_error(err, "open directory", path);
     }
-    *made = absent;
-    rv = check_empty(*folder, path, err);
+    *created = absent;
+    rv = check_empty(*directory_fd, path, err);
     if (rv != 0) {
-        (void)close(*folder);
+        (void)close(*directory_fd);
     }
     return rv;
 }
@@ -240,10 +243,10 @@ int vxc_snapshot_check_target(const char *path, struct vxc_error *err)
     if (fd >= 0) {
         rv = check_empty(fd, path, err);
         (void)close(fd);
-        return rv == 0 && eaccess(path, W_OK | X_OK) != 0 ? failed(err, "write", path) : rv;
+        return rv == 0 && eaccess(path, W_OK | X_OK) != 0 ? io_error(err, "write", path) : rv;
     }
     if (errno != ENOENT && errno != ENOTDIR) {
-        return failed(err, "open", path);
+        return io_error(err, "open", path);
     }
     if (lstat(path, &status) == 0) {
         return vxc_error_set(err, VXC_EEXISTS, "%s: exists and is not a directory", path);
@@ -251,30 +254,30 @@ int vxc_snapshot_check_target(const char *path, struct vxc_error *err)
     (void)snprintf(parent, sizeof parent, "%s", path);
     return errno == ENOENT && eaccess(dirname(parent), W_OK | X_OK) == 0
                ? 0
-               : failed(err, "create", path);
+               : io_error(err, "create", path);
 }
 
-int vxc_snapshot_extract(const char *path, const char *folder,
+int vxc_snapshot_extract(const char *path, const char *directory,
                          const struct vxc_snapshot_progress *progress,
                          struct vxc_snapshot_metadata *info, struct vxc_error *err)
 {
     struct vxc_snapshot_reader reader;
-    bool made;
+    bool created;
     int fd;
     int rv = vxc_snapshot_reader_open_input(path, progress, &reader, err);
 
     if (rv != 0) {
         return rv;
     }
-    rv = vxc_snapshot_take_directory(folder, &fd, &made, err);
+    rv = vxc_snapshot_open_empty_directory(directory, &fd, &created, err);
     if (rv == 0) {
-        rv = vxc_snapshot_unpack_state(&reader, fd, folder, true, progress, err);
-        if (rv == 0 && (rv = vxc_owner_inherit(folder, err)) != 0) {
+        rv = vxc_snapshot_unpack_state(&reader, fd, directory, true, progress, err);
+        if (rv == 0 && (rv = vxc_owner_inherit(directory, err)) != 0) {
             (void)unlinkat(fd, "data.mdb", 0);
         }
         (void)close(fd);
-        if (rv != 0 && made) {
-            (void)rmdir(folder);
+        if (rv != 0 && created) {
+            (void)rmdir(directory);
         }
     }
     if (rv == 0 && info != NULL) {
@@ -295,16 +298,18 @@ static bool is_canceled(const void *data)
 {
     const struct verification *v = data;
 
-    return vxc_snapshot_report_progress(v->progress, VXC_SNAPSHOT_WALKING, 0, v->total, NULL) != 0;
+    return vxc_snapshot_report_progress(v->progress, VXC_SNAPSHOT_VERIFYING_ROWS, 0, v->total,
+                                        NULL) != 0;
 }
 
-static int check_state(int fd, const char *path, const struct vxc_snapshot_metadata *info,
-                       const struct vxc_snapshot_progress *progress, struct vxc_error *err)
+static int verify_state_file(int fd, const char *path, const struct vxc_snapshot_metadata *info,
+                             const struct vxc_snapshot_progress *progress, struct vxc_error *err)
 {
     const struct verification verification = {progress, info->raw_bytes};
     const struct vxc_verify_cancel cancel = {&verification, is_canceled};
     struct vxc_verify_report report;
-    int rv = vxc_snapshot_report_progress(progress, VXC_SNAPSHOT_WALKING, 0, info->raw_bytes, err);
+    int rv = vxc_snapshot_report_progress(progress, VXC_SNAPSHOT_VERIFYING_ROWS, 0, info->raw_bytes,
+                                          err);
 
     if (rv == 0) {
         rv = vxc_verify_descriptor(fd, path, &cancel, &report, err);
@@ -313,19 +318,19 @@ static int check_state(int fd, const char *path, const struct vxc_snapshot_metad
         return rv;
     }
     if (report.applied_index != info->applied_index || report.digest != info->digest ||
-        report.rows != vxc_snapshot_rows(info)) {
+        report.rows != vxc_snapshot_row_count(info)) {
         return vxc_error_set(err, VXC_ECORRUPT,
                              "the state does not match the snapshot header: found index %" PRIu64
                              " and %" PRIu64 " rows, expected %" PRIu64 " and %" PRIu64,
                              report.applied_index, report.rows, info->applied_index,
-                             vxc_snapshot_rows(info));
+                             vxc_snapshot_row_count(info));
     }
-    return vxc_snapshot_report_progress(progress, VXC_SNAPSHOT_WALKING, info->raw_bytes,
+    return vxc_snapshot_report_progress(progress, VXC_SNAPSHOT_VERIFYING_ROWS, info->raw_bytes,
                                         info->raw_bytes, err);
 }
 
-int vxc_snapshot_check_state(const char *path, const struct vxc_snapshot_metadata *info,
-                             const struct vxc_snapshot_progress *progress, struct vxc_error *err)
+int vxc_snapshot_verify_state(const char *path, const struct vxc_snapshot_metadata *info,
+                              const struct vxc_snapshot_progress *progress, struct vxc_error *err)
 {
     char file[PATH_MAX + sizeof "/data.mdb"];
     int fd, rv;
@@ -333,9 +338,9 @@ int vxc_snapshot_check_state(const char *path, const struct vxc_snapshot_metadat
     (void)snprintf(file, sizeof file, "%s/data.mdb", path);
     fd = open(file, O_RDONLY | O_CLOEXEC);
     if (fd < 0) {
-        return failed(err, "open", file);
+        return io_error(err, "open", file);
     }
-    rv = check_state(fd, file, info, progress, err);
+    rv = verify_state_file(fd, file, info, progress, err);
     (void)close(fd);
     return rv;
 }
@@ -376,7 +381,7 @@ static int unpack_scratch(const char *path, struct vxc_scratch *scratch,
         (void)vxc_error_prefix(err, "not enough space in TMPDIR to unpack the state");
     }
     if (rv == 0) {
-        rv = check_state(scratch->fd, "data.mdb", &reader.info, progress, err);
+        rv = verify_state_file(scratch->fd, "data.mdb", &reader.info, progress, err);
         if (rv != 0 && rv != VXC_ECANCELED) {
             (void)vxc_error_prefix(err, "%s, unpacked", reader.path);
         }
@@ -402,25 +407,25 @@ int vxc_snapshot_verify(const char *path, const char *scratch,
 
 /* ---- browsing an unpacked state ---- */
 
-int vxc_snapshot_state_open(const char *path, const char *scratch,
-                            const struct vxc_snapshot_progress *progress,
-                            struct vxc_snapshot_state *view, struct vxc_error *err)
+int vxc_snapshot_unpacked_open(const char *path, const char *scratch,
+                               const struct vxc_snapshot_progress *progress,
+                               struct vxc_snapshot_unpacked *unpacked, struct vxc_error *err)
 {
     const struct vxc_store_options options = {.read_only = true};
     struct vxc_scratch file;
     int rv = vxc_scratch_open(&file, scratch, err);
 
-    *view = (struct vxc_snapshot_state){0};
-    rv = rv != 0 ? rv : unpack_scratch(path, &file, progress, &view->info, err);
-    rv = rv != 0 ? rv : vxc_scratch_open_store(&file, &options, &view->store, err);
+    *unpacked = (struct vxc_snapshot_unpacked){0};
+    rv = rv != 0 ? rv : unpack_scratch(path, &file, progress, &unpacked->info, err);
+    rv = rv != 0 ? rv : vxc_scratch_open_store(&file, &options, &unpacked->store, err);
     vxc_scratch_close(&file);
     return rv;
 }
 
-void vxc_snapshot_state_close(struct vxc_snapshot_state *view)
+void vxc_snapshot_unpacked_close(struct vxc_snapshot_unpacked *unpacked)
 {
-    vxc_store_close(view->store);
-    *view = (struct vxc_snapshot_state){0};
+    vxc_store_close(unpacked->store);
+    *unpacked = (struct vxc_snapshot_unpacked){0};
 }
 
 int vxc_snapshot_next_object(struct vxc_store *store, enum vxc_database db, uint64_t from,

@@ -31,7 +31,7 @@ enum vxc_snapshot_codec {
     VXC_SNAPSHOT_CODEC_PLAIN = 0,
     VXC_SNAPSHOT_CODEC_LZ4 = 1,
     VXC_SNAPSHOT_CODEC_ZLIB = 2,
-    VXC_SNAPSHOT_CODECS
+    VXC_SNAPSHOT_CODEC_COUNT
 };
 
 #define VXC_SNAPSHOT_CLUSTER_ID_SIZE   16u
@@ -61,7 +61,7 @@ struct vxc_snapshot_metadata {
     uint64_t chunks;
     uint64_t raw_bytes; /* uncompressed size of the state */
     uint64_t file_bytes;
-    struct vxc_snapshot_database {
+    struct vxc_snapshot_database_stats {
         uint64_t rows;
         uint64_t bytes; /* size of its pages */
     } databases[VXC_DB_COUNT];
@@ -80,17 +80,17 @@ static inline uint32_t vxc_snapshot_origin(uint64_t incarnation)
 }
 
 /* The number of rows in all databases. */
-uint64_t vxc_snapshot_rows(const struct vxc_snapshot_metadata *info);
+uint64_t vxc_snapshot_row_count(const struct vxc_snapshot_metadata *info);
 
 /* ---- progress ---- */
 
 enum vxc_snapshot_step {
-    VXC_SNAPSHOT_STARTING,   /* nothing is written yet */
-    VXC_SNAPSHOT_WRITING,    /* writing the state into the snapshot */
-    VXC_SNAPSHOT_CHECKING,   /* reading and verifying checksums */
-    VXC_SNAPSHOT_EXTRACTING, /* reading a snapshot and writing the state */
-    VXC_SNAPSHOT_WALKING,    /* verifying all rows of an extracted state */
-    VXC_SNAPSHOT_FETCHING,   /* from a node; reported only by callers */
+    VXC_SNAPSHOT_STARTING,       /* nothing is written yet */
+    VXC_SNAPSHOT_WRITING,        /* writing the state into the snapshot */
+    VXC_SNAPSHOT_CHECKING,       /* reading and verifying checksums */
+    VXC_SNAPSHOT_EXTRACTING,     /* reading a snapshot and writing the state */
+    VXC_SNAPSHOT_VERIFYING_ROWS, /* verifying all rows of an extracted state */
+    VXC_SNAPSHOT_DOWNLOADING,    /* from a node; reported only by callers */
 };
 
 /* Progress callback, called on the caller's thread periodically and at the end of each step, in
@@ -127,7 +127,7 @@ int vxc_snapshot_stream(struct vxc_store *store, struct vxc_snapshot_sink sink,
 
 /* Flushes a snapshot's temporary file, reads it back, and publishes it if it is intact and has this
  * SHA-256. VXC_ECORRUPT. */
-int vxc_snapshot_publish(struct vxc_atomic_file *aside,
+int vxc_snapshot_publish(struct vxc_atomic_file *file,
                          const uint8_t sha256[VXC_SNAPSHOT_SHA256_SIZE],
                          const struct vxc_snapshot_progress *progress, struct vxc_error *err);
 
@@ -147,9 +147,9 @@ int vxc_snapshot_inspect(const char *path, const struct vxc_snapshot_progress *p
 
 /* Like vxc_snapshot_inspect(), for an open, unpublished file. Skips the SHA-256, which the writer
  * has just computed or checked; the CRCs detect write errors. */
-int vxc_snapshot_inspect_aside(const struct vxc_atomic_file *aside,
-                               const struct vxc_snapshot_progress *progress,
-                               struct vxc_snapshot_metadata *info, struct vxc_error *err);
+int vxc_snapshot_inspect_unpublished(const struct vxc_atomic_file *file,
+                                     const struct vxc_snapshot_progress *progress,
+                                     struct vxc_snapshot_metadata *info, struct vxc_error *err);
 
 /* Reads only the header and the trailer, which also detects truncation. The cost does not depend on
  * the file's size. VXC_ENOTFOUND, VXC_ECORRUPT, VXC_EVERSION. */
@@ -168,23 +168,24 @@ int vxc_snapshot_verify(const char *path, const char *scratch,
 
 /* Writes data.mdb into `directory`, which is created if absent and must be empty (VXC_EEXISTS). A
  * failure leaves the directory unchanged. */
-int vxc_snapshot_extract(const char *path, const char *folder,
+int vxc_snapshot_extract(const char *path, const char *directory,
                          const struct vxc_snapshot_progress *progress,
                          struct vxc_snapshot_metadata *info, struct vxc_error *err);
 
 /* Checks, without changing anything, that an extract or a restore could use `directory`.
  * VXC_EEXISTS: it is not empty; VXC_ENOTFOUND: its parent is missing; VXC_EREADONLY. */
-int vxc_snapshot_check_target(const char *folder, struct vxc_error *err);
+int vxc_snapshot_check_target(const char *directory, struct vxc_error *err);
 
 /* A snapshot unpacked into a temporary file (scratch.h), verified and open for reading. */
-struct vxc_snapshot_state {
+struct vxc_snapshot_unpacked {
     struct vxc_snapshot_metadata info;
     struct vxc_store *store; /* read-only; owned */
 };
-int vxc_snapshot_state_open(const char *path, const char *scratch,
-                            const struct vxc_snapshot_progress *progress,
-                            struct vxc_snapshot_state *view, struct vxc_error *err);
-void vxc_snapshot_state_close(struct vxc_snapshot_state *view); /* accepts a zeroed struct */
+int vxc_snapshot_unpacked_open(const char *path, const char *scratch,
+                               const struct vxc_snapshot_progress *progress,
+                               struct vxc_snapshot_unpacked *unpacked, struct vxc_error *err);
+void vxc_snapshot_unpacked_close(
+    struct vxc_snapshot_unpacked *unpacked); /* accepts a zeroed struct */
 
 /* Calls `each` with the header row's body of every map, set or multimap in `db`, in id order, until
  * it returns nonzero. Elements are skipped, so the cost depends only on the number of objects. */
@@ -217,14 +218,14 @@ struct vxc_snapshot_restore_hooks {
     void *data;
     /* Modifies and commits the open, synchronous store. Its configuration, applied index and term
      * then become the log's base. `info` is the snapshot's metadata. */
-    int (*edit)(void *data, struct vxc_store *store, const struct vxc_snapshot_metadata *info,
-                struct vxc_error *err);
+    int (*edit_state)(void *data, struct vxc_store *store, const struct vxc_snapshot_metadata *info,
+                      struct vxc_error *err);
     /* Writes the new data directory's identity file, `node`, into the empty `directory`. */
-    int (*identify)(void *data, const char *folder, struct vxc_error *err);
+    int (*write_identity)(void *data, const char *directory, struct vxc_error *err);
     /* Supplies the log's first entry after `base`. If this hook is NULL, the log is empty. The
      * restore sets the entry's `token`. */
-    int (*begin)(void *data, const struct vxc_log_base *base, struct vxc_restore_entry **beginning,
-                 struct vxc_error *err);
+    int (*make_restore_entry)(void *data, const struct vxc_log_base *base,
+                              struct vxc_restore_entry **restore_entry, struct vxc_error *err);
 };
 
 struct vxc_snapshot_reader; /* read.h */
@@ -233,8 +234,8 @@ struct vxc_snapshot_reader; /* read.h */
  * vxcd does not start. `reader` is borrowed, and has read only the header. `directory` must be
  * absent or empty (VXC_EEXISTS). A failure removes what was created. If root restores into another
  * user's directory, that user owns the files. */
-int vxc_snapshot_restore(struct vxc_snapshot_reader *reader, const char *folder, uint64_t node_id,
-                         const struct vxc_snapshot_restore_hooks *hooks,
+int vxc_snapshot_restore(struct vxc_snapshot_reader *reader, const char *directory,
+                         uint64_t node_id, const struct vxc_snapshot_restore_hooks *hooks,
                          const struct vxc_snapshot_progress *progress, struct vxc_error *err);
 
 #endif

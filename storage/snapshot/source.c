@@ -66,7 +66,7 @@ static int count_databases(struct vxc_snapshot_source *s, MDB_txn *txn,
         }
         rc = mdb_stat(txn, s->store->dbis[db], &stat);
         if (rc != 0) {
-            return vxc_store_fail(s->store, err, rc, vxc_database_name((enum vxc_database)db));
+            return vxc_store_set_error(s->store, err, rc, vxc_database_name((enum vxc_database)db));
         }
         info->databases[db].rows = stat.ms_entries;
         info->databases[db].bytes = vxc_lmdb_database_bytes(&stat);
@@ -75,15 +75,15 @@ static int count_databases(struct vxc_snapshot_source *s, MDB_txn *txn,
     return 0;
 }
 
-static int describe(struct vxc_snapshot_source *s, struct vxc_snapshot_metadata *info,
-                    struct vxc_error *err)
+static int read_metadata(struct vxc_snapshot_source *s, struct vxc_snapshot_metadata *info,
+                         struct vxc_error *err)
 {
     MDB_txn *txn;
     int rv;
     int rc = vxc_lmdb_begin(s->store->env, MDB_RDONLY, &txn);
 
     if (rc != 0) {
-        return vxc_store_fail(s->store, err, rc, "read the state");
+        return vxc_store_set_error(s->store, err, rc, "read the state");
     }
     rv = count_databases(s, txn, info, err);
     if (rv == 0 && !s->store->db_known[VXC_DB_META]) {
@@ -118,11 +118,11 @@ int vxc_snapshot_source_open(struct vxc_snapshot_source *source, struct vxc_stor
     if (rv != 0) {
         return rv;
     }
-    (void)pthread_mutex_lock(&store->gate);
-    rv = describe(source, info, err);
+    (void)pthread_mutex_lock(&store->commit_mutex);
+    rv = read_metadata(source, info, err);
     rv = rv != 0 ? rv
                  : vxc_store_copy_begin(&source->copy, store,
                                         (struct vxc_pages_progress){source, on_verified}, err);
-    (void)pthread_mutex_unlock(&store->gate);
+    (void)pthread_mutex_unlock(&store->commit_mutex);
     return rv;
 }

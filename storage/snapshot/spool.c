@@ -50,13 +50,13 @@ struct vxc_spool *vxc_spool_create(uint64_t offset)
     return s;
 }
 
-void vxc_spool_free(struct vxc_spool *s, const atomic_bool *is_paced)
+void vxc_spool_free(struct vxc_spool *s, const atomic_bool *is_throttled)
 {
     if (s == NULL) {
         return;
     }
     if (s->fd >= 0) {
-        vxc_disk_release(s->fd, is_paced);
+        vxc_disk_close_gradually(s->fd, is_throttled);
     }
     (void)pthread_cond_destroy(&s->changed);
     (void)pthread_mutex_destroy(&s->lock);
@@ -80,10 +80,10 @@ static void signal_and_unlock(struct vxc_spool *s)
     unlock(s);
 }
 
-static int failed(const char *path, const char *doing, struct vxc_error *err)
+static int io_error(const char *path, const char *action, struct vxc_error *err)
 {
     return vxc_error_set(err, errno == EFBIG ? VXC_ENOSPC : vxc_error_from_errno(errno),
-                         "%s: %s: %s", path, doing, strerror(errno));
+                         "%s: %s: %s", path, action, strerror(errno));
 }
 
 struct vxc_spool_range vxc_spool_range(struct vxc_spool *s)
@@ -110,11 +110,11 @@ int vxc_spool_spill(struct vxc_spool *s, const char *directory, struct vxc_error
         return vxc_error_set(err, VXC_ENOMEM, "out of memory");
     }
     if (mkdir(directory, 0700) != 0 && errno != EEXIST) {
-        return failed(directory, "create", err);
+        return io_error(directory, "create", err);
     }
     fd = open(s->path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (fd < 0) {
-        return failed(s->path, "create", err);
+        return io_error(s->path, "create", err);
     }
     (void)unlink(s->path); /* if this fails, the next start removes it */
     lock(s);
@@ -138,7 +138,7 @@ static int write_file(struct vxc_spool *s, const void *bytes, size_t size, struc
 
     if (vxc_disk_write(s->fd, at, bytes, size) != 0 ||
         vxc_disk_trickle(&s->trickle, s->fd, at + size) != 0) {
-        return failed(s->path, "write", err);
+        return io_error(s->path, "write", err);
     }
     vxc_disk_drop_behind(s->fd, at, at + size);
     return 0;

@@ -25,9 +25,9 @@ struct vxc_spool_range {
 
 /* Creates a spool whose stream starts at `offset`. Returns NULL if out of memory. */
 struct vxc_spool *vxc_spool_create(uint64_t offset);
-/* Frees the spool. A large file's blocks are freed in steps, by vxc_disk_release(). Accepts
+/* Frees the spool. A large file's blocks are freed in steps, by vxc_disk_close_gradually(). Accepts
  * NULL. */
-void vxc_spool_free(struct vxc_spool *spool, const atomic_bool *is_paced);
+void vxc_spool_free(struct vxc_spool *spool, const atomic_bool *is_throttled);
 
 struct vxc_spool_range vxc_spool_range(struct vxc_spool *spool);
 /* Redirects further bytes to an unnamed file in `directory`. Call it at most once. */

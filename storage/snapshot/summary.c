@@ -7,7 +7,7 @@
 #include <string.h>
 
 /* Reads the trailer. The reader has already checked the header. */
-static int read_end(struct vxc_snapshot_reader *r, struct vxc_error *err)
+static int read_trailer(struct vxc_snapshot_reader *r, struct vxc_error *err)
 {
     const uint64_t left = r->file_size - r->offset;
     const uint32_t size =
@@ -34,7 +34,7 @@ int vxc_snapshot_read_summary(const char *path, struct vxc_snapshot_metadata *in
     if (rv != 0) {
         return rv;
     }
-    rv = read_end(&reader, err);
+    rv = read_trailer(&reader, err);
     if (rv == 0) {
         *info = reader.info;
     } else {

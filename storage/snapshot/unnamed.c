@@ -9,7 +9,7 @@
 
 enum { LINK_SIZE = 32 };
 
-static const char *link_of(int fd, char link[LINK_SIZE])
+static const char *proc_link_path(int fd, char link[LINK_SIZE])
 {
     (void)snprintf(link, LINK_SIZE, "/proc/self/fd/%d", fd);
     return link;
@@ -31,7 +31,7 @@ int vxc_unnamed_open(const char *directory)
         errno = errno == EISDIR || errno == EINVAL ? EOPNOTSUPP : errno; /* see open(2) */
         return -1;
     }
-    if (access(link_of(fd, link), F_OK) != 0) {
+    if (access(proc_link_path(fd, link), F_OK) != 0) {
         (void)close(fd);
         errno = EOPNOTSUPP;
         return -1;
@@ -43,7 +43,7 @@ int vxc_unnamed_link(int fd, int directory, const char *path)
 {
     char link[LINK_SIZE];
 
-    return linkat(AT_FDCWD, link_of(fd, link), directory, path, AT_SYMLINK_FOLLOW);
+    return linkat(AT_FDCWD, proc_link_path(fd, link), directory, path, AT_SYMLINK_FOLLOW);
 }
 
 int vxc_unnamed_open_temporary(void)

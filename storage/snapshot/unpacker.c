@@ -21,7 +21,7 @@ enum {
     AT_VERSION = 8,
     AT_CRC = 12,
     AT_PEER = 16,
-    AT_IMAGE = 24,
+    AT_SNAPSHOT_ID = 24,
     AT_OFFSET = 32,
     AT_CHUNKS = 40,
     AT_STATE_BYTES = 48,
@@ -31,8 +31,8 @@ enum {
 
 static const uint8_t MAGIC[8] = "VXCPART\n";
 
-struct work {
-    struct vxc_unpacker *receiver;
+struct unpack_job {
+    struct vxc_unpacker *unpacker;
     struct vxc_snapshot_reader reader;
     uint64_t read_offset; /* next offset to read from the spool */
     int state_fd, record_fd;
@@ -44,10 +44,10 @@ static const char *path_of(const char *directory, const char *name, char path[PA
     return path;
 }
 
-static int failed(const struct vxc_unpacker *r, const char *doing, struct vxc_error *err)
+static int io_error(const struct vxc_unpacker *r, const char *action, struct vxc_error *err)
 {
     return vxc_error_set(err, errno == EFBIG ? VXC_ENOSPC : vxc_error_from_errno(errno),
-                         "%s: cannot %s the received snapshot: %s", r->directory, doing,
+                         "%s: cannot %s the received snapshot: %s", r->directory, action,
                          strerror(errno));
 }
 
@@ -72,15 +72,16 @@ void vxc_unpacker_load(struct vxc_unpacker *r)
             0) {
         return;
     }
-    r->position = (struct vxc_unpacker_position){.peer = vxc_load_u64(bytes + AT_PEER),
-                                                 .image = vxc_load_u64(bytes + AT_IMAGE),
-                                                 .offset = vxc_load_u64(bytes + AT_OFFSET),
-                                                 .crc = vxc_load_u32(bytes + AT_STATE_CRC)};
+    r->position =
+        (struct vxc_unpacker_position){.peer = vxc_load_u64(bytes + AT_PEER),
+                                       .snapshot_id = vxc_load_u64(bytes + AT_SNAPSHOT_ID),
+                                       .offset = vxc_load_u64(bytes + AT_OFFSET),
+                                       .crc = vxc_load_u32(bytes + AT_STATE_CRC)};
     r->info.chunks = vxc_load_u64(bytes + AT_CHUNKS);
     r->info.raw_bytes = vxc_load_u64(bytes + AT_STATE_BYTES);
 }
 
-static int record_header(const struct work *w, struct vxc_error *err)
+static int record_header(const struct unpack_job *w, struct vxc_error *err)
 {
     struct vxc_buffer header = {0};
     int rv = 0;
@@ -88,7 +89,7 @@ static int record_header(const struct work *w, struct vxc_error *err)
     if (vxc_snapshot_header_encode(&w->reader.info, &header) != 0) {
         rv = vxc_error_set(err, VXC_ENOMEM, "out of memory");
     } else if (vxc_disk_write(w->record_fd, AT_HEADER, header.data, header.size) != 0) {
-        rv = failed(w->receiver, "write", err);
+        rv = io_error(w->unpacker, "write", err);
     }
     vxc_buffer_free(&header);
     return rv;
@@ -96,23 +97,23 @@ static int record_header(const struct work *w, struct vxc_error *err)
 
 /* Writes the position, then releases the spool up to it. The sender may discard released bytes, so
  * the order matters. */
-static int record_position(const struct work *w, struct vxc_error *err)
+static int record_position(const struct unpack_job *w, struct vxc_error *err)
 {
-    struct vxc_unpacker *r = w->receiver;
+    struct vxc_unpacker *r = w->unpacker;
     uint8_t bytes[AT_HEADER] = {0};
 
     r->position.offset = w->read_offset;
     memcpy(bytes, MAGIC, sizeof MAGIC);
     vxc_store_u16(bytes + AT_VERSION, VERSION);
     vxc_store_u64(bytes + AT_PEER, r->position.peer);
-    vxc_store_u64(bytes + AT_IMAGE, r->position.image);
+    vxc_store_u64(bytes + AT_SNAPSHOT_ID, r->position.snapshot_id);
     vxc_store_u64(bytes + AT_OFFSET, r->position.offset);
     vxc_store_u64(bytes + AT_CHUNKS, w->reader.info.chunks);
     vxc_store_u64(bytes + AT_STATE_BYTES, w->reader.info.raw_bytes);
     vxc_store_u32(bytes + AT_STATE_CRC, r->position.crc);
     vxc_store_u32(bytes + AT_CRC, vxc_crc32(0, bytes + AT_PEER, AT_HEADER - AT_PEER));
     if (vxc_disk_write(w->record_fd, 0, bytes, sizeof bytes) != 0) {
-        return failed(r, "write", err);
+        return io_error(r, "write", err);
     }
     vxc_spool_release(r->spool, r->position.offset);
     return 0;
@@ -122,8 +123,8 @@ static int record_position(const struct work *w, struct vxc_error *err)
 
 static size_t read_spool(void *data, void *out, size_t size)
 {
-    struct work *w = data;
-    struct vxc_spool *spool = w->receiver->spool;
+    struct unpack_job *w = data;
+    struct vxc_spool *spool = w->unpacker->spool;
 
     size = (size_t)vxc_min_u64(size, vxc_spool_await(spool, w->read_offset + 1) - w->read_offset);
     /* cannot fail, since it is never spilled */
@@ -132,16 +133,16 @@ static size_t read_spool(void *data, void *out, size_t size)
     return size;
 }
 
-static int open_files(struct work *w, struct vxc_error *err)
+static int open_files(struct unpack_job *w, struct vxc_error *err)
 {
-    const struct vxc_unpacker *r = w->receiver;
+    const struct vxc_unpacker *r = w->unpacker;
     char path[PATH_MAX];
 
     if (r->position.offset == 0) {
         vxc_unpacker_remove(r->directory);
     }
     if (mkdir(r->directory, 0700) != 0 && errno != EEXIST) {
-        return failed(r, "create a directory for", err);
+        return io_error(r, "create a directory for", err);
     }
     w->state_fd =
         open(path_of(r->directory, "image.part", path), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
@@ -149,14 +150,14 @@ static int open_files(struct work *w, struct vxc_error *err)
         w->record_fd =
             open(path_of(r->directory, "image.source", path), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
     }
-    return w->record_fd < 0 ? failed(r, "create a file for", err) : 0;
+    return w->record_fd < 0 ? io_error(r, "create a file for", err) : 0;
 }
 
 /* Checks the partial state against the recorded CRC, because a power failure can lose any part of
  * it. */
-static int check_position(const struct work *w, struct vxc_error *err)
+static int check_position(const struct unpack_job *w, struct vxc_error *err)
 {
-    struct vxc_unpacker *r = w->receiver;
+    struct vxc_unpacker *r = w->unpacker;
     const uint64_t end = r->info.raw_bytes;
     uint32_t crc = 0;
     uint64_t at = 0;
@@ -179,9 +180,9 @@ static int check_position(const struct work *w, struct vxc_error *err)
                : rv;
 }
 
-static int unpack_chunks(struct work *w, struct vxc_error *err)
+static int unpack_chunks(struct unpack_job *w, struct vxc_error *err)
 {
-    struct vxc_unpacker *r = w->receiver;
+    struct vxc_unpacker *r = w->unpacker;
     const uint64_t spare_bytes = vxc_page_cache_measure().spare_bytes;
     uint64_t at = w->reader.info.raw_bytes;
     struct vxc_disk_trickle trickle = {at, at};
@@ -191,7 +192,7 @@ static int unpack_chunks(struct work *w, struct vxc_error *err)
     for (; (rv = vxc_snapshot_reader_next(&w->reader, &raw, err)) == 0; at += raw.size) {
         if (vxc_disk_write(w->state_fd, at, raw.data, raw.size) != 0 ||
             vxc_disk_trickle(&trickle, w->state_fd, at + raw.size) != 0) {
-            return failed(r, "write", err);
+            return io_error(r, "write", err);
         }
         if (at > spare_bytes) {
             vxc_disk_drop_behind(w->state_fd, at, at + raw.size);
@@ -209,13 +210,13 @@ static int unpack_chunks(struct work *w, struct vxc_error *err)
     return rv == VXC_ENOTFOUND ? 0 : rv;
 }
 
-static int unpack(struct work *w, struct vxc_error *err)
+static int unpack(struct unpack_job *w, struct vxc_error *err)
 {
-    struct vxc_unpacker *r = w->receiver;
-    const bool continues = r->position.offset != 0;
-    const struct vxc_snapshot_read_input input = {.data = w, .read = read_spool};
-    int rv = vxc_snapshot_reader_attach(&input, continues ? &r->info : NULL, r->position.offset,
-                                        &w->reader, err);
+    struct vxc_unpacker *r = w->unpacker;
+    const bool is_resuming = r->position.offset != 0;
+    const struct vxc_snapshot_reader_input input = {.data = w, .read = read_spool};
+    int rv = vxc_snapshot_reader_open_callback(&input, is_resuming ? &r->info : NULL,
+                                               r->position.offset, &w->reader, err);
 
     if (rv != 0) {
         r->is_stream_corrupt = rv == VXC_ECORRUPT;
@@ -225,29 +226,29 @@ static int unpack(struct work *w, struct vxc_error *err)
     if (rv == 0 && w->reader.info.chunk_size > VXC_SNAPSHOT_BUFFER_BYTES / 2) {
         rv = vxc_error_set(err, VXC_ETOOBIG, "the chunks of the snapshot are too large");
     }
-    rv = rv != 0 ? rv : continues ? check_position(w, err) : record_header(w, err);
+    rv = rv != 0 ? rv : is_resuming ? check_position(w, err) : record_header(w, err);
     rv = rv != 0 ? rv : unpack_chunks(w, err);
     r->info = w->reader.info;
     vxc_snapshot_reader_close(&w->reader);
     return rv;
 }
 
-static int publish(const struct work *w, const char *state, struct vxc_error *err)
+static int publish(const struct unpack_job *w, const char *state, struct vxc_error *err)
 {
-    const struct vxc_unpacker *r = w->receiver;
+    const struct vxc_unpacker *r = w->unpacker;
     char path[PATH_MAX];
     int directory;
-    int rv = fsync(w->state_fd) != 0 ? failed(r, "flush", err) : 0;
+    int rv = fsync(w->state_fd) != 0 ? io_error(r, "flush", err) : 0;
 
     /* if this fails, the next start removes it */
     (void)unlink(path_of(r->directory, "image.source", path));
     if (rv != 0 || vxc_disk_open_directory(state, true, &directory) != 0) {
-        return rv != 0 ? rv : failed(r, "create a directory for", err);
+        return rv != 0 ? rv : io_error(r, "create a directory for", err);
     }
     path_of(r->directory, "image.part", path);
     if (renameat(AT_FDCWD, path, directory, "data.mdb") != 0 ||
         vxc_disk_sync_directory(directory) != 0) {
-        rv = failed(r, "rename", err);
+        rv = io_error(r, "rename", err);
     }
     (void)close(directory);
     return rv;
@@ -255,8 +256,8 @@ static int publish(const struct work *w, const char *state, struct vxc_error *er
 
 int vxc_unpacker_run(struct vxc_unpacker *r, struct vxc_error *err)
 {
-    struct work w = {
-        .receiver = r, .read_offset = r->position.offset, .state_fd = -1, .record_fd = -1};
+    struct unpack_job w = {
+        .unpacker = r, .read_offset = r->position.offset, .state_fd = -1, .record_fd = -1};
     char state[PATH_MAX];
     int rv = open_files(&w, err);
 
@@ -269,7 +270,7 @@ int vxc_unpacker_run(struct vxc_unpacker *r, struct vxc_error *err)
     if (w.record_fd >= 0) {
         (void)close(w.record_fd);
     }
-    return rv != 0 ? rv : vxc_snapshot_check_state(state, &r->info, &r->progress, err);
+    return rv != 0 ? rv : vxc_snapshot_verify_state(state, &r->info, &r->progress, err);
 }
 
 void vxc_unpacker_remove(const char *directory)

@@ -15,9 +15,9 @@
 #include "storage/snapshot/spool.h"
 
 struct vxc_unpacker_position {
-    uint64_t peer, image; /* the sender, and its id for the snapshot; 0 = none */
-    uint64_t offset;      /* in the snapshot stream */
-    uint32_t crc;         /* of the state so far */
+    uint64_t peer, snapshot_id; /* the sender, and its id for the snapshot; 0 = none */
+    uint64_t offset;            /* in the snapshot stream */
+    uint32_t crc;               /* of the state so far */
 };
 
 struct vxc_unpacker {
@@ -35,10 +35,10 @@ struct vxc_unpacker {
 };
 
 /* Sets `position` and `info` from the record, or clears them if there is no valid one. */
-void vxc_unpacker_load(struct vxc_unpacker *receiver);
+void vxc_unpacker_load(struct vxc_unpacker *unpacker);
 /* Blocks until DIRECTORY/state is complete. VXC_ECORRUPT, VXC_EVERSION, VXC_ENOSPC, VXC_EIO,
  * VXC_ENOMEM, VXC_ECANCELED. */
-int vxc_unpacker_run(struct vxc_unpacker *receiver, struct vxc_error *err);
+int vxc_unpacker_run(struct vxc_unpacker *unpacker, struct vxc_error *err);
 /* Removes the directory, ignoring errors. */
 void vxc_unpacker_remove(const char *directory);
 

@@ -47,9 +47,10 @@ static int put_chunk(struct writer *w, uint32_t raw_size, struct vxc_error *err)
     struct vxc_snapshot_chunk chunk = {.number = (uint32_t)w->info->chunks, .raw_size = raw_size};
     uint8_t *stored = w->stored + VXC_SNAPSHOT_CHUNK_HEAD_SIZE;
 
-    chunk.packed = vxc_snapshot_pack(w->info->compression, w->raw, raw_size, stored,
-                                     vxc_snapshot_stored_size_max(w->info), &chunk.stored_size);
-    if (!chunk.packed) {
+    chunk.is_compressed =
+        vxc_snapshot_chunk_compress(w->info->compression, w->raw, raw_size, stored,
+                                    vxc_snapshot_stored_size_max(w->info), &chunk.stored_size);
+    if (!chunk.is_compressed) {
         chunk.stored_size = raw_size;
         memcpy(stored, w->raw, raw_size);
     }
@@ -59,7 +60,7 @@ static int put_chunk(struct writer *w, uint32_t raw_size, struct vxc_error *err)
     return put(w, w->stored, VXC_SNAPSHOT_CHUNK_HEAD_SIZE + chunk.stored_size, err);
 }
 
-static int tell_written(struct writer *w, uint64_t expected, struct vxc_error *err)
+static int report_written(struct writer *w, uint64_t expected, struct vxc_error *err)
 {
     const uint64_t done = w->info->raw_bytes;
 
@@ -79,10 +80,10 @@ static int put_chunks(struct writer *w, struct vxc_error *err)
         rv = vxc_store_copy_read(&w->source.copy, w->raw, w->info->chunk_size, &size, err);
         if (rv == 0 && size > 0) {
             rv = put_chunk(w, (uint32_t)size, err);
-            rv = rv != 0 ? rv : tell_written(w, w->source.size, err);
+            rv = rv != 0 ? rv : report_written(w, w->source.size, err);
         }
     }
-    return rv != 0 ? rv : tell_written(w, 0, err); /* the total is now exact */
+    return rv != 0 ? rv : report_written(w, 0, err); /* the total is now exact */
 }
 
 static int put_trailer(struct writer *w, struct vxc_error *err)
@@ -142,7 +143,7 @@ int vxc_snapshot_stream(struct vxc_store *store, struct vxc_snapshot_sink sink,
         .origin = options->origin,
         .saved_at_us = options->saved_at_us};
     memcpy(info->cluster_id, options->cluster_id, sizeof info->cluster_id);
-    vxc_check((unsigned)info->compression < VXC_SNAPSHOT_CODECS);
+    vxc_check((unsigned)info->compression < VXC_SNAPSHOT_CODEC_COUNT);
     vxc_check(info->chunk_size >= VXC_SNAPSHOT_CHUNK_SIZE_MIN);
     vxc_check(info->chunk_size <= VXC_SNAPSHOT_CHUNK_SIZE_MAX);
     rv = write_all(&w, err);
@@ -154,23 +155,23 @@ int vxc_snapshot_stream(struct vxc_store *store, struct vxc_snapshot_sink sink,
 
 /* ---- writing to a file ---- */
 
-int vxc_snapshot_publish(struct vxc_atomic_file *aside,
+int vxc_snapshot_publish(struct vxc_atomic_file *file,
                          const uint8_t sha256[VXC_SNAPSHOT_SHA256_SIZE],
                          const struct vxc_snapshot_progress *progress, struct vxc_error *err)
 {
     struct vxc_snapshot_metadata info;
-    int rv = vxc_atomic_file_flush(aside, err);
+    int rv = vxc_atomic_file_flush(file, err);
 
-    rv = rv != 0 ? rv : vxc_snapshot_inspect_aside(aside, progress, &info, err);
+    rv = rv != 0 ? rv : vxc_snapshot_inspect_unpublished(file, progress, &info, err);
     if (rv == 0 && memcmp(info.sha256, sha256, sizeof info.sha256) != 0) {
         rv = vxc_error_set(err, VXC_ECORRUPT,
                            "%s: checksum mismatch: the file differs from the node's snapshot",
-                           aside->path);
+                           file->path);
     }
-    return rv != 0 ? rv : vxc_atomic_file_publish(aside, err);
+    return rv != 0 ? rv : vxc_atomic_file_publish(file, err);
 }
 
-static int put_aside(void *data, const void *bytes, size_t size, struct vxc_error *err)
+static int write_to_file(void *data, const void *bytes, size_t size, struct vxc_error *err)
 {
     return vxc_atomic_file_write(data, bytes, size, err);
 }
@@ -180,14 +181,14 @@ int vxc_snapshot_write(struct vxc_store *store, const char *path,
                        const struct vxc_snapshot_progress *progress,
                        struct vxc_snapshot_metadata *info, struct vxc_error *err)
 {
-    struct vxc_atomic_file aside;
-    const struct vxc_snapshot_sink sink = {&aside, put_aside};
+    struct vxc_atomic_file file;
+    const struct vxc_snapshot_sink sink = {&file, write_to_file};
     struct vxc_snapshot_metadata written;
-    int rv = vxc_atomic_file_open_destination(&aside, path, err);
+    int rv = vxc_atomic_file_open_destination(&file, path, err);
 
     rv = rv != 0 ? rv : vxc_snapshot_stream(store, sink, options, progress, &written, err);
-    rv = rv != 0 ? rv : vxc_snapshot_publish(&aside, written.sha256, progress, err);
-    vxc_atomic_file_close(&aside);
+    rv = rv != 0 ? rv : vxc_snapshot_publish(&file, written.sha256, progress, err);
+    vxc_atomic_file_close(&file);
     if (rv == 0 && info != NULL) {
         *info = written;
     }

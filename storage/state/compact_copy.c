@@ -15,9 +15,9 @@ enum {
     LEAD_BYTES = 4 * PIPE_SIZE,
 };
 
-static int failed(const struct vxc_compact_copy *copy, int rc, struct vxc_error *err)
+static int copy_error(const struct vxc_compact_copy *copy, int rc, struct vxc_error *err)
 {
-    return vxc_store_fail(copy->store, err, rc, "copy the state");
+    return vxc_store_set_error(copy->store, err, rc, "copy the state");
 }
 
 static void *run_copy(void *data)
@@ -27,41 +27,41 @@ static void *run_copy(void *data)
     (void)pthread_setname_np(pthread_self(), "vxc-copy"); /* only for diagnostics */
     copy->rc = vxc_lmdb_lock_await(vxc_lmdb_lock_of(copy->store->env), VXC_LMDB_READER_MUTEX);
     if (copy->rc == 0) {
-        copy->rc = mdb_env_copyfd2(copy->store->env, copy->to, MDB_CP_COMPACT);
+        copy->rc = mdb_env_copyfd2(copy->store->env, copy->write_fd, MDB_CP_COMPACT);
     }
-    (void)close(copy->to); /* the reader sees EOF */
+    (void)close(copy->write_fd); /* the reader sees EOF */
     return NULL;
 }
 
-static int start(struct vxc_compact_copy *copy, struct vxc_error *err)
+static int start_copy_thread(struct vxc_compact_copy *copy, struct vxc_error *err)
 {
     int ends[2];
     int rc;
 
     if (vxc_fork_safe_pipe(ends) != 0) {
-        return failed(copy, errno, err);
+        return copy_error(copy, errno, err);
     }
     (void)fcntl(ends[0], F_SETPIPE_SZ, PIPE_SIZE); /* only for speed */
-    copy->from = ends[0];
-    copy->to = ends[1];
+    copy->read_fd = ends[0];
+    copy->write_fd = ends[1];
     rc = vxc_thread_create(&copy->thread, run_copy, copy);
     if (rc != 0) {
-        (void)close(copy->from); /* the pipe is empty */
-        (void)close(copy->to);
-        copy->from = -1;
-        return failed(copy, rc, err);
+        (void)close(copy->read_fd); /* the pipe is empty */
+        (void)close(copy->write_fd);
+        copy->read_fd = -1;
+        return copy_error(copy, rc, err);
     }
     return 0;
 }
 
 /* Waits for the first bytes or EOF, after which the copy's transaction has begun or never will. */
-static int await(const struct vxc_compact_copy *copy, struct vxc_error *err)
+static int await_first_bytes(const struct vxc_compact_copy *copy, struct vxc_error *err)
 {
-    struct pollfd ready = {.fd = copy->from, .events = POLLIN};
+    struct pollfd ready = {.fd = copy->read_fd, .events = POLLIN};
 
     while (poll(&ready, 1, -1) < 0) {
         if (errno != EINTR) {
-            return failed(copy, errno, err);
+            return copy_error(copy, errno, err);
         }
     }
     return 0;
@@ -73,19 +73,19 @@ static int begin_walk(struct vxc_compact_copy *copy, struct vxc_error *err)
     const int rc = vxc_lmdb_begin(copy->store->env, MDB_RDONLY, &txn);
 
     if (rc != 0) {
-        return failed(copy, rc, err);
+        return copy_error(copy, rc, err);
     }
     copy->walk = vxc_verify_walk_begin(copy->store, txn);
     return copy->walk != NULL ? 0 : vxc_error_set(err, VXC_ENOMEM, "out of memory");
 }
 
 /* Closing the pipe makes LMDB's next write fail. LMDB consumes the SIGPIPE on its own thread. */
-static void stop(struct vxc_compact_copy *copy)
+static void stop_copy_thread(struct vxc_compact_copy *copy)
 {
-    if (copy->from >= 0) {
-        (void)close(copy->from);                /* read-only */
+    if (copy->read_fd >= 0) {
+        (void)close(copy->read_fd);             /* read-only */
         (void)pthread_join(copy->thread, NULL); /* cannot fail for a joinable thread */
-        copy->from = -1;
+        copy->read_fd = -1;
     }
 }
 
@@ -94,10 +94,10 @@ int vxc_compact_copy_begin(struct vxc_compact_copy *copy, struct vxc_store *stor
 {
     int rv;
 
-    *copy = (struct vxc_compact_copy){.store = store, .from = -1};
+    *copy = (struct vxc_compact_copy){.store = store, .read_fd = -1};
     rv = begin_walk(copy, err);
-    rv = rv != 0 ? rv : start(copy, err);
-    rv = rv != 0 ? rv : await(copy, err);
+    rv = rv != 0 ? rv : start_copy_thread(copy, err);
+    rv = rv != 0 ? rv : await_first_bytes(copy, err);
     if (rv != 0) {
         vxc_compact_copy_end(copy);
     }
@@ -114,21 +114,21 @@ int vxc_compact_copy_read(struct vxc_compact_copy *copy, void *data, size_t size
     if (rv != 0) {
         return rv;
     }
-    while (done < size && copy->from >= 0) {
-        const ssize_t n = read(copy->from, to + done, size - done);
+    while (done < size && copy->read_fd >= 0) {
+        const ssize_t n = read(copy->read_fd, to + done, size - done);
 
         if (n == 0) {
             break;
         }
         if (n < 0 && errno != EINTR) {
-            return failed(copy, errno, err);
+            return copy_error(copy, errno, err);
         }
         done += n < 0 ? 0 : (size_t)n;
     }
-    if (done < size && copy->from >= 0) { /* EOF: the copy has finished or failed */
-        stop(copy);
+    if (done < size && copy->read_fd >= 0) { /* EOF: the copy has finished or failed */
+        stop_copy_thread(copy);
         if (copy->rc != 0) {
-            return failed(copy, copy->rc, err);
+            return copy_error(copy, copy->rc, err);
         }
     }
     *got = done;
@@ -138,7 +138,7 @@ int vxc_compact_copy_read(struct vxc_compact_copy *copy, void *data, size_t size
 
 void vxc_compact_copy_end(struct vxc_compact_copy *copy)
 {
-    stop(copy);
+    stop_copy_thread(copy);
     vxc_verify_walk_end(copy->walk);
     copy->walk = NULL;
 }

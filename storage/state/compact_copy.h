@@ -16,8 +16,8 @@
 struct vxc_compact_copy {
     struct vxc_store *store; /* borrowed */
     pthread_t thread;        /* runs LMDB's copy */
-    int from;                /* read end of the pipe; -1 = no copy is in progress */
-    int to;                  /* write end of the pipe; the copy thread closes it */
+    int read_fd;             /* read end of the pipe; -1 = no copy is in progress */
+    int write_fd;            /* write end of the pipe; the copy thread closes it */
     int rc;                  /* LMDB's result code; read only after joining the thread */
     struct vxc_verify_walk *walk;
     uint64_t offset; /* bytes read so far */

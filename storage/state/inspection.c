@@ -25,7 +25,7 @@ struct vxc_inspection {
 
 enum identity { SAME, MISSING, REPLACED };
 
-static enum identity identify(const char *path, int fd)
+static enum identity compare_identity(const char *path, int fd)
 {
     struct stat named, opened;
 
@@ -46,7 +46,7 @@ static bool is_seen_by_writers(const struct vxc_inspection *i, uint64_t last_txn
     if (lock == NULL) {
         return false;
     }
-    const enum identity lock_file = identify(i->lock_path, vxc_lmdb_lock_fd(lock));
+    const enum identity lock_file = compare_identity(i->lock_path, vxc_lmdb_lock_fd(lock));
 
     if (lock_file == SAME) {
         return last_txnid <= vxc_lmdb_lock_txnid(lock) + 1;
@@ -55,7 +55,7 @@ static bool is_seen_by_writers(const struct vxc_inspection *i, uint64_t last_txn
      * compaction or a snapshot installation also replaces data.mdb, and never writes to the old
      * file again. */
     return last_txnid <= vxc_lmdb_lock_txnid(lock) &&
-           (lock_file == MISSING || identify(i->data_path, i->fd) != SAME);
+           (lock_file == MISSING || compare_identity(i->data_path, i->fd) != SAME);
 }
 
 bool vxc_inspection_is_valid(struct vxc_inspection *i)
@@ -109,16 +109,17 @@ static int open_files(struct vxc_inspection *i, struct vxc_error *err)
     if (meta.last_page > meta.file_size) {
         rv = vxc_inspection_verify(i, err);
     }
-    return rv != 0 ? rv : vxc_store_fail(&(struct vxc_store){.path = i->path}, err, rc, "open");
+    return rv != 0 ? rv
+                   : vxc_store_set_error(&(struct vxc_store){.path = i->path}, err, rc, "open");
 }
 
 static bool was_replaced(const struct vxc_inspection *i, int directory)
 {
     const struct vxc_lmdb_lock *lock = i->env != NULL ? vxc_lmdb_lock_of(i->env) : NULL;
 
-    return (directory >= 0 && identify(i->path, directory) != SAME) ||
-           (i->fd >= 0 && identify(i->data_path, i->fd) != SAME) ||
-           (lock != NULL && identify(i->lock_path, vxc_lmdb_lock_fd(lock)) != SAME);
+    return (directory >= 0 && compare_identity(i->path, directory) != SAME) ||
+           (i->fd >= 0 && compare_identity(i->data_path, i->fd) != SAME) ||
+           (lock != NULL && compare_identity(i->lock_path, vxc_lmdb_lock_fd(lock)) != SAME);
 }
 
 static int open_consistently(struct vxc_inspection *i, struct vxc_error *err)

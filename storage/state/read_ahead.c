@@ -93,7 +93,7 @@ static struct vxc_read_ahead_region *find_region(struct vxc_read_ahead *ahead, u
 }
 
 /* A region may extend beyond LMDB's map, where the advice is harmless. */
-static void request(struct vxc_read_ahead *ahead, struct vxc_read_ahead_region *region)
+static void request_region(struct vxc_read_ahead *ahead, struct vxc_read_ahead_region *region)
 {
     const size_t size = region_bytes(ahead);
     const uint64_t cost = ahead->fits ? 0 : size - region->visits * ahead->page_size;
@@ -106,7 +106,7 @@ static void request(struct vxc_read_ahead *ahead, struct vxc_read_ahead_region *
     }
 }
 
-static void visit(struct vxc_read_ahead *ahead, uintptr_t address)
+static void visit_page(struct vxc_read_ahead *ahead, uintptr_t address)
 {
     struct vxc_read_ahead_region *region;
     uint64_t earned;
@@ -122,10 +122,10 @@ static void visit(struct vxc_read_ahead *ahead, uintptr_t address)
     earned = ahead->page_size / 2 + (region->requested ? ahead->page_size : 0);
     ahead->credit_bytes = vxc_min_u64(ahead->credit_bytes + earned, ahead->credit_bytes_max);
     if (ahead->fits || region->visits >= VISITS_MIN) {
-        request(ahead, region);
+        request_region(ahead, region);
     }
     if (region->visits * ahead->page_size == region_bytes(ahead) / 2) {
-        request(ahead, find_region(ahead, region->number + 1));
+        request_region(ahead, find_region(ahead, region->number + 1));
     }
 }
 
@@ -172,14 +172,14 @@ void vxc_read_ahead_step(struct vxc_read_ahead *ahead, const void **leaf, MDB_va
         if (has_window) {
             use_leaf(ahead, (const void *)page);
         }
-        visit(ahead, page);
+        visit_page(ahead, page);
     }
     *leaf = key.mv_data;
     if (first != page && value.mv_size != 0) {
         const uint64_t count = vxc_pages_for_value(ahead->page_size, value.mv_size);
 
         for (uint64_t i = 0; i < count; i++) {
-            visit(ahead, first + (uintptr_t)(i * ahead->page_size));
+            visit_page(ahead, first + (uintptr_t)(i * ahead->page_size));
         }
         if (has_window) {
             use_value(ahead, value);

@@ -49,7 +49,7 @@ struct tally {
     struct vxc_verify_report report;
 };
 
-static int close_object(struct tally *t, struct vxc_error *err)
+static int finish_object(struct tally *t, struct vxc_error *err)
 {
     if (!t->object_open) {
         return 0;
@@ -84,7 +84,7 @@ static int enter_database(struct tally *t, struct vxc_slice name, struct vxc_err
     if (t->db != VXC_DB_COUNT && name.data == t->db_name) {
         return 0;
     }
-    rv = close_object(t, err);
+    rv = finish_object(t, err);
     if (rv != 0) {
         return rv;
     }
@@ -156,7 +156,7 @@ static int tally_object_row(struct tally *t, struct vxc_slice key, struct vxc_sl
     }
     id = vxc_load_be64(key.data);
     if (t->object_open && id != t->object_id) {
-        int rv = close_object(t, err);
+        int rv = finish_object(t, err);
 
         if (rv != 0) {
             return rv;
@@ -230,7 +230,7 @@ static int on_row(void *data, struct vxc_slice database, struct vxc_slice key,
 
 static int compare_sums(struct tally *t, const char *path, struct vxc_error *err)
 {
-    int rv = close_object(t, err);
+    int rv = finish_object(t, err);
 
     if (rv != 0) {
         return vxc_error_prefix(err, "%s", path);
@@ -368,7 +368,7 @@ static int open_database(struct vxc_verify_walk *w)
     return mdb_cursor_open(w->txn, w->store->dbis[w->db], &w->cursor);
 }
 
-static uint64_t position(const struct vxc_verify_walk *w)
+static uint64_t copy_offset(const struct vxc_verify_walk *w)
 {
     return w->first_byte + (uint64_t)((double)(w->ahead.pages - w->first_page) * w->bytes_per_page);
 }
@@ -390,7 +390,7 @@ static int walk_row(struct vxc_verify_walk *w, struct vxc_error *err)
         return w->db < VXC_DB_COUNT ? 0 : compare_sums(&w->tally, w->store->path, err);
     }
     if (rc != 0) {
-        return vxc_store_fail(w->store, err, rc, name);
+        return vxc_store_set_error(w->store, err, rc, name);
     }
     vxc_read_ahead_step(&w->ahead, &w->leaf, k, v);
     if (v.mv_size > w->store->page_size) {
@@ -404,13 +404,14 @@ static int walk_row(struct vxc_verify_walk *w, struct vxc_error *err)
 
 int vxc_verify_walk_to(struct vxc_verify_walk *walk, uint64_t bytes, struct vxc_error *err)
 {
-    struct vxc_error why = {0};
+    struct vxc_error cause = {0};
     int rv = 0;
 
-    while (rv == 0 && walk->db < VXC_DB_COUNT && (bytes == UINT64_MAX || position(walk) < bytes)) {
-        rv = walk_row(walk, &why);
+    while (rv == 0 && walk->db < VXC_DB_COUNT &&
+           (bytes == UINT64_MAX || copy_offset(walk) < bytes)) {
+        rv = walk_row(walk, &cause);
     }
-    return rv == 0 ? 0 : vxc_error_set(err, rv, "%s", why.text);
+    return rv == 0 ? 0 : vxc_error_set(err, rv, "%s", cause.text);
 }
 
 void vxc_verify_walk_end(struct vxc_verify_walk *walk)
@@ -451,7 +452,7 @@ int vxc_verify_state(const char *path, struct vxc_verify_report *report, struct 
 
 /* ---- presence of a state ---- */
 
-static int folder_is_empty(const char *path, bool *empty, struct vxc_error *err)
+static int directory_is_empty(const char *path, bool *empty, struct vxc_error *err)
 {
     DIR *dir = opendir(path);
     const struct dirent *entry;
@@ -476,7 +477,7 @@ int vxc_verify_presence(const char *path, struct vxc_error *err)
     char *file = NULL;
     struct stat info;
     bool empty = false;
-    int rv = folder_is_empty(path, &empty, err);
+    int rv = directory_is_empty(path, &empty, err);
 
     if (rv != 0) {
         return rv;

@@ -14,14 +14,14 @@
 enum { CANCEL_POLL_MS = 20 }; /* the event loop may be waiting for the caller's thread */
 
 /* Sent through a pipe as raw bytes, which is safe because both ends run the same program. */
-struct verdict {
+struct child_result {
     struct vxc_verify_report report;
     struct vxc_error err;
 };
 
 /* Closes all descriptors except stdio, `fd` and `out`. The data directory lock matters most: a
  * child shares an flock, which would then outlive a node that is killed during verification. */
-static void close_others(int fd, int out)
+static void close_other_fds(int fd, int out)
 {
     const unsigned low = (unsigned)(fd < out ? fd : out);
     const unsigned high = (unsigned)(fd < out ? out : fd);
@@ -37,22 +37,23 @@ static void close_others(int fd, int out)
 
 static _Noreturn void run_child(int fd, int out, const char *path, pid_t parent)
 {
-    static const int deadly[] = {SIGSEGV, SIGBUS, SIGABRT, SIGFPE, SIGILL, SIGTERM, SIGINT};
-    struct verdict verdict;
-    const uint8_t *p = (const uint8_t *)&verdict;
-    size_t left = sizeof verdict;
+    static const int fatal_signals[] = {SIGSEGV, SIGBUS, SIGABRT, SIGFPE, SIGILL, SIGTERM, SIGINT};
+    struct child_result child_result;
+    const uint8_t *p = (const uint8_t *)&child_result;
+    size_t left = sizeof child_result;
 
-    close_others(fd, out);
-    for (size_t i = 0; i < sizeof deadly / sizeof deadly[0]; i++) {
-        (void)signal(deadly[i], SIG_DFL); /* the parent's handlers are not meant for this process */
+    close_other_fds(fd, out);
+    for (size_t i = 0; i < sizeof fatal_signals / sizeof fatal_signals[0]; i++) {
+        (void)signal(fatal_signals[i],
+                     SIG_DFL); /* the parent's handlers are not meant for this process */
     }
     /* must not outlive the node, whose sockets it may hold */
     (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (getppid() != parent) {
         _exit(1);
     }
-    memset(&verdict, 0, sizeof verdict);
-    verdict.err.code = vxc_verify_file(fd, path, &verdict.report, &verdict.err);
+    memset(&child_result, 0, sizeof child_result);
+    child_result.err.code = vxc_verify_file(fd, path, &child_result.report, &child_result.err);
     while (left > 0) {
         ssize_t n = write(out, p, left);
 
@@ -68,10 +69,10 @@ static _Noreturn void run_child(int fd, int out, const char *path, pid_t parent)
     _exit(0);
 }
 
-static bool read_verdict(int in, struct verdict *verdict)
+static bool read_child_result(int in, struct child_result *child_result)
 {
-    uint8_t *p = (uint8_t *)verdict;
-    size_t left = sizeof *verdict;
+    uint8_t *p = (uint8_t *)child_result;
+    size_t left = sizeof *child_result;
 
     while (left > 0) {
         ssize_t n = read(in, p, left);
@@ -104,11 +105,11 @@ static int reap(pid_t child)
     return status;
 }
 
-static int judge(pid_t child, int in, const char *path, struct vxc_verify_report *report,
-                 struct vxc_error *err)
+static int collect_result(pid_t child, int in, const char *path, struct vxc_verify_report *report,
+                          struct vxc_error *err)
 {
-    struct verdict verdict;
-    bool whole = read_verdict(in, &verdict);
+    struct child_result child_result;
+    bool is_complete = read_child_result(in, &child_result);
     const int status = reap(child);
 
     if (WIFSIGNALED(status)) {
@@ -120,17 +121,17 @@ static int judge(pid_t child, int in, const char *path, struct vxc_verify_report
                              number == SIGKILL ? "; if by the OOM killer, raise the memory limit"
                                                : "");
     }
-    if (!whole || !WIFEXITED(status) || WEXITSTATUS(status) != 0) {
+    if (!is_complete || !WIFEXITED(status) || WEXITSTATUS(status) != 0) {
         return vxc_error_set(err, VXC_EIO, "%s: the verification process exited without a result",
                              path);
     }
-    if (verdict.err.code != 0) {
+    if (child_result.err.code != 0) {
         if (err != NULL) {
-            *err = verdict.err;
+            *err = child_result.err;
         }
-        return verdict.err.code;
+        return child_result.err.code;
     }
-    *report = verdict.report;
+    *report = child_result.report;
     return 0;
 }
 
@@ -171,7 +172,7 @@ int vxc_verify_descriptor(int fd, const char *path, const struct vxc_verify_canc
         (void)reap(child);
         rv = vxc_error_set(err, VXC_ECANCELED, "canceled");
     } else {
-        rv = judge(child, ends[0], path, report, err);
+        rv = collect_result(child, ends[0], path, report, err);
     }
     (void)close(ends[0]);
     return rv;

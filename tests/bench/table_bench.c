@@ -95,7 +95,7 @@ static double thaw(struct bench *b)
 {
     double begun = now();
 
-    vxc_table_thaw(b->table);
+    vxc_table_finish_commit(b->table);
     return now() - begun;
 }
 
@@ -219,7 +219,7 @@ static void bench_steady(struct bench *b, size_t freeze_rows, const char *name)
         }
         vxc_table_stats(b->table, &stats);
         if (stats.dirty_rows >= freeze_rows) {
-            if (vxc_table_freezing(b->table) && stats.dirty_rows > 2 * freeze_rows) {
+            if (vxc_table_has_frozen_batch(b->table) && stats.dirty_rows > 2 * freeze_rows) {
                 double t = now();
 
                 vxc_store_wait(b->store);
@@ -228,7 +228,7 @@ static void bench_steady(struct bench *b, size_t freeze_rows, const char *name)
                 (void)thaw(b);
                 commits++;
             }
-            if (!vxc_table_freezing(b->table)) {
+            if (!vxc_table_has_frozen_batch(b->table)) {
                 double t = freeze(b);
 
                 freeze_worst = t > freeze_worst ? t : freeze_worst;
@@ -363,7 +363,7 @@ static void bench_queue(struct bench *b)
                 (void)thaw(b);
             }
             vxc_table_stats(b->table, &stats);
-            if (stats.dirty_rows > 50000 && !vxc_table_freezing(b->table)) {
+            if (stats.dirty_rows > 50000 && !vxc_table_has_frozen_batch(b->table)) {
                 (void)freeze(b);
             }
             vxc_table_end_turn(b->table);

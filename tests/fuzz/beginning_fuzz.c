@@ -22,7 +22,7 @@ static void read_record(const uint8_t *data, size_t size)
     if (vxc_restore_entry_encode(&beginning, &again) != 0 ||
         vxc_restore_entry_decode(vxc_buffer_slice(&again), &copy) != 0 ||
         copy.index != beginning.index || copy.term != beginning.term ||
-        copy.token != beginning.token || copy.token_at != beginning.token_at ||
+        copy.token != beginning.token || copy.token_offset != beginning.token_offset ||
         copy.started != beginning.started || !vxc_slice_equal(copy.entry, beginning.entry)) {
         abort();
     }

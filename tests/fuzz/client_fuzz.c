@@ -118,7 +118,7 @@ static void on_members(void *data, const struct vxc_slice *addresses, size_t cou
     (void)data;
     vxc_check(vxc_router_init(&router, "h:1,h:2", false, 1, NULL) == VXC_OK);
     vxc_router_learn(&router, addresses, count);
-    vxc_check(router.count >= 2 && router.count <= VXC_ROUTER_PLACES_MAX);
+    vxc_check(router.count >= 2 && router.count <= VXC_ROUTER_ENDPOINTS_MAX);
 }
 
 static void on_session(void *data, int code, const char *text)
@@ -270,8 +270,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     t.slow = (data[0] & MODE_SLOW) != 0;
     submit_all(&t);
     if ((data[0] & MODE_SESSION) != 0) {
-        vxc_check(vxc_core_want_session(t.core, 0, vxc_slice(NULL, 0), 1, 300,
-                                        vxc_slice_of_string("s"), NULL, on_session) == VXC_OK);
+        vxc_check(vxc_core_establish_session(t.core, 0, vxc_slice(NULL, 0), 1, 300,
+                                             vxc_slice_of_string("s"), NULL, on_session) == VXC_OK);
     }
     connect_again(&t);
     take_output(&t);

@@ -10,15 +10,15 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     const struct vxc_slice bytes = vxc_slice(data, size);
-    const enum vxc_tls_beginning beginning = vxc_tls_look(bytes);
+    const enum vxc_tls_detection beginning = vxc_tls_detect(bytes);
     struct vxc_frame frame;
     uint32_t need;
 
     if (vxc_frame_decode(bytes, VXC_FRAME_SIZE_MAX, &frame, &need) == 0 &&
-        beginning != VXC_TLS_IS_NONE) {
+        beginning != VXC_TLS_IS_PLAINTEXT) {
         abort();
     }
-    if ((beginning == VXC_TLS_IS_UNSURE) && size >= VXC_TLS_HELLO_HEAD_SIZE) {
+    if ((beginning == VXC_TLS_IS_UNDECIDED) && size >= VXC_TLS_HELLO_HEAD_SIZE) {
         abort();
     }
     if (vxc_tls_whole_records(bytes) > size) {

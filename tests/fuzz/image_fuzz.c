@@ -51,7 +51,7 @@ static int read_to_end(struct vxc_snapshot_reader *reader)
 static void read_image(const uint8_t *data, size_t size)
 {
     struct stream stream = {data, size, size == 0 ? 1 : (size_t)data[0] * 7 + 1};
-    const struct vxc_snapshot_read_input input = {&stream, read_piece};
+    const struct vxc_snapshot_reader_input input = {&stream, read_piece};
     struct vxc_snapshot_reader reader;
     struct vxc_error err;
     int of_file, of_stream;
@@ -60,9 +60,9 @@ static void read_image(const uint8_t *data, size_t size)
     if (fd < 0 || write(fd, data, size) != (ssize_t)size) {
         abort();
     }
-    of_file = vxc_snapshot_reader_begin(fd, "fuzz", &reader, &err);
+    of_file = vxc_snapshot_reader_open_fd(fd, "fuzz", &reader, &err);
     of_file = of_file != 0 ? of_file : read_to_end(&reader);
-    of_stream = vxc_snapshot_reader_attach(&input, NULL, 0, &reader, &err);
+    of_stream = vxc_snapshot_reader_open_callback(&input, NULL, 0, &reader, &err);
     if (of_file != (of_stream != 0 ? of_stream : read_to_end(&reader))) {
         abort();
     }

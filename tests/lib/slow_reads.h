@@ -16,7 +16,7 @@ static inline uint64_t slow_lap_us(struct vxc_stall_meter *meter, bool after)
 static inline void slow_down_reads(struct vxc_table *table)
 {
     vxc_table_limit_cache(table, 0);
-    while (vxc_table_is_settling(table) || vxc_table_is_evicting(table)) {
+    while (vxc_table_needs_cleanup(table) || vxc_table_is_evicting(table)) {
         vxc_table_end_turn(table);
     }
     vxc_table_limit_cache(table, UINT32_MAX);

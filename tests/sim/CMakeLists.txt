@@ -16,7 +16,7 @@ target_link_libraries(simulator PUBLIC fsm_recipients vxc_node vxc_client vxc_co
     vxc_base)
 target_link_options(simulator INTERFACE -Wl,--wrap=vxc_log_begin_compaction -Wl,--wrap=vxc_store_collect
     -Wl,--wrap=vxc_fsm_create
-    -Wl,--wrap=vxc_index_init -Wl,--wrap=vxc_session_admit -Wl,--wrap=vxc_session_remember)
+    -Wl,--wrap=vxc_index_init -Wl,--wrap=vxc_session_check_sequence -Wl,--wrap=vxc_session_cache_reply)
 
 add_executable(vxc-sim)
 target_link_libraries(vxc-sim PRIVATE simulator)

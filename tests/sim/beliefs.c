@@ -139,7 +139,7 @@ static void check_grant(struct client *client, const struct grant *grant, uint64
 {
     struct world *world = client->world;
 
-    if (!vxc_core_holds(client->core, vxc_slice_of_string(grant->name), now_ms)) {
+    if (!vxc_core_holds_lock(client->core, vxc_slice_of_string(grant->name), now_ms)) {
         return;
     }
     if (grant->is_lost) {

@@ -614,7 +614,7 @@ static void take_digest(struct node *node, void *data)
 {
     struct digest *digest = data;
 
-    vxc_replica_settle(node->replica);
+    vxc_replica_commit_and_wait(node->replica);
     digest->index = vxc_store_meta(node->store)->applied_index;
     digest->value = vxc_store_digest(node->store);
 }

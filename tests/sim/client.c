@@ -70,7 +70,7 @@ static void park(struct client *client, struct vxc_conn *conn)
 
 static void close_needless_parked(struct client *client)
 {
-    while (client->parked_count > 0 && !vxc_core_keeps_parked(client->core)) {
+    while (client->parked_count > 0 && !vxc_core_needs_parked(client->core)) {
         conn_abort(unpark(client, 0));
     }
 }
@@ -94,7 +94,7 @@ static void close_all_kept(struct client *client)
 
 static void give_up(struct client *client, struct vxc_conn *conn, int why)
 {
-    if (vxc_core_may_keep(client->core)) {
+    if (vxc_core_may_pool(client->core)) {
         client->kept[client->endpoint].conn = conn;
         client->kept[client->endpoint].sent_bytes = vxc_core_sent_bytes(client->core);
     } else if (!vxc_core_must_park(client->core)) {
@@ -119,7 +119,8 @@ static void greet(struct client *client, struct vxc_conn *conn, uint64_t sent_by
     client->conn = conn;
     client->kept[client->endpoint].conn = NULL;
     if (client->world->leases != NULL) {
-        vxc_core_set_hello_ms(client->core, vxc_router_hello_ms(&client->router, true));
+        vxc_core_set_hello_timeout_ms(client->core,
+                                      vxc_router_hello_timeout_ms(&client->router, true));
     }
     vxc_core_on_connected(client->core, client_now_ms(client));
     vxc_core_set_sent_bytes(client->core, sent_bytes);
@@ -134,7 +135,7 @@ static void begin_connect(struct world *world, void *subject, uint64_t number)
         return;
     }
     /* endpoints are called node-<id> */
-    client->endpoint = strtoull(vxc_router_place(&client->router)->host + 5, NULL, 10);
+    client->endpoint = strtoull(vxc_router_endpoint(&client->router)->host + 5, NULL, 10);
     if (client->kept[client->endpoint].conn != NULL) {
         greet(client, client->kept[client->endpoint].conn,
               client->kept[client->endpoint].sent_bytes);
@@ -146,7 +147,7 @@ static void begin_connect(struct world *world, void *subject, uint64_t number)
         tcp_transmit_ns(client, &world->nodes[client->endpoint], world->now_ns, TCP_SYN_RTO_MS) +
         client_latency_ns(world);
     const uint64_t timeout_ns = client_world_ns(
-        client, client_now_ms(client) + vxc_router_connect_ms(&client->router, true));
+        client, client_now_ms(client) + vxc_router_connect_timeout_ms(&client->router, true));
 
     if (answer_ns <= timeout_ns) {
         sim_at(world, answer_ns, on_answer, client, client->attempt);
@@ -159,7 +160,7 @@ static void plan_connect(struct client *client)
 {
     const uint64_t due_ns = client_world_ns(client, vxc_router_due_ms(&client->router));
 
-    vxc_core_set_others(client->core, vxc_router_has_others(&client->router));
+    vxc_core_set_has_other_servers(client->core, vxc_router_has_others(&client->router));
     client->connecting = false;
     client->attempt++;
     sim_at(client->world, due_ns, begin_connect, client, client->attempt);
@@ -174,9 +175,9 @@ static void disconnect(struct client *client, int code, const char *why)
         give_up(client, conn, code);
     }
     sim_trace(client->world, SIM_TRACE_DISCONNECT, client->number, (uint64_t)-code, 0, 0);
-    vxc_router_ended(&client->router, client_now_ms(client),
-                     vxc_core_is_leaving(client->core) ? VXC_ENOTPRIMARY : code,
-                     vxc_core_primary_address(client->core));
+    vxc_router_on_disconnect(&client->router, client_now_ms(client),
+                             vxc_core_is_leaving(client->core) ? VXC_ENOTPRIMARY : code,
+                             vxc_core_primary_address(client->core));
     ordering_on_disconnect(client);
     if (client->pipeline != NULL) {
         pipeline_on_disconnect(client->pipeline);
@@ -270,7 +271,7 @@ static void on_members(void *data, const struct vxc_slice *addresses, size_t cou
     struct client *client = data;
 
     vxc_router_learn(&client->router, addresses, count);
-    vxc_core_set_others(client->core, vxc_router_has_others(&client->router));
+    vxc_core_set_has_other_servers(client->core, vxc_router_has_others(&client->router));
 }
 
 /* ---- bytes and time ---- */

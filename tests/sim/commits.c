@@ -83,13 +83,13 @@ void commits_begin(struct world *world)
 void commits_check_turn(struct node *node, uint64_t wait_ms)
 {
     const struct vxc_replica *replica = node->replica;
-    const struct vxc_write_behind *freeze = &replica->freeze;
+    const struct vxc_write_behind *freeze = &replica->write_behind;
     const struct entry *checkpoint =
         witness_entry(node->world->witness, freeze->checkpoint_index,
                       vxc_log_term(node->log, freeze->checkpoint_index));
 
     if (wait_ms != 0 && !vxc_engine_installing(replica->engine) &&
-        !vxc_write_behind_holds_apply(freeze) &&
+        !vxc_write_behind_blocks_apply(freeze) &&
         replica->applied_index < vxc_engine_commit_index(replica->engine) &&
         replica->applied_index < replica->durable_index) {
         sim_violation(node->world,
@@ -123,7 +123,7 @@ void commits_check_failover(struct world *world)
 {
     struct node *primary = node_primary(world);
 
-    if (primary == NULL || vxc_engine_is_alone(primary->replica->engine)) {
+    if (primary == NULL || vxc_engine_is_sole_voter(primary->replica->engine)) {
         return;
     }
     const uint64_t limit_ms = handover_ms(primary->replica) + FAILOVER_MS;

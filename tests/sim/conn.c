@@ -147,7 +147,7 @@ struct vxc_conn *conn_open(struct client *client, struct node *node)
     conn->hooks = (struct vxc_conn_hooks){.data = node->gateway,
                                           .on_open = vxc_gateway_on_open,
                                           .on_frame = vxc_gateway_on_frame,
-                                          .on_room = vxc_gateway_on_room,
+                                          .on_writable = vxc_gateway_on_writable,
                                           .on_close = vxc_gateway_on_close};
     conn->next = node->conns;
     node->conns = conn;
@@ -272,7 +272,7 @@ void conn_stall(struct vxc_conn *conn, uint64_t duration_ns)
     sim_after(conn->node->world, duration_ns, on_stall_over, conn, 0);
 }
 
-const struct vxc_certificate_shown *conn_certificate(const struct vxc_conn *conn)
+const struct vxc_client_certificate *conn_certificate(const struct vxc_conn *conn)
 {
     return conn->peer.certificate;
 }
@@ -385,7 +385,7 @@ void conns_deliver(struct node *node)
         }
         if (conn->awaits_room && !conn->stalled && !conn->cut && conn->out.size == 0) {
             conn->awaits_room = false;
-            conn->hooks.on_room(conn->hooks.data, conn);
+            conn->hooks.on_writable(conn->hooks.data, conn);
         }
         deliver(conn);
     }
@@ -493,7 +493,7 @@ bool conns_break_one(struct node *node, uint64_t choice)
 
 /* ---- net/conn.h ---- */
 
-void vxc_conn_hand_over(struct vxc_conn *conn, const struct vxc_conn_hooks *hooks, void *user)
+void vxc_conn_set_owner(struct vxc_conn *conn, const struct vxc_conn_hooks *hooks, void *user)
 {
     conn->hooks = *hooks;
     conn->user = user;
@@ -541,7 +541,7 @@ uint64_t vxc_conn_received_bytes(const struct vxc_conn *conn)
     return conn->cleared_bytes + conn->taken;
 }
 
-void vxc_conn_touch(struct vxc_conn *conn)
+void vxc_conn_mark_dirty(struct vxc_conn *conn)
 {
     (void)conn; /* all are looked at when the turn ends */
 }
@@ -551,13 +551,13 @@ uint64_t vxc_conn_outbound_bytes(const struct vxc_conn *conn)
     return conn->out.size;
 }
 
-uint64_t vxc_conn_taken_bytes(const struct vxc_conn *conn)
+uint64_t vxc_conn_sent_bytes(const struct vxc_conn *conn)
 {
     (void)conn;
     return 0; /* a stall is shorter than any timeout */
 }
 
-bool vxc_conn_is_choked(const struct vxc_conn *conn)
+bool vxc_conn_has_backpressure(const struct vxc_conn *conn)
 {
     return conn->stalled;
 }
@@ -570,12 +570,12 @@ size_t vxc_conn_output_space(const struct vxc_conn *conn)
     return !conn->stalled && conn->out.size < space ? space - conn->out.size : 0;
 }
 
-void vxc_conn_await_room(struct vxc_conn *conn)
+void vxc_conn_await_writable(struct vxc_conn *conn)
 {
     conn->awaits_room = true;
 }
 
-bool vxc_conn_is_read(const struct vxc_conn *conn)
+bool vxc_conn_is_reading(const struct vxc_conn *conn)
 {
     return !conn->paused;
 }
@@ -591,7 +591,7 @@ const char *vxc_conn_acts_as(const struct vxc_conn *conn)
     return NULL;
 }
 
-const void *vxc_conn_shown(const struct vxc_conn *conn)
+const void *vxc_conn_peer_certificate(const struct vxc_conn *conn)
 {
     (void)conn;
     return NULL;
@@ -617,7 +617,7 @@ bool vxc_conn_is_stalled(const struct vxc_conn *conn)
 
 uint64_t vxc_conn_acknowledged_bytes(const struct vxc_conn *conn)
 {
-    return vxc_conn_taken_bytes(conn);
+    return vxc_conn_sent_bytes(conn);
 }
 
 /* The simulated network delivers whole frames, and has no TCP to tune. */
@@ -627,24 +627,24 @@ bool vxc_conn_is_receiving(const struct vxc_conn *conn)
     return false;
 }
 
-void vxc_conn_set_patience(const struct vxc_conn *conn, uint32_t ms)
+void vxc_conn_set_ack_timeout(const struct vxc_conn *conn, uint32_t ms)
 {
     (void)conn;
     (void)ms;
 }
 
-void vxc_conn_sustain_rate(struct vxc_conn *conn)
+void vxc_conn_avoid_bbr_pause(struct vxc_conn *conn)
 {
     (void)conn;
 }
 
-void vxc_conn_suit_distance(struct vxc_conn *conn)
+void vxc_conn_use_bbr_if_distant(struct vxc_conn *conn)
 {
     (void)conn;
 }
 
 /* Here is room for everybody. */
-void vxc_conn_set_apart(struct vxc_conn *conn)
+void vxc_conn_exempt_from_limit(struct vxc_conn *conn)
 {
     (void)conn;
 }
@@ -655,7 +655,7 @@ bool vxc_conn_is_guest(const struct vxc_conn *conn)
     return false;
 }
 
-bool vxc_conn_take_place(struct vxc_conn *conn)
+bool vxc_conn_take_slot(struct vxc_conn *conn)
 {
     (void)conn;
     return true;
@@ -692,7 +692,7 @@ void vxc_conn_feed(struct vxc_conn *conn, struct vxc_slice bytes)
     sim_broken("a simulated connection is fed by its client");
 }
 
-void vxc_conn_cut(struct vxc_conn *conn, int code, const char *reason, bool flush)
+void vxc_conn_disconnect(struct vxc_conn *conn, int code, const char *reason, bool flush)
 {
     if (conn->cut || conn->closed) {
         return;

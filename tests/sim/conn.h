@@ -18,7 +18,7 @@ struct conn_progress {
 struct conn_peer {
     void *data;
     bool is_in_process;
-    const struct vxc_certificate_shown *certificate; /* borrowed; NULL = none */
+    const struct vxc_client_certificate *certificate; /* borrowed; NULL = none */
     /* Within the node's turn, each time that the gateway is given the frame. */
     void (*on_request)(void *data, const struct vxc_frame *frame, struct conn_progress progress);
     /* Whole frames, with the node's progress when they left. */
@@ -42,7 +42,7 @@ void conn_stall(struct vxc_conn *conn, uint64_t duration_ns);
 bool conn_was_paused(const struct vxc_conn *conn); /* by the node, at any time */
 struct node *conn_node(const struct vxc_conn *conn);
 struct client *conn_client(const struct vxc_conn *conn);
-const struct vxc_certificate_shown *conn_certificate(const struct vxc_conn *conn); /* or NULL */
+const struct vxc_client_certificate *conn_certificate(const struct vxc_conn *conn); /* or NULL */
 
 /* ---- within the node's turn ---- */
 

@@ -86,12 +86,12 @@ _Noreturn void vxc_fatal_corruption(const char *format, ...)
     end("damage", text);
 }
 
-void vxc_last_wish_add(struct vxc_last_wish *wish)
+void vxc_fatal_hook_add(struct vxc_fatal_hook *hook)
 {
-    (void)wish; /* what is half made when a life ends is there to be found */
+    (void)hook; /* what is half made when a life ends is there to be found */
 }
 
-void vxc_last_wish_withdraw(struct vxc_last_wish *wish)
+void vxc_fatal_hook_remove(struct vxc_fatal_hook *hook)
 {
-    (void)wish;
+    (void)hook;
 }

@@ -396,8 +396,8 @@ static void on_result(void *data, uint32_t position, const struct vxc_result *re
     h->world->counts.withdrawals +=
         c->op == VXC_OP_SESSION_EXPIRE && c->flags == VXC_COMMAND_WITHDRAW;
     h->world->counts.node_marks += c->op == VXC_OP_NODE_SET_INFO && result->code == 0;
-    h->world->counts.spared_holders +=
-        c->op == VXC_OP_SESSION_EXPIRE && c->flags == VXC_COMMAND_SPARE_HOLDER && !result->found;
+    h->world->counts.spared_holders += c->op == VXC_OP_SESSION_EXPIRE &&
+                                       c->flags == VXC_COMMAND_WITHDRAW_IF_HOLDER && !result->found;
     h->world->counts.recalled_acquires +=
         c->op == VXC_OP_LOCK_ACQUIRE && result->replayed && result->index == h->applied;
     if (c->op == VXC_OP_SESSION_OPEN && result->code == 0) {
@@ -499,7 +499,7 @@ static void apply_entry(struct history *h, struct entry *entry)
     struct vxc_error err = {0};
 
     if (entry->type != VXC_LOG_COMMAND) {
-        vxc_fsm_pass(h->fsm, index, entry->term);
+        vxc_fsm_skip_entry(h->fsm, index, entry->term);
         return;
     }
     decode_commands(h, bytes, entry->written_ms);
@@ -598,9 +598,9 @@ uint64_t history_digest(struct history *h)
 
     vxc_fsm_flush(h->fsm, &meta);
     vxc_table_freeze(h->table, &meta);
-    while (vxc_table_freezing(h->table)) {
+    while (vxc_table_has_frozen_batch(h->table)) {
         if (vxc_store_collect(h->store)) {
-            vxc_table_thaw(h->table);
+            vxc_table_finish_commit(h->table);
         }
     }
     return vxc_store_digest(h->store);

@@ -52,7 +52,7 @@ static void settle(struct node *node, void *data)
     struct image *image = data;
     const struct vxc_store_meta *meta;
 
-    vxc_replica_settle(node->replica);
+    vxc_replica_commit_and_wait(node->replica);
     meta = vxc_store_meta(node->store);
     image->base = (struct vxc_log_base){
         .index = meta->applied_index,
@@ -202,7 +202,7 @@ static void on_fetched(struct world *world, void *subject, uint64_t number)
 
 static void begin_fetch(struct node *node)
 {
-    node->fetch.state = VXC_FETCH_FETCHING;
+    node->fetch.state = VXC_FETCH_RECEIVING;
     sim_after(node->world, sim_between(&node->chance, 10, FETCH_MS_MAX) * SIM_MS, on_fetched, node,
               ++node->fetch.number);
 }
@@ -247,7 +247,7 @@ static void restart_replica(struct node *node, void *data)
 
 static void report_lack(struct node *node, void *data)
 {
-    vxc_replica_lack_snapshot(node->replica, *(const int *)data);
+    vxc_replica_set_snapshot_shortage(node->replica, *(const int *)data);
 }
 
 static void install(struct node *node)

@@ -97,8 +97,8 @@ static void want_session(struct client *client)
     load->sessions++;
     (void)snprintf(name, sizeof name, "c%u", client->number);
     (void)snprintf(load->node_name, sizeof load->node_name, "n%u", client->number);
-    if (vxc_core_want_session(client->core, 0, vxc_slice(NULL, 0), 1, timeout_ms,
-                              vxc_slice_of_string(name), client, on_session) != 0) {
+    if (vxc_core_establish_session(client->core, 0, vxc_slice(NULL, 0), 1, timeout_ms,
+                                   vxc_slice_of_string(name), client, on_session) != 0) {
         load->wants_session = true;
     }
 }

@@ -501,7 +501,7 @@ int node_open_log(struct node *node, struct vxc_error *err)
     }
     (void)snprintf(path, sizeof path, "%s/log", node->folder);
     node->device = device_create(node);
-    return vxc_log_open_on(path, &options, node->device, &node->log, err);
+    return vxc_log_open_on_device(path, &options, node->device, &node->log, err);
 }
 
 static int open_storage(struct node *node, struct vxc_error *err)
@@ -614,7 +614,7 @@ static const struct vxc_budget *budget_of(const struct node *node)
 {
     static struct vxc_budget tight;
 
-    tight = vxc_budget_usual;
+    tight = vxc_budget_default;
     tight.inflight = 24 * VXC_KIB;
     return node->disk.size == 0 && !has_usual_limits(node) &&
                    (node->world->seed / 7 + node->id) % 4 == 0
@@ -643,7 +643,7 @@ static int start_replica(struct node *node, struct vxc_error *err)
         .data = node,
         .status = give_status,
         .address_of = address_of,
-        .members_speak = members_speak,
+        .members_support_version = members_speak,
         .site_of = node->world->sites != NULL ? sites_claimed : NULL,
     };
     struct vxc_configuration initial;
@@ -659,7 +659,7 @@ static int start_replica(struct node *node, struct vxc_error *err)
         .time = cluster_time_options(node),
         .election_timeout_ms = ELECTION_MS,
         .heartbeat_ms = HEARTBEAT_MS,
-        .freeze_idle_ms = node->freeze_idle_ms,
+        .write_behind_idle_ms = node->freeze_idle_ms,
         .sync_log_bytes = node->sync_log_bytes,
         .trailing_bytes = node->trailing_bytes,
         /* a few entries, so that the bound is often met; a long round trip needs more */
@@ -672,13 +672,13 @@ static int start_replica(struct node *node, struct vxc_error *err)
         .apply_work = work_limit(node, 1),
         .sites = true,
         .data = node,
-        .options_of = options_of,
+        .get_member_options = options_of,
         .on_result = on_result,
         .on_event = on_event,
         .on_role = on_role,
         .on_reads = on_reads,
         .on_failover = on_failover,
-        .on_image_wanted = images_on_wanted,
+        .on_snapshot_needed = images_on_wanted,
         .on_install = images_on_install,
         .on_discard = node->world->sites != NULL ? sites_on_discard : NULL,
     };

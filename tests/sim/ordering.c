@@ -250,14 +250,15 @@ static void take_effect(struct ordered_session *session, size_t at, const struct
     }
 }
 
-__typeof__(vxc_session_admit) __real_vxc_session_admit, __wrap_vxc_session_admit;
-__typeof__(vxc_session_remember) __real_vxc_session_remember, __wrap_vxc_session_remember;
+__typeof__(vxc_session_check_sequence) __real_vxc_session_check_sequence,
+    __wrap_vxc_session_check_sequence;
+__typeof__(vxc_session_cache_reply) __real_vxc_session_cache_reply, __wrap_vxc_session_cache_reply;
 
 /* The state machine calls this for every committed command that has a sequence. */
-int __wrap_vxc_session_admit(struct vxc_fsm *fsm, const struct vxc_command *command,
-                             struct vxc_result *result)
+int __wrap_vxc_session_check_sequence(struct vxc_fsm *fsm, const struct vxc_command *command,
+                                      struct vxc_result *result)
 {
-    const int rv = __real_vxc_session_admit(fsm, command, result);
+    const int rv = __real_vxc_session_check_sequence(fsm, command, result);
     struct ordered_write *write = rv == VXC_EBUSY && !sim_world->is_replaying
                                       ? find_write(find_session(fsm, command), command->sequence)
                                       : NULL;
@@ -270,8 +271,8 @@ int __wrap_vxc_session_admit(struct vxc_fsm *fsm, const struct vxc_command *comm
 }
 
 /* It calls this for those that it has executed. */
-void __wrap_vxc_session_remember(struct vxc_fsm *fsm, const struct vxc_command *command,
-                                 const struct vxc_result *result)
+void __wrap_vxc_session_cache_reply(struct vxc_fsm *fsm, const struct vxc_command *command,
+                                    const struct vxc_result *result)
 {
     struct ordered_session *session = find_session(fsm, command);
     struct ordered_write *write = find_write(session, command->sequence);
@@ -283,5 +284,5 @@ void __wrap_vxc_session_remember(struct vxc_fsm *fsm, const struct vxc_command *
             take_effect(session, (size_t)(write - session->writes), fsm);
         }
     }
-    __real_vxc_session_remember(fsm, command, result);
+    __real_vxc_session_cache_reply(fsm, command, result);
 }

@@ -48,7 +48,7 @@ static size_t size_of(const struct vxc_peer_message *message)
             size += message->engine.append.entries[i].payload.size;
         }
     } else if (message->engine.type == VXC_ENGINE_SNAPSHOT) {
-        size = message->engine.image.configuration.size;
+        size = message->engine.snapshot.configuration.size;
     }
     return size;
 }
@@ -95,7 +95,7 @@ static struct letter *seal(struct world *world, uint64_t from, uint64_t to,
         }
         engine->append.entries = letter->entries;
     } else if (engine->type == VXC_ENGINE_SNAPSHOT) {
-        engine->image.configuration = keep(&at, engine->image.configuration);
+        engine->snapshot.configuration = keep(&at, engine->snapshot.configuration);
     }
     return letter;
 }
@@ -197,7 +197,7 @@ void peers_send(struct node *node)
         struct vxc_peer_message message;
 
         while (link->open && link->under_way < UNDER_WAY_MAX &&
-               vxc_replica_next(node->replica, link->member_id, MESSAGE_BYTES, &message)) {
+               vxc_replica_next_message(node->replica, link->member_id, MESSAGE_BYTES, &message)) {
             sim_trace(world, SIM_TRACE_MESSAGE, node->id, id,
                       (uint64_t)message.type * 16 +
                           (message.type == VXC_PEER_ENGINE ? (uint64_t)message.engine.type : 0),
@@ -207,7 +207,8 @@ void peers_send(struct node *node)
             }
             post(world, link, seal(world, node->id, id, &message), false);
         }
-        if (link->open && vxc_replica_next_urgent(node->replica, link->member_id, &message)) {
+        if (link->open &&
+            vxc_replica_next_urgent_message(node->replica, link->member_id, &message)) {
             post(world, link, seal(world, node->id, id, &message), true);
         }
     }
@@ -223,7 +224,7 @@ void peers_receive(struct node *node)
 
         if (!link->open && !back->gone_told) {
             back->gone_told = true;
-            vxc_replica_disconnected(node->replica, back->member_id);
+            vxc_replica_on_disconnect(node->replica, back->member_id);
         }
         while (link->first != NULL) {
             struct letter *letter = link->first;
@@ -250,7 +251,7 @@ void peers_receive(struct node *node)
         }
         if (link->has_part) {
             link->has_part = false;
-            vxc_replica_receive_part(node->replica, back->member_id);
+            vxc_replica_on_partial_message(node->replica, back->member_id);
         }
     }
 }

@@ -312,8 +312,9 @@ void pipeline_after_turn(struct pipeline *p)
 
     if (vxc_core_session(core, NULL) == 0 && !p->is_opening) {
         vxc_core_forget_session(core);
-        p->is_opening = vxc_core_want_session(core, 0, vxc_slice(NULL, 0), 1, SESSION_TIMEOUT_MS,
-                                              vxc_slice_of_string("pipeline"), p, on_session) == 0;
+        p->is_opening =
+            vxc_core_establish_session(core, 0, vxc_slice(NULL, 0), 1, SESSION_TIMEOUT_MS,
+                                       vxc_slice_of_string("pipeline"), p, on_session) == 0;
     }
 }
 

@@ -82,7 +82,7 @@ void queues_grant(struct queues *queues, const struct vxc_fsm *fsm, uint64_t ses
     for (size_t at = 0; at < granted; at++) {
         const struct waiting *other = &queues->all[at];
 
-        if (other->lock == queues->all[granted].lock && vxc_session_live(fsm, other->session)) {
+        if (other->lock == queues->all[granted].lock && vxc_session_is_live(fsm, other->session)) {
             sim_violation(queues->world,
                           "lock order: session %" PRIu64 " is granted ticket %" PRIu64
                           ", but session %" PRIu64 " has waited for longer, with ticket %" PRIu64,

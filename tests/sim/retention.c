@@ -41,7 +41,7 @@ static uint64_t oldest_needed(const struct node *node)
 
         if (vxc_replica_is_remote_standby(replica, members[i].id) ||
             (members[i].id != node->member_id && match >= vxc_log_first_index(node->log) &&
-             vxc_log_entry_bytes_after(node->log, match) <= replica->freeze.state_bytes)) {
+             vxc_log_entry_bytes_after(node->log, match) <= replica->write_behind.state_bytes)) {
             index = vxc_min_u64(index, match);
         }
     }
@@ -55,7 +55,7 @@ void retention_check(const struct node *node, uint64_t base_index, uint64_t trai
     const uint64_t needed =
         vxc_min_u64(vxc_log_trailing_bytes(node->log, index, base_index), node->retention_bytes);
     const bool may_yield = replica->space.known || replica->space.tight ||
-                           replica->image_lack != 0 || replica->held_index != UINT64_MAX;
+                           replica->snapshot_shortage != 0 || replica->held_index != UINT64_MAX;
 
     if ((trailing_bytes < needed && !may_yield) ||
         trailing_bytes > vxc_max_u64(node->retention_bytes, vxc_replica_trailing_bytes(replica))) {

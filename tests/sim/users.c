@@ -26,7 +26,7 @@ static void change_limit(struct node *primary, struct stream *s)
 /* One of a few names, each with one of a few grants, so that changes meet. */
 static void change(struct node *primary, void *data)
 {
-    static const int64_t flags[] = {0, VXC_USER_NEW, VXC_USER_KNOWN};
+    static const int64_t flags[] = {0, VXC_USER_MUST_BE_NEW, VXC_USER_MUST_EXIST};
     struct stream *s = data;
     const struct vxc_grant grant = {sim_chance(s, 500) ? VXC_LEVEL_READ : VXC_LEVEL_WRITE,
                                     vxc_slice_of_string("shop"),

@@ -62,7 +62,7 @@ static const char *right_of(const struct vxc_message_schema *schema)
     if (protocol_of(schema) == PROTOCOL_PEER) {
         return "–"; /* nodes prove the secret instead */
     }
-    switch (schema->right) {
+    switch (schema->permission) {
 #define X(NAME, number, text)                                                                      \
     case VXC_LEVEL_BIT(number):                                                                    \
         return text;
@@ -200,9 +200,10 @@ static void print_java_kind(FILE *out, uint16_t kind, const char *name, const ch
                                  : fprintf(out, "\"%s\",", vxc_message_schema(schema->reply)->name);
     format_java_fields(schema, fields);
     (void)snprintf(tail, sizeof tail, "\"%s%s%s)%c",
-                   vxc_message_has(kind, VXC_TRAIT_LOCAL) ? ", LOCAL" : "",
-                   vxc_message_has(kind, VXC_TRAIT_REPEATABLE) ? ", REPEATABLE" : "",
-                   vxc_message_has(kind, VXC_TRAIT_MEMBERSHIP) ? ", MEMBERSHIP" : "", separator);
+                   vxc_message_has_trait(kind, VXC_TRAIT_LOCAL) ? ", LOCAL" : "",
+                   vxc_message_has_trait(kind, VXC_TRAIT_REPEATABLE) ? ", REPEATABLE" : "",
+                   vxc_message_has_trait(kind, VXC_TRAIT_MEMBERSHIP) ? ", MEMBERSHIP" : "",
+                   separator);
     if ((size_t)column + 2 + strlen(fields) + strlen(tail) <= JAVA_COLUMNS) {
         fprintf(out, " \"%s%s\n", fields, tail);
         return;

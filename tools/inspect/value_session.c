@@ -199,7 +199,7 @@ int vxc_value_session_text(const struct vxc_value *value, size_t size_max, struc
     struct vxc_reader r = vxc_reader(value->payload);
     const struct header header = take_header(&r);
     struct writer w = {out, VXC_OK};
-    char accessed[VXC_UTC_TEXT] = "";
+    char accessed[VXC_UTC_TEXT_SIZE] = "";
     bool complete = true;
 
     if (header.accessed_ms >= 0 && header.accessed_ms / 1000 <= LATEST_TIME_S) {

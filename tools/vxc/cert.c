@@ -9,7 +9,7 @@
 #include <string.h>
 #include <time.h>
 
-static int days_of(const struct vxc_cli *cli, unsigned *days)
+static int parse_days(const struct vxc_cli *cli, unsigned *days)
 {
     uint64_t count;
     const int rv =
@@ -21,7 +21,7 @@ static int days_of(const struct vxc_cli *cli, unsigned *days)
 
 static int fail(const struct vxc_cli *cli, int code, const struct vxc_error *err)
 {
-    return vxc_cli_fail(cli, vxc_cli_exit_of(cli, code), "%s", err->text);
+    return vxc_cli_fail(cli, vxc_cli_exit_status(cli, code), "%s", err->text);
 }
 
 static int run_init(struct vxc_cli *cli)
@@ -29,7 +29,7 @@ static int run_init(struct vxc_cli *cli)
     const char *dir = cli->argv[0];
     struct vxc_error err = {0};
     unsigned days;
-    int rv = days_of(cli, &days);
+    int rv = parse_days(cli, &days);
 
     if (rv != 0) {
         return rv;
@@ -54,33 +54,33 @@ static int run_init(struct vxc_cli *cli)
 
 static int run_issue(struct vxc_cli *cli)
 {
-    struct vxc_tls_issue order = {.wants_new_key = vxc_cli_has(cli, VXC_OPTION_NEW_KEY)};
+    struct vxc_tls_issue issue = {.wants_new_key = vxc_cli_has(cli, VXC_OPTION_NEW_KEY)};
     struct vxc_error err = {0};
-    int rv = days_of(cli, &order.days);
+    int rv = parse_days(cli, &issue.days);
 
     if (rv != 0) {
         return rv;
     }
-    rv = vxc_tls_authority_issue(cli->argv[0], cli->argv[1], &order, &err);
+    rv = vxc_tls_authority_issue(cli->argv[0], cli->argv[1], &issue, &err);
     if (rv != 0) {
         return fail(cli, rv, &err);
     }
-    if (order.key_is_kept) {
+    if (issue.key_was_reused) {
         vxc_cli_print_message(
             cli, "renewed the certificate with the same key; if that key is compromised or "
                  "revoked, run this command again with --new-key");
-    } else if (order.key_was_refused) {
+    } else if (issue.key_was_refused) {
         vxc_cli_print_message(
             cli, "generated a new key because the previous one is revoked: deploy tls.key "
                  "together with tls.crt");
-    } else if (order.replaced[0] != '\0') {
+    } else if (issue.replaced[0] != '\0') {
         vxc_cli_print_message(
             cli,
             "deploy tls.key together with tls.crt; the previous key stays valid until you "
             "revoke it: vxc cert refuse %s",
-            order.replaced);
+            issue.replaced);
     }
-    if (order.authority_is_added) {
+    if (issue.authority_was_added) {
         vxc_cli_print_message(cli, "appended the issuing CA to ca.crt, which did not contain it");
     }
     return VXC_EXIT_DONE;
@@ -88,35 +88,35 @@ static int run_issue(struct vxc_cli *cli)
 
 static void show_time(struct vxc_cli *cli, int64_t time_s)
 {
-    char text[VXC_UTC_TEXT];
+    char text[VXC_UTC_TEXT_SIZE];
 
     vxc_utc_text(time_s, text);
     vxc_out_text(&cli->out, text);
 }
 
-static void show_one(void *data, const struct vxc_tls_certificate *one)
+static void show_certificate(void *data, const struct vxc_tls_certificate *cert)
 {
     struct vxc_cli *cli = data;
     const int64_t now_s = (int64_t)time(NULL);
-    char until[VXC_UTC_TEXT];
+    char until[VXC_UTC_TEXT_SIZE];
 
-    vxc_out_text(&cli->out, one->file);
-    vxc_out_text(&cli->out, one->names);
-    vxc_out_text(&cli->out, one->issuer);
-    show_time(cli, one->from_s);
-    show_time(cli, one->until_s);
-    vxc_out_text(&cli->out, one->fingerprint);
+    vxc_out_text(&cli->out, cert->file);
+    vxc_out_text(&cli->out, cert->names);
+    vxc_out_text(&cli->out, cert->issuer);
+    show_time(cli, cert->from_s);
+    show_time(cli, cert->until_s);
+    vxc_out_text(&cli->out, cert->fingerprint);
     vxc_out_end_row(&cli->out);
-    if (one->until_s <= now_s) {
-        vxc_cli_print_message(cli, "%s: the certificate %s has expired", one->file, one->names);
-    } else if (one->from_s > now_s) {
-        vxc_cli_print_message(cli, "%s: the certificate %s is not yet valid", one->file,
-                              one->names);
-    } else if (one->limits_chain) {
-        vxc_utc_text(one->until_s, until);
+    if (cert->until_s <= now_s) {
+        vxc_cli_print_message(cli, "%s: the certificate %s has expired", cert->file, cert->names);
+    } else if (cert->from_s > now_s) {
+        vxc_cli_print_message(cli, "%s: the certificate %s is not yet valid", cert->file,
+                              cert->names);
+    } else if (cert->limits_chain) {
+        vxc_utc_text(cert->until_s, until);
         vxc_cli_print_message(
             cli, "%s: the certificate chain is valid only until the CA %s expires, at %s",
-            one->file, one->names, until);
+            cert->file, cert->names, until);
     }
 }
 
@@ -128,7 +128,7 @@ static int run_show(struct vxc_cli *cli)
     int rv;
 
     vxc_out_begin(&cli->out, columns);
-    rv = vxc_tls_describe(cli->argv[0], cli, show_one, &err);
+    rv = vxc_tls_describe(cli->argv[0], cli, show_certificate, &err);
     if (rv != 0) {
         return fail(cli, rv, &err);
     }
@@ -139,27 +139,27 @@ static int run_show(struct vxc_cli *cli)
 /* ---- refuse ---- */
 
 /* The leaf certificate comes first in its file, before its issuers. */
-static void keep_first(void *data, const struct vxc_tls_certificate *one)
+static void keep_first(void *data, const struct vxc_tls_certificate *cert)
 {
     struct vxc_tls_certificate *first = data;
 
     if (first->file == NULL) {
-        *first = *one;
+        *first = *cert;
     }
 }
 
-static bool has_name(const struct vxc_tls_certificate *one, const char *name)
+static bool has_name(const struct vxc_tls_certificate *cert, const char *name)
 {
-    char all[sizeof one->names + 2];
-    char word[sizeof one->names + 2];
+    char all[sizeof cert->names + 2];
+    char word[sizeof cert->names + 2];
 
-    (void)snprintf(all, sizeof all, " %s ", one->names);
+    (void)snprintf(all, sizeof all, " %s ", cert->names);
     (void)snprintf(word, sizeof word, " %s ", name);
     return strcasestr(all, word) != NULL;
 }
 
 /* A renewal keeps the key, so revoking the previous certificate would lock its owner out. */
-static int confirm_refusal(struct vxc_cli *cli, const struct vxc_tls_certificate *one)
+static int confirm_revocation(struct vxc_cli *cli, const struct vxc_tls_certificate *cert)
 {
     static const char risk[] =
         "this command authenticates with the same key, and would lock itself out; switch to a new "
@@ -169,33 +169,33 @@ static int confirm_refusal(struct vxc_cli *cli, const struct vxc_tls_certificate
     struct vxc_tls_certificate own = {.file = NULL};
     char question[256];
 
-    if (has_name(one, VXC_TLS_NODE_NAME) || (node_name != NULL && has_name(one, node_name))) {
+    if (has_name(cert, VXC_TLS_NODE_NAME) || (node_name != NULL && has_name(cert, node_name))) {
         vxc_cli_warn("this is a node certificate: clients still trust it, and nodes can no longer "
                      "query each other with its key; to revoke it fully, replace the CA");
     }
-    if (has_name(one, "client.vxc.internal")) {
+    if (has_name(cert, "client.vxc.internal")) {
         vxc_cli_warn(
             "applications that share this certificate are rejected even with a valid token");
     }
     if (vxc_cli_has(cli, VXC_OPTION_YES) || own_dir == NULL ||
-        vxc_tls_describe(own_dir, &own, keep_first, NULL) != 0 || strcmp(own.key, one->key) != 0) {
+        vxc_tls_describe(own_dir, &own, keep_first, NULL) != 0 || strcmp(own.key, cert->key) != 0) {
         return 0;
     }
-    if (strcmp(own.fingerprint, one->fingerprint) == 0 && !vxc_cli_can_ask()) {
+    if (strcmp(own.fingerprint, cert->fingerprint) == 0 && !vxc_cli_can_prompt()) {
         vxc_cli_warn("this is the caller's own certificate: it needs a new key to connect again");
         return 0; /* compatible with earlier releases */
     }
     (void)snprintf(question, sizeof question, "%s. Revoke it anyway?", risk);
-    return vxc_cli_can_ask() ? vxc_cli_ask(cli, question)
-                             : vxc_cli_fail(cli, VXC_EXIT_UNSAFE, "%s, or add --yes", risk);
+    return vxc_cli_can_prompt() ? vxc_cli_prompt(cli, question)
+                                : vxc_cli_fail(cli, VXC_EXIT_UNSAFE, "%s, or add --yes", risk);
 }
 
 /* Sets the user `name`, with the key as its certificate name. *without_key is 0, or why only the
  * certificate was revoked: VXC_ECONFLICT, or the error of a cluster that cannot revoke keys. */
-static int send_refusal(struct vxc_cli *cli, const char *name, const char *key, int *without_key)
+static int send_revocation(struct vxc_cli *cli, const char *name, const char *key, int *without_key)
 {
     struct vxc_request request = vxc_request(VXC_CALL_USER_SET);
-    char key_name[sizeof VXC_USER_KEY + VXC_TLS_FINGERPRINT_TEXT];
+    char key_name[sizeof VXC_USER_KEY_PREFIX + VXC_TLS_FINGERPRINT_TEXT_SIZE];
     struct vxc_buffer list = {0};
     struct vxc_reply reply = {0};
     int rv = vxc_cli_client(cli);
@@ -203,7 +203,7 @@ static int send_refusal(struct vxc_cli *cli, const char *name, const char *key, 
     if (rv != 0) {
         return rv;
     }
-    (void)snprintf(key_name, sizeof key_name, "%s%s", VXC_USER_KEY, key);
+    (void)snprintf(key_name, sizeof key_name, "%s%s", VXC_USER_KEY_PREFIX, key);
     if (vxc_buffer_put_u32(&list, 1) != 0 ||
         vxc_buffer_put_bytes(&list, vxc_slice_of_string(key_name)) != 0) {
         vxc_buffer_free(&list);
@@ -224,7 +224,7 @@ static int send_refusal(struct vxc_cli *cli, const char *name, const char *key, 
     return rv;
 }
 
-static void record_refusal(struct vxc_cli *cli, const char *key)
+static void record_revocation(struct vxc_cli *cli, const char *key)
 {
     struct vxc_error err = {0};
     const int rv = vxc_tls_authority_record_refusal(cli->argv[0], key, &err);
@@ -241,7 +241,7 @@ static void record_refusal(struct vxc_cli *cli, const char *key)
 
 static int run_refuse(struct vxc_cli *cli)
 {
-    char name[sizeof VXC_USER_REFUSED + VXC_TLS_FINGERPRINT_TEXT];
+    char name[sizeof VXC_USER_REVOKED_PREFIX + VXC_TLS_FINGERPRINT_TEXT_SIZE];
     struct vxc_tls_certificate first = {.file = NULL};
     struct vxc_error err = {0};
     int without_key = 0;
@@ -256,17 +256,17 @@ static int run_refuse(struct vxc_cli *cli)
             "%s: cannot revoke a CA certificate; remove it from ca.crt on every node instead",
             cli->argv[0]);
     }
-    (void)snprintf(name, sizeof name, "%s%s", VXC_USER_REFUSED, first.fingerprint);
-    rv = confirm_refusal(cli, &first);
-    rv = rv != 0 ? rv : send_refusal(cli, name, first.key, &without_key);
+    (void)snprintf(name, sizeof name, "%s%s", VXC_USER_REVOKED_PREFIX, first.fingerprint);
+    rv = confirm_revocation(cli, &first);
+    rv = rv != 0 ? rv : send_revocation(cli, name, first.key, &without_key);
     if (rv != 0) {
         return rv;
     }
-    record_refusal(cli, first.key);
+    record_revocation(cli, first.key);
     if (without_key == VXC_ECONFLICT) {
         vxc_cli_print_message(
             cli, "the certificate's key is already revoked by another entry in vxc user list: %s%s",
-            VXC_USER_KEY, first.key);
+            VXC_USER_KEY_PREFIX, first.key);
     } else if (without_key != 0) { /* warn even with --quiet */
         vxc_cli_warn(
             "other certificates for the same key are still accepted, because revoking a key needs "

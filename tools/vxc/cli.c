@@ -18,9 +18,9 @@
 
 /* ---- messages ---- */
 
-static void say(const char *format, va_list args) __attribute__((format(printf, 1, 0)));
+static void print_line(const char *format, va_list args) __attribute__((format(printf, 1, 0)));
 
-static void say(const char *format, va_list args)
+static void print_line(const char *format, va_list args)
 {
     vxc_out_flush_stdout();
     (void)fputs("vxc: ", stderr);
@@ -33,17 +33,17 @@ void vxc_cli_print_message(const struct vxc_cli *cli, const char *format, ...)
     va_list args;
     if (!cli->quiet) {
         va_start(args, format);
-        say(format, args);
+        print_line(format, args);
         va_end(args);
     }
 }
 
-void vxc_cli_detail(const struct vxc_cli *cli, const char *format, ...)
+void vxc_cli_print_verbose(const struct vxc_cli *cli, const char *format, ...)
 {
     va_list args;
     if (cli->verbose) {
         va_start(args, format);
-        say(format, args);
+        print_line(format, args);
         va_end(args);
     }
 }
@@ -64,7 +64,7 @@ int vxc_cli_fail(const struct vxc_cli *cli, int status, const char *format, ...)
 {
     va_list args;
     vxc_out_flush_stdout();
-    (void)fprintf(stderr, "vxc: %s: ", cli->doing);
+    (void)fprintf(stderr, "vxc: %s: ", cli->label);
     va_start(args, format);
     (void)vfprintf(stderr, format, args);
     va_end(args);
@@ -72,7 +72,7 @@ int vxc_cli_fail(const struct vxc_cli *cli, int status, const char *format, ...)
     return status;
 }
 
-int vxc_cli_exit_of(const struct vxc_cli *cli, int code)
+int vxc_cli_exit_status(const struct vxc_cli *cli, int code)
 {
     switch (code) {
     case VXC_OK:
@@ -87,7 +87,7 @@ int vxc_cli_exit_of(const struct vxc_cli *cli, int code)
     case VXC_ECLOSED:
     case VXC_ENOTPRIMARY:
     case VXC_ENOQUORUM:
-        return VXC_EXIT_UNREACHED;
+        return VXC_EXIT_UNREACHABLE;
     case VXC_ECONFLICT:
     case VXC_EEXISTS:
         return VXC_EXIT_CONFLICT;
@@ -99,7 +99,7 @@ int vxc_cli_exit_of(const struct vxc_cli *cli, int code)
     case VXC_EFOREIGN:
         return VXC_EXIT_INTEGRITY;
     case VXC_ETIMEOUT:
-        return cli->client != NULL && !vxc_client_reached(cli->client) ? VXC_EXIT_UNREACHED
+        return cli->client != NULL && !vxc_client_reached(cli->client) ? VXC_EXIT_UNREACHABLE
                                                                        : VXC_EXIT_TIMEOUT;
     case VXC_EUNKNOWN:
         return VXC_EXIT_TIMEOUT;
@@ -121,10 +121,10 @@ static const char *connection_advice(const struct vxc_cli *cli, int code,
     if (code != VXC_ECLOSED && code != VXC_ETIMEOUT) { /* a node responded */
         return "start the members that are down, or see docs/operators/recovery.md, No primary";
     }
-    if (vxc_installed_is_asked()) {
+    if (vxc_installed_is_in_use()) {
         return "the local node is not responding; start it: service vertx-cluster start";
     }
-    if (vxc_context_says_where(cli)) {
+    if (vxc_context_sets_endpoints(cli)) {
         return "is vxcd running there? the endpoints come from a context: vxc context list";
     }
     return "is vxcd running there? set other endpoints with -e HOST:PORT or "
@@ -146,7 +146,7 @@ static const char *advice(const struct vxc_cli *cli, int code, int status)
     if (code == VXC_ENOSPC) {
         return "for details, run: vxc explain ENOSPC";
     }
-    if (status == VXC_EXIT_UNREACHED) {
+    if (status == VXC_EXIT_UNREACHABLE) {
         return connection_advice(cli, code, cause);
     }
     if (status != VXC_EXIT_TIMEOUT || cause == VXC_FAILURE_CREDENTIALS) {
@@ -162,14 +162,14 @@ static const char *advice(const struct vxc_cli *cli, int code, int status)
 
 int vxc_cli_fail_code(const struct vxc_cli *cli, int code, const char *text)
 {
-    const int status = vxc_cli_exit_of(cli, code);
+    const int status = vxc_cli_exit_status(cli, code);
     const char *remedy = cli->quiet ? NULL : advice(cli, code, status);
 
     (void)vxc_cli_fail(cli, status, "%s", text[0] != '\0' ? text : vxc_strerror(code));
     if (remedy != NULL) {
         (void)fprintf(stderr, "  %s\n", remedy);
     }
-    if (status == VXC_EXIT_UNREACHED && !cli->quiet) {
+    if (status == VXC_EXIT_UNREACHABLE && !cli->quiet) {
         vxc_local_suggest_embedded(cli);
     }
     return status;
@@ -179,20 +179,21 @@ int vxc_cli_fail_code(const struct vxc_cli *cli, int code, const char *text)
 
 const char *vxc_cli_explicit(const struct vxc_cli *cli, enum vxc_option_id id)
 {
-    for (int i = cli->all_count - 1; i >= 0 && cli->all[i].origin != VXC_ORIGIN_SHELL; i--) {
-        if (cli->all[i].id == id) {
-            return cli->all[i].value;
+    for (int i = cli->given_count - 1; i >= 0 && cli->given_options[i].origin != VXC_ORIGIN_SHELL;
+         i--) {
+        if (cli->given_options[i].id == id) {
+            return cli->given_options[i].value;
         }
     }
     return NULL;
 }
 
 int vxc_cli_count(const struct vxc_cli *cli, enum vxc_option_id id, uint64_t min, uint64_t max,
-                  uint64_t otherwise, uint64_t *count)
+                  uint64_t fallback, uint64_t *count)
 {
     const char *text = cli->value[id];
 
-    *count = otherwise;
+    *count = fallback;
     if (text == NULL) {
         return 0;
     }
@@ -206,11 +207,11 @@ int vxc_cli_count(const struct vxc_cli *cli, enum vxc_option_id id, uint64_t min
     return 0;
 }
 
-int vxc_cli_time(const struct vxc_cli *cli, enum vxc_option_id id, uint64_t otherwise, uint64_t *ms)
+int vxc_cli_time(const struct vxc_cli *cli, enum vxc_option_id id, uint64_t fallback, uint64_t *ms)
 {
     const char *text = cli->value[id];
 
-    *ms = otherwise;
+    *ms = fallback;
     if (text != NULL && vxc_text_duration(text, ms) != VXC_OK) {
         return vxc_cli_fail(cli, VXC_EXIT_USAGE,
                             "--%s \"%s\": expected a duration such as 500ms, 2s or 1m",
@@ -270,9 +271,9 @@ void vxc_cli_on_notice(void *data, const struct vxc_notice *notice)
     struct vxc_cli *cli = data;
 
     if (notice->type == VXC_NOTICE_DISCONNECTED) {
-        vxc_cli_detail(cli, "the connection was lost: %s", notice->text);
+        vxc_cli_print_verbose(cli, "the connection was lost: %s", notice->text);
     } else if (notice->type == VXC_NOTICE_SESSION_EXPIRED) {
-        vxc_cli_detail(cli, "the session has expired: %s", notice->text);
+        vxc_cli_print_verbose(cli, "the session has expired: %s", notice->text);
     }
     if (cli->on_notice != NULL) {
         cli->on_notice(cli->data, notice);
@@ -300,7 +301,7 @@ int vxc_cli_client(struct vxc_cli *cli)
     if (cli->value[VXC_OPTION_NAMESPACE] != NULL) {
         options.namespace_name = vxc_text(cli->value[VXC_OPTION_NAMESPACE]);
     }
-    if (!vxc_keep_client(cli, &options, &rv)) {
+    if (!vxc_client_cache_acquire(cli, &options, &rv)) {
         rv = vxc_client_create(&options, &cli->client);
     }
     if (rv == VXC_EADDRESS) {
@@ -331,14 +332,14 @@ int vxc_cli_call(struct vxc_cli *cli, const struct vxc_request *request, struct 
         return rv;
     }
     sent.flags |= vxc_cli_read_flags(cli);
-    vxc_reply_free(&cli->kept);
-    rv = vxc_client_call(cli->client, &sent, &cli->kept);
-    *reply = cli->kept;
+    vxc_reply_free(&cli->last_reply);
+    rv = vxc_client_call(cli->client, &sent, &cli->last_reply);
+    *reply = cli->last_reply;
     if (rv != VXC_OK) {
         return vxc_cli_fail_code(cli, rv, reply->message);
     }
-    vxc_cli_detail(cli, "%s responded at index %llu", vxc_client_endpoint(cli->client),
-                   (unsigned long long)reply->index);
+    vxc_cli_print_verbose(cli, "%s responded at index %llu", vxc_client_endpoint(cli->client),
+                          (unsigned long long)reply->index);
     return 0;
 }
 
@@ -370,20 +371,20 @@ int vxc_cli_session(struct vxc_cli *cli, uint32_t timeout_ms)
     if (rv != VXC_OK) {
         return vxc_cli_fail_code(cli, rv, vxc_client_message(cli->client));
     }
-    vxc_cli_detail(cli, "session %llu", (unsigned long long)vxc_client_session(cli->client));
+    vxc_cli_print_verbose(cli, "session %llu", (unsigned long long)vxc_client_session(cli->client));
     return 0;
 }
 
-bool vxc_cli_can_ask(void)
+bool vxc_cli_can_prompt(void)
 {
     return isatty(STDIN_FILENO) == 1 && isatty(STDERR_FILENO) == 1;
 }
 
-int vxc_cli_ask(const struct vxc_cli *cli, const char *question)
+int vxc_cli_prompt(const struct vxc_cli *cli, const char *question)
 {
     char answer[16] = "";
 
-    (void)fprintf(stderr, "vxc: %s: %s%s [y/N] ", cli->doing, vxc_context_title(cli), question);
+    (void)fprintf(stderr, "vxc: %s: %s%s [y/N] ", cli->label, vxc_context_title(cli), question);
     if (fgets(answer, sizeof answer, stdin) != NULL &&
         (strcmp(answer, "y\n") == 0 || strcmp(answer, "yes\n") == 0)) {
         return 0;
@@ -398,7 +399,7 @@ int vxc_cli_confirm(struct vxc_cli *cli)
     if (vxc_cli_has(cli, VXC_OPTION_YES)) {
         return 0;
     }
-    if (!vxc_cli_can_ask()) {
+    if (!vxc_cli_can_prompt()) {
         return vxc_cli_fail(
             cli, VXC_EXIT_UNSAFE,
             "this cannot be undone, and there is no terminal to confirm on; add --yes");
@@ -407,7 +408,7 @@ int vxc_cli_confirm(struct vxc_cli *cli)
     if (rv == 0 && cli->command->preview != NULL) {
         rv = cli->command->preview(cli);
     }
-    return rv != 0 ? rv : vxc_cli_ask(cli, "this cannot be undone. Continue?");
+    return rv != 0 ? rv : vxc_cli_prompt(cli, "this cannot be undone. Continue?");
 }
 
 /* ---- input ---- */
@@ -470,13 +471,13 @@ int vxc_cli_read_file(struct vxc_cli *cli, const char *path, struct vxc_bytes *b
     return rv;
 }
 
-int vxc_cli_bytes(struct vxc_cli *cli, const char *argument, bool base64, bool stdin_too,
+int vxc_cli_bytes(struct vxc_cli *cli, const char *argument, bool base64, bool allow_stdin,
                   struct vxc_bytes *bytes)
 {
     struct vxc_buffer *input = NULL;
     int rv;
 
-    if (stdin_too && strcmp(argument, "-") == 0) {
+    if (allow_stdin && strcmp(argument, "-") == 0) {
         return vxc_cli_read_file(cli, argument, bytes);
     }
     if (!base64) {

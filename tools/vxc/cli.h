@@ -22,7 +22,7 @@ enum vxc_exit {
     VXC_EXIT_DONE = 0,
     VXC_EXIT_FALSE = 1,
     VXC_EXIT_USAGE = 2,
-    VXC_EXIT_UNREACHED = 3,
+    VXC_EXIT_UNREACHABLE = 3,
     VXC_EXIT_CONFLICT = 4,
     VXC_EXIT_REFUSED = 5,
     VXC_EXIT_INTEGRITY = 6,
@@ -157,20 +157,20 @@ struct vxc_option {
 extern const struct vxc_option vxc_options[VXC_OPTIONS_COUNT];
 
 /* Only non-global options have a bit in a command's option set. */
-#define VXC_OPTION_FIRST_OWN VXC_OPTION_TTL
-#define VXC_OPTION_BIT(ID)   (1ull << (VXC_OPTION_##ID - VXC_OPTION_FIRST_OWN))
+#define VXC_OPTION_FIRST_NONGLOBAL VXC_OPTION_TTL
+#define VXC_OPTION_BIT(ID)         (1ull << (VXC_OPTION_##ID - VXC_OPTION_FIRST_NONGLOBAL))
 
 struct vxc_cli;
 
 /* How a reply is printed, and its exit status. */
 enum vxc_show {
-    VXC_SHOW_VALUE,   /* the value; exit 1 if absent */
-    VXC_SHOW_OLD,     /* with --old, the previous value */
-    VXC_SHOW_REMOVED, /* like VXC_SHOW_OLD, but exit 1 if absent */
-    VXC_SHOW_TRUTH,   /* "true", or exit 1 */
-    VXC_SHOW_DONE,    /* nothing; exit 1 if nothing changed */
-    VXC_SHOW_HELD,    /* nothing; exit 4 if the comparison failed */
-    VXC_SHOW_ABSENT,  /* nothing; exit 4 if the key existed */
+    VXC_SHOW_VALUE,      /* the value; exit 1 if absent */
+    VXC_SHOW_OLD,        /* with --old, the previous value */
+    VXC_SHOW_REMOVED,    /* like VXC_SHOW_OLD, but exit 1 if absent */
+    VXC_SHOW_BOOLEAN,    /* "true", or exit 1 */
+    VXC_SHOW_CHANGED,    /* nothing; exit 1 if nothing changed */
+    VXC_SHOW_COMPARISON, /* nothing; exit 4 if the comparison failed */
+    VXC_SHOW_ABSENT,     /* nothing; exit 4 if the key existed */
     VXC_SHOW_NUMBER,
     VXC_SHOW_COUNTER, /* name and number */
     VXC_SHOW_NOTHING,
@@ -256,12 +256,12 @@ struct vxc_cli {
     char **argv;
     bool given[VXC_OPTIONS_COUNT];
     const char *value[VXC_OPTIONS_COUNT]; /* the last value given */
-    struct vxc_given {
+    struct vxc_given_option {
         enum vxc_option_id id;
         const char *value;
         enum vxc_origin origin;
-    } * all; /* options with values, in order, including repetitions */
-    int all_count;
+    } * given_options; /* options with values, in order, including repetitions */
+    int given_count;
 
     uint64_t timeout_ms;
     uint32_t max_staleness_ms; /* 0 = reads are linearizable */
@@ -269,14 +269,14 @@ struct vxc_cli {
     bool verbose;
     bool spans_namespaces; /* the command listed all namespaces (view/view.h) */
     struct vxc_out out;
-    struct vxc_client *client;           /* created on demand */
-    struct vxc_keep *keep;               /* NULL if the process runs only this command */
-    struct vxc_client_cache_slot *place; /* the client's cache slot; NULL if this command owns it */
-    struct vxc_chosen *chosen;           /* NULL if no context is selected */
-    struct vxc_reply kept;               /* freed by the next call or on exit */
+    struct vxc_client *client;          /* created on demand */
+    struct vxc_client_cache *cache;     /* NULL if the process runs only this command */
+    struct vxc_client_cache_slot *slot; /* the client's cache slot; NULL if this command owns it */
+    struct vxc_context_selection *selection; /* NULL if no context is selected */
+    struct vxc_reply last_reply;             /* freed by the next call or on exit */
     char endpoints[1024];
     bool precedes_embedded; /* the endpoints are from ./vxc-data or the installed node (local.h) */
-    char doing[256];        /* "map put greetings", for messages */
+    char label[256];        /* "map put greetings", for messages */
     void *data;             /* passed to on_notice */
     void (*on_notice)(void *data,
                       const struct vxc_notice *notice); /* set before the client is created */
@@ -292,8 +292,8 @@ static inline bool vxc_cli_has(const struct vxc_cli *cli, enum vxc_option_id id)
 /* Whether the option is global or one of the command's own. `command` may be NULL. */
 static inline bool vxc_command_accepts(const struct vxc_cli_command *command, size_t id)
 {
-    return id < VXC_OPTION_FIRST_OWN ||
-           (command != NULL && (command->options >> (id - VXC_OPTION_FIRST_OWN) & 1) != 0);
+    return id < VXC_OPTION_FIRST_NONGLOBAL ||
+           (command != NULL && (command->options >> (id - VXC_OPTION_FIRST_NONGLOBAL) & 1) != 0);
 }
 
 /* The option's value on this command line; NULL if absent or inherited. */
@@ -303,7 +303,7 @@ const char *vxc_cli_explicit(const struct vxc_cli *cli, enum vxc_option_id id);
 
 void vxc_cli_print_message(const struct vxc_cli *cli, const char *format, ...)
     __attribute__((format(printf, 2, 3))); /* suppressed by --quiet */
-void vxc_cli_detail(const struct vxc_cli *cli, const char *format, ...)
+void vxc_cli_print_verbose(const struct vxc_cli *cli, const char *format, ...)
     __attribute__((format(printf, 2, 3))); /* only with --verbose */
 void vxc_cli_warn(const char *format, ...)
     __attribute__((format(printf, 1, 2))); /* even with --quiet */
@@ -312,14 +312,13 @@ int vxc_cli_fail(const struct vxc_cli *cli, int status, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 /* Prints a VXC_E* error and its remedy. Returns the matching exit status. */
 int vxc_cli_fail_code(const struct vxc_cli *cli, int code, const char *text);
-int vxc_cli_exit_of(const struct vxc_cli *cli, int code);
+int vxc_cli_exit_status(const struct vxc_cli *cli, int code);
 
 /* ---- option values: return 0, or VXC_EXIT_USAGE after a message ---- */
 
 int vxc_cli_count(const struct vxc_cli *cli, enum vxc_option_id id, uint64_t min, uint64_t max,
-                  uint64_t otherwise, uint64_t *count);
-int vxc_cli_time(const struct vxc_cli *cli, enum vxc_option_id id, uint64_t otherwise,
-                 uint64_t *ms);
+                  uint64_t fallback, uint64_t *count);
+int vxc_cli_time(const struct vxc_cli *cli, enum vxc_option_id id, uint64_t fallback, uint64_t *ms);
 int vxc_cli_lease(const struct vxc_cli *cli, uint32_t *lease_ms);
 
 /* ---- the connection ---- */
@@ -340,24 +339,24 @@ int vxc_cli_session(struct vxc_cli *cli, uint32_t timeout_ms);
 /* Prompts for confirmation on a terminal, else requires --yes. Returns 0 or an exit status. */
 int vxc_cli_confirm(struct vxc_cli *cli);
 /* Whether stdin and stderr are terminals. */
-bool vxc_cli_can_ask(void);
+bool vxc_cli_can_prompt(void);
 /* Asks the question on the terminal. Returns 0 for yes, else VXC_EXIT_UNSAFE after a message. */
-int vxc_cli_ask(const struct vxc_cli *cli, const char *question);
+int vxc_cli_prompt(const struct vxc_cli *cli, const char *question);
 
 /* Waits for `fd` (-1 = none), server input or the timeout (-1 = none), and dispatches the server
  * input. Returns true if `fd` is readable. */
 bool vxc_cli_poll(struct vxc_cli *cli, int fd, int64_t timeout_ms);
 /* Redirects SIGINT, SIGTERM, SIGHUP (unless ignored) and `extra_signal` (0 = none) to a
  * signalfd. */
-int vxc_cli_signals(struct vxc_cli *cli, int more, int *fd);
+int vxc_cli_signals(struct vxc_cli *cli, int extra_signal, int *fd);
 /* Whether the signal is ignored, as SIGHUP is under nohup. */
-bool vxc_cli_ignores(int number);
+bool vxc_cli_signal_is_ignored(int number);
 
 /* ---- input ---- */
 
 /* Converts an argument to bytes: literally, from base64, or from stdin for "-". The bytes stay
  * valid until the command finishes. */
-int vxc_cli_bytes(struct vxc_cli *cli, const char *argument, bool base64, bool stdin_too,
+int vxc_cli_bytes(struct vxc_cli *cli, const char *argument, bool base64, bool allow_stdin,
                   struct vxc_bytes *bytes);
 int vxc_cli_read_file(struct vxc_cli *cli, const char *path, struct vxc_bytes *bytes);
 
@@ -365,7 +364,7 @@ int vxc_cli_read_file(struct vxc_cli *cli, const char *path, struct vxc_bytes *b
 
 int vxc_cli_run_simple(struct vxc_cli *cli);
 /* Prints a listing (listing.c). With `namespace_missing`, prints no rows and sends no request. */
-int vxc_cli_list(struct vxc_cli *cli, const struct vxc_request *request, bool nowhere);
+int vxc_cli_list(struct vxc_cli *cli, const struct vxc_request *request, bool namespace_missing);
 /* Prints the log index of a write, in JSON output only. */
 void vxc_cli_show_done(struct vxc_cli *cli, const struct vxc_reply *reply);
 /* Prints one number, which JSON output calls `name`. */
@@ -395,7 +394,7 @@ void vxc_help_command(FILE *file, const struct vxc_family *family,
 int vxc_cli_parse(struct vxc_cli *cli, int argc, char **argv);
 int vxc_cli_main(int argc, char **argv);
 /* Runs one command. `cache` is NULL unless the process runs several. */
-int vxc_cli_run(struct vxc_keep *keep, int argc, char **argv);
+int vxc_cli_run(struct vxc_client_cache *cache, int argc, char **argv);
 
 /* ---- the families ---- */
 

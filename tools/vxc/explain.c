@@ -13,33 +13,33 @@
 
 enum {
     /* a number matches at most an error and two exit statuses; a line has few codes */
-    FOUND_MAX = 16,
+    MATCHES_MAX = 16,
     NAME_SIZE = 64,
     WORDS_MAX = 256,
     COLUMNS = 80 /* width of wrapped text */
 };
 
-struct found {
-    const struct vxc_explanation *rows[FOUND_MAX];
+struct matches {
+    const struct vxc_explanation *rows[MATCHES_MAX];
     size_t count;
 };
 
-static void add(struct found *found, const struct vxc_explanation *row)
+static void add_match(struct matches *matches, const struct vxc_explanation *row)
 {
-    for (size_t i = 0; i < found->count; i++) {
-        if (found->rows[i] == row) {
+    for (size_t i = 0; i < matches->count; i++) {
+        if (matches->rows[i] == row) {
             return;
         }
     }
-    if (found->count < FOUND_MAX) {
-        found->rows[found->count++] = row;
+    if (matches->count < MATCHES_MAX) {
+        matches->rows[matches->count++] = row;
     }
 }
 
 /* ---- names ---- */
 
 /* Converts a name to lowercase words joined by "_", without "vxc_". */
-static void simplify(const char *text, size_t size, char name[NAME_SIZE])
+static void normalize(const char *text, size_t size, char name[NAME_SIZE])
 {
     size_t used = 0;
 
@@ -61,21 +61,21 @@ static void simplify(const char *text, size_t size, char name[NAME_SIZE])
     }
 }
 
-static void simple_name_of(const struct vxc_explanation *row, char name[NAME_SIZE])
+static void normalized_name_of(const struct vxc_explanation *row, char name[NAME_SIZE])
 {
     char text[NAME_SIZE];
 
     (void)snprintf(text, sizeof text, row->topic == VXC_TOPIC_EXIT ? "%s %d" : "%s", row->name,
                    row->number);
-    simplify(text, strlen(text), name);
+    normalize(text, strlen(text), name);
 }
 
 /* Matches "ebusy", "busy", or the error's text, such as "no_space". */
-static bool is_called(const struct vxc_explanation *row, const char *name)
+static bool matches_name(const struct vxc_explanation *row, const char *name)
 {
     char own[NAME_SIZE];
 
-    simple_name_of(row, own);
+    normalized_name_of(row, own);
     if (strcmp(own, name) == 0) {
         return true;
     }
@@ -85,31 +85,31 @@ static bool is_called(const struct vxc_explanation *row, const char *name)
     if (strcmp(own + 1, name) == 0) {
         return true;
     }
-    simplify(row->text, strlen(row->text), own);
+    normalize(row->text, strlen(row->text), own);
     return strcmp(own, name) == 0;
 }
 
-static void find_name(const char *text, size_t size, struct found *found)
+static void find_name(const char *text, size_t size, struct matches *matches)
 {
     char name[NAME_SIZE];
 
-    simplify(text, size, name);
+    normalize(text, size, name);
     for (size_t i = 0; name[0] != '\0' && i < vxc_catalogue_count; i++) {
-        if (is_called(&vxc_catalogue[i], name)) {
-            add(found, &vxc_catalogue[i]);
+        if (matches_name(&vxc_catalogue[i], name)) {
+            add_match(matches, &vxc_catalogue[i]);
         }
     }
 }
 
 /* An error matches with or without its sign. */
-static void find_number(int64_t number, struct found *found)
+static void find_number(int64_t number, struct matches *matches)
 {
     for (size_t i = 0; i < vxc_catalogue_count; i++) {
         const struct vxc_explanation *row = &vxc_catalogue[i];
 
         if ((row->topic == VXC_TOPIC_EXIT && row->number == number) ||
             (row->topic == VXC_TOPIC_ERROR && (row->number == number || row->number == -number))) {
-            add(found, row);
+            add_match(matches, row);
         }
     }
 }
@@ -152,7 +152,7 @@ static bool is_level(const struct word *word)
 }
 
 /* The event name follows the log level and has up to three words. */
-static void find_event(const struct word *words, size_t count, struct found *found)
+static void find_event(const struct word *words, size_t count, struct matches *matches)
 {
     size_t at = 0;
 
@@ -161,72 +161,72 @@ static void find_event(const struct word *words, size_t count, struct found *fou
     }
     /* skip the JSON key "event" */
     at += at + 1 < count && is_word(&words[at + 1], "event") ? 2 : 1;
-    for (size_t more = 3; more > 0 && found->count == 0; more--) {
-        if (at + more <= count) {
-            const struct word *last = &words[at + more - 1];
-            find_name(words[at].text, (size_t)(last->text - words[at].text) + last->size, found);
+    for (size_t length = 3; length > 0 && matches->count == 0; length--) {
+        if (at + length <= count) {
+            const struct word *last = &words[at + length - 1];
+            find_name(words[at].text, (size_t)(last->text - words[at].text) + last->size, matches);
         }
     }
 }
 
-static void find_in_line(const char *line, struct found *found)
+static void find_in_line(const char *line, struct matches *matches)
 {
     struct word words[WORDS_MAX];
     const size_t count = split(line, words);
 
-    find_event(words, count, found);
+    find_event(words, count, matches);
     for (size_t i = 0; i < count; i++) {
         for (size_t j = 0; j < vxc_catalogue_count; j++) {
             if (vxc_catalogue[j].topic == VXC_TOPIC_ERROR &&
                 is_word(&words[i], vxc_catalogue[j].name)) {
-                add(found, &vxc_catalogue[j]);
+                add_match(matches, &vxc_catalogue[j]);
             }
         }
     }
 }
 
-static void find(const char *text, struct found *found)
+static void find(const char *text, struct matches *matches)
 {
     int64_t number;
 
     if (vxc_text_i64(text, &number) == VXC_OK) {
-        find_number(number, found);
+        find_number(number, matches);
         return;
     }
-    find_name(text, strlen(text), found);
-    if (found->count == 0 && strpbrk(text, " {") != NULL) {
-        find_in_line(text, found);
+    find_name(text, strlen(text), matches);
+    if (matches->count == 0 && strpbrk(text, " {") != NULL) {
+        find_in_line(text, matches);
     }
 }
 
 /* ---- no match ---- */
 
-static int fail(const struct vxc_cli *cli, const char *text)
+static int fail_unknown(const struct vxc_cli *cli, const char *text)
 {
     char names[WORDS_MAX][NAME_SIZE];
     const char *words[WORDS_MAX];
     struct vxc_buffer shown = {0};
     char name[NAME_SIZE];
-    const char *meant;
+    const char *suggestion;
     size_t count = 0;
 
     for (size_t i = 0; i < vxc_catalogue_count && count < WORDS_MAX; i++) {
         if (vxc_catalogue[i].topic != VXC_TOPIC_EXIT) {
-            simple_name_of(&vxc_catalogue[i], names[count]);
+            normalized_name_of(&vxc_catalogue[i], names[count]);
             words[count] = names[count];
             count++;
         }
     }
-    simplify(text, strlen(text), name);
-    meant = name[0] == '\0' ? NULL : vxc_text_suggest(name, words, count);
+    normalize(text, strlen(text), name);
+    suggestion = name[0] == '\0' ? NULL : vxc_text_suggest(name, words, count);
     if (vxc_text_escape(&shown, vxc_slice_of_string(text)) == VXC_OK) {
         (void)vxc_cli_fail(cli, VXC_EXIT_FALSE, "unknown error code, event or exit status \"%.*s\"",
                            (int)(shown.size < 200 ? shown.size : 200), (const char *)shown.data);
     }
     vxc_buffer_free(&shown);
-    for (size_t i = 0; meant != NULL && i < vxc_catalogue_count; i++) {
-        simple_name_of(&vxc_catalogue[i], name);
-        if (strcmp(name, meant) == 0) {
+    for (size_t i = 0; suggestion != NULL && i < vxc_catalogue_count; i++) {
+        normalized_name_of(&vxc_catalogue[i], name);
+        if (strcmp(name, suggestion) == 0) {
             (void)fprintf(stderr, "  did you mean \"%s\"?\n", vxc_catalogue[i].name);
             break;
         }
@@ -253,9 +253,9 @@ static void put_number(struct vxc_out *out, const struct vxc_explanation *row)
     }
 }
 
-static void put_if(struct vxc_out *out, bool is_there, const char *text)
+static void put_text_or_null(struct vxc_out *out, bool is_present, const char *text)
 {
-    if (is_there && text[0] != '\0') {
+    if (is_present && text[0] != '\0') {
         vxc_out_text(out, text);
     } else {
         vxc_out_null(out);
@@ -275,11 +275,11 @@ static void put_rows(struct vxc_out *out, const struct vxc_explanation *const *r
         vxc_out_text(out, topic_of(row));
         vxc_out_text(out, row->name);
         put_number(out, row);
-        put_if(out, row->topic == VXC_TOPIC_ERROR, row->text);
-        put_if(out, row->topic == VXC_TOPIC_EVENT, row->text);
-        put_if(out, true, row->over);
-        vxc_out_text(out, row->means);
-        put_if(out, true, row->remedy);
+        put_text_or_null(out, row->topic == VXC_TOPIC_ERROR, row->text);
+        put_text_or_null(out, row->topic == VXC_TOPIC_EVENT, row->text);
+        put_text_or_null(out, true, row->recovery_event);
+        vxc_out_text(out, row->meaning);
+        put_text_or_null(out, true, row->remedy);
         vxc_out_end_row(out);
     }
     vxc_out_end(out);
@@ -291,19 +291,19 @@ static void put_list(struct vxc_out *out, const struct vxc_explanation *const *r
     static const char *const columns[] = {"topic", "name", "number", "means", NULL};
 
     vxc_out_begin(out, columns);
-    out->cuts_text = true;
+    out->truncates_last_column = true;
     for (size_t i = 0; i < count; i++) {
         vxc_out_text(out, topic_of(rows[i]));
         vxc_out_text(out, rows[i]->name);
         put_number(out, rows[i]);
-        vxc_out_text(out, rows[i]->means);
+        vxc_out_text(out, rows[i]->meaning);
         vxc_out_end_row(out);
     }
     vxc_out_end(out);
 }
 
 /* Word-wraps `text`, prefixed with `label`. */
-static void put_prose(struct vxc_out *out, const char *first, const char *text)
+static void put_wrapped(struct vxc_out *out, const char *label, const char *text)
 {
     size_t column = 0;
 
@@ -313,9 +313,9 @@ static void put_prose(struct vxc_out *out, const char *first, const char *text)
         if (column == 0 || column + 1 + size > COLUMNS) {
             vxc_out_plain(out, vxc_slice_of_string(column == 0 ? "  " : "\n  "));
             if (column == 0) {
-                vxc_out_plain(out, vxc_slice_of_string(first));
+                vxc_out_plain(out, vxc_slice_of_string(label));
             }
-            column = 2 + (column == 0 ? strlen(first) : 0);
+            column = 2 + (column == 0 ? strlen(label) : 0);
         } else {
             vxc_out_plain(out, vxc_slice_of_string(" "));
             column++;
@@ -343,9 +343,9 @@ static void put_explanation(struct vxc_out *out, const struct vxc_explanation *r
         break;
     }
     vxc_out_plain(out, vxc_slice_of_string(head));
-    put_prose(out, "", row->means);
-    put_prose(out, "Resolved by: ", row->over);
-    put_prose(out, "Action: ", row->remedy);
+    put_wrapped(out, "", row->meaning);
+    put_wrapped(out, "Resolved by: ", row->recovery_event);
+    put_wrapped(out, "Action: ", row->remedy);
 }
 
 static int list_all(struct vxc_cli *cli)
@@ -370,7 +370,7 @@ static int list_all(struct vxc_cli *cli)
 static int run(struct vxc_cli *cli)
 {
     struct vxc_buffer text = {0};
-    struct found found = {0};
+    struct matches matches = {0};
     int rv = VXC_OK;
 
     if (cli->argc == 0) {
@@ -385,15 +385,15 @@ static int run(struct vxc_cli *cli)
         vxc_buffer_free(&text);
         return vxc_cli_fail_code(cli, rv, vxc_strerror(rv));
     }
-    find((const char *)text.data, &found);
-    if (found.count == 0) {
-        rv = fail(cli, (const char *)text.data);
+    find((const char *)text.data, &matches);
+    if (matches.count == 0) {
+        rv = fail_unknown(cli, (const char *)text.data);
     } else if (vxc_cli_has(cli, VXC_OPTION_OUTPUT)) {
-        put_rows(&cli->out, found.rows, found.count);
+        put_rows(&cli->out, matches.rows, matches.count);
     } else {
-        for (size_t i = 0; i < found.count; i++) {
+        for (size_t i = 0; i < matches.count; i++) {
             vxc_out_plain(&cli->out, vxc_slice_of_string(i == 0 ? "" : "\n"));
-            put_explanation(&cli->out, found.rows[i]);
+            put_explanation(&cli->out, matches.rows[i]);
         }
     }
     vxc_buffer_free(&text);

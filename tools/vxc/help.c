@@ -150,7 +150,7 @@ static void print_exit_statuses(FILE *file)
 
         if (e->topic == VXC_TOPIC_EXIT && strcmp(e->name, "vxc") == 0) {
             (void)snprintf(number, sizeof number, "%d", e->number);
-            print_term(file, number, STATUS_COLUMN, e->means);
+            print_term(file, number, STATUS_COLUMN, e->meaning);
         }
     }
 }

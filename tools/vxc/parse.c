@@ -23,9 +23,9 @@ const struct vxc_option vxc_options[VXC_OPTIONS_COUNT] = {
 #undef X
 };
 
-static_assert(VXC_OPTIONS_COUNT - VXC_OPTION_FIRST_OWN <= 64, "a set of options fits a word");
+static_assert(VXC_OPTIONS_COUNT - VXC_OPTION_FIRST_NONGLOBAL <= 64, "a set of options fits a word");
 #define X(ID, name, letter, argument, global, help)                                                \
-    static_assert((VXC_OPTION_##ID < VXC_OPTION_FIRST_OWN) == (global),                            \
+    static_assert((VXC_OPTION_##ID < VXC_OPTION_FIRST_NONGLOBAL) == (global),                      \
                   "global options come first");
 VXC_OPTION_MAP(X)
 #undef X
@@ -124,12 +124,12 @@ static bool is_single(const struct vxc_family *family)
     return family->commands[0].name[0] == '\0';
 }
 
-static void say_suggestion(const char *word, const char *const *words, size_t count,
-                           const char *before)
+static void print_suggestion(const char *word, const char *const *words, size_t count,
+                             const char *prefix)
 {
-    const char *meant = vxc_text_suggest(word, words, count);
-    if (meant != NULL) {
-        (void)fprintf(stderr, "  did you mean \"%s%s\"?\n", before, meant);
+    const char *suggestion = vxc_text_suggest(word, words, count);
+    if (suggestion != NULL) {
+        (void)fprintf(stderr, "  did you mean \"%s%s\"?\n", prefix, suggestion);
     }
 }
 
@@ -209,7 +209,7 @@ static int unknown_family(const char *word)
         /* a map command without "map", as in `etcdctl get` */
         (void)fprintf(stderr, "  did you mean \"vxc map %s\"?\n", word);
     } else if (!suggest_topic(word) && !suggest_synonyms(vxc_family_find("map"), word)) {
-        say_suggestion(word, words, count, "vxc ");
+        print_suggestion(word, words, count, "vxc ");
     }
     (void)fprintf(stderr, "  to list the commands, run: vxc help\n");
     return VXC_EXIT_USAGE;
@@ -218,17 +218,17 @@ static int unknown_family(const char *word)
 static int unknown_command(const struct vxc_family *family, const char *word)
 {
     const char *words[WORDS_MAX];
-    char before[64];
+    char prefix[64];
     size_t count = 0;
 
     for (const struct vxc_cli_command *c = family->commands; c->name != NULL && count < WORDS_MAX;
          c++) {
         words[count++] = c->name;
     }
-    (void)snprintf(before, sizeof before, "vxc %s ", family->name);
+    (void)snprintf(prefix, sizeof prefix, "vxc %s ", family->name);
     (void)fprintf(stderr, "vxc: unknown command \"%s %s\"\n", family->name, word);
     if (!suggest_synonyms(family, word)) {
-        say_suggestion(word, words, count, before);
+        print_suggestion(word, words, count, prefix);
     }
     (void)fprintf(stderr, "  to list the commands, run: vxc help %s\n", family->name);
     return VXC_EXIT_USAGE;
@@ -253,7 +253,7 @@ static int unknown_option(const struct vxc_cli *cli, const char *word)
     } else {
         (void)fprintf(stderr, "vxc: unknown option \"%s\"\n", word);
     }
-    say_suggestion(bare, words, count, "--");
+    print_suggestion(bare, words, count, "--");
     if (cli->command != NULL) {
         (void)fprintf(stderr, "  to list its options, run: vxc help %s%s%s\n", cli->family->name,
                       cli->command->name[0] != '\0' ? " " : "", cli->command->name);
@@ -267,14 +267,14 @@ static int unknown_option(const struct vxc_cli *cli, const char *word)
 
 static enum vxc_origin origin_of_next(const struct vxc_cli *cli)
 {
-    if (cli->keep != NULL && cli->all_count < cli->keep->inherited_count) {
+    if (cli->cache != NULL && cli->given_count < cli->cache->inherited_count) {
         return VXC_ORIGIN_SHELL;
     }
     return cli->command == NULL ? VXC_ORIGIN_BEFORE_COMMAND : VXC_ORIGIN_AFTER_COMMAND;
 }
 
-static int take_value(struct vxc_cli *cli, size_t id, const char *word, const char *attached,
-                      char **words, int count, int *at)
+static int parse_option_value(struct vxc_cli *cli, size_t id, const char *word,
+                              const char *attached, char **words, int count, int *at)
 {
     if (vxc_options[id].argument == NULL) {
         if (attached != NULL) {
@@ -291,14 +291,14 @@ static int take_value(struct vxc_cli *cli, size_t id, const char *word, const ch
     }
     cli->given[id] = true;
     if (vxc_options[id].argument != NULL) {
-        cli->all[cli->all_count] = (struct vxc_given){
+        cli->given_options[cli->given_count] = (struct vxc_given_option){
             .id = (enum vxc_option_id)id, .value = cli->value[id], .origin = origin_of_next(cli)};
-        cli->all_count++;
+        cli->given_count++;
     }
     return 0;
 }
 
-static int take_long(struct vxc_cli *cli, char **words, int count, int *at)
+static int parse_long_option(struct vxc_cli *cli, char **words, int count, int *at)
 {
     const char *word = words[*at];
     const char *name = word + 2;
@@ -308,14 +308,14 @@ static int take_long(struct vxc_cli *cli, char **words, int count, int *at)
         if (strlen(vxc_options[id].name) == size &&
             strncmp(vxc_options[id].name, name, size) == 0 &&
             vxc_command_accepts(cli->command, id)) {
-            return take_value(cli, id, word, name[size] == '=' ? name + size + 1 : NULL, words,
-                              count, at);
+            return parse_option_value(cli, id, word, name[size] == '=' ? name + size + 1 : NULL,
+                                      words, count, at);
         }
     }
     return unknown_option(cli, word);
 }
 
-static int take_letters(struct vxc_cli *cli, char **words, int count, int *at)
+static int parse_short_options(struct vxc_cli *cli, char **words, int count, int *at)
 {
     const char *word = words[*at];
 
@@ -329,8 +329,8 @@ static int take_letters(struct vxc_cli *cli, char **words, int count, int *at)
             return unknown_option(cli, word);
         }
         const bool takes = vxc_options[id].argument != NULL;
-        const int rv = take_value(cli, id, word, takes && letter[1] != '\0' ? letter + 1 : NULL,
-                                  words, count, at);
+        const int rv = parse_option_value(
+            cli, id, word, takes && letter[1] != '\0' ? letter + 1 : NULL, words, count, at);
         if (rv != 0 || takes) {
             return rv;
         }
@@ -347,7 +347,7 @@ static bool is_option(const char *word)
 /* ---- words ---- */
 
 /* Positional words are the family, then the command, then its arguments. */
-static int take_word(struct vxc_cli *cli, char *word)
+static int parse_positional(struct vxc_cli *cli, char *word)
 {
     if (cli->family == NULL) {
         cli->family = vxc_family_find(word);
@@ -376,16 +376,16 @@ static int parse_words(struct vxc_cli *cli, int count, char **words)
         const bool stopped = cli->command != NULL && cli->command->stop_after > 0 &&
                              cli->argc >= cli->command->stop_after;
         if (options_end || stopped || !is_option(words[at])) {
-            rv = take_word(cli, words[at]);
+            rv = parse_positional(cli, words[at]);
         } else if (strcmp(words[at], "--") == 0) {
             options_end = true;
             rv = 0;
         } else if (strcmp(words[at], "--version") == 0 && cli->family == NULL) {
-            rv = take_word(cli, words[at] + 2);
+            rv = parse_positional(cli, words[at] + 2);
         } else if (words[at][1] == '-') {
-            rv = take_long(cli, words, count, &at);
+            rv = parse_long_option(cli, words, count, &at);
         } else {
-            rv = take_letters(cli, words, count, &at);
+            rv = parse_short_options(cli, words, count, &at);
         }
         if (rv != 0) {
             return rv;
@@ -436,8 +436,8 @@ static int check_globals(struct vxc_cli *cli)
 /* Requested help goes to stdout; an incomplete command is a usage error. */
 static int show_help(const struct vxc_cli *cli)
 {
-    const bool asked = vxc_cli_has(cli, VXC_OPTION_HELP);
-    FILE *file = asked ? stdout : stderr;
+    const bool is_requested = vxc_cli_has(cli, VXC_OPTION_HELP);
+    FILE *file = is_requested ? stdout : stderr;
 
     if (cli->family == NULL) {
         vxc_help_program(file);
@@ -446,20 +446,20 @@ static int show_help(const struct vxc_cli *cli)
     } else {
         vxc_help_command(file, cli->family, cli->command);
     }
-    return asked ? VXC_EXIT_DONE : VXC_EXIT_USAGE;
+    return is_requested ? VXC_EXIT_DONE : VXC_EXIT_USAGE;
 }
 
-static void name_the_deed(struct vxc_cli *cli)
+static void set_label(struct vxc_cli *cli)
 {
     struct vxc_buffer escaped = {0};
     const char *space = cli->command->name[0] != '\0' ? " " : "";
 
     if (cli->argc > 0 && vxc_text_escape(&escaped, vxc_slice_of_string(cli->argv[0])) == VXC_OK) {
-        (void)snprintf(cli->doing, sizeof cli->doing, "%s%s%s %.*s", cli->family->name, space,
+        (void)snprintf(cli->label, sizeof cli->label, "%s%s%s %.*s", cli->family->name, space,
                        cli->command->name, escaped.size < 100 ? (int)escaped.size : 100,
                        (const char *)escaped.data);
     } else {
-        (void)snprintf(cli->doing, sizeof cli->doing, "%s%s%s", cli->family->name, space,
+        (void)snprintf(cli->label, sizeof cli->label, "%s%s%s", cli->family->name, space,
                        cli->command->name);
     }
     vxc_buffer_free(&escaped);
@@ -479,7 +479,7 @@ static int finish_output(struct vxc_cli *cli, int status)
 }
 
 /* These families forward their options to other commands, or manage the contexts themselves. */
-static bool passes_options_on(const struct vxc_cli *cli)
+static bool forwards_options(const struct vxc_cli *cli)
 {
     static const char *const names[] = {"shell", "completion", "context", NULL};
 
@@ -500,7 +500,7 @@ static bool reads_cluster(const struct vxc_cli *cli)
 }
 
 /* When given to `vxc shell`, --max-staleness applies only to its read commands. */
-static int take_staleness(struct vxc_cli *cli)
+static int parse_max_staleness(struct vxc_cli *cli)
 {
     uint64_t ms;
     const int rv = vxc_cli_time(cli, VXC_OPTION_MAX_STALENESS, 0, &ms);
@@ -546,7 +546,7 @@ static int prepare(struct vxc_cli *cli)
     }
     int rv = vxc_credentials_export(cli);
 
-    rv = rv != 0 || passes_options_on(cli) ? rv : vxc_context_enter(cli);
+    rv = rv != 0 || forwards_options(cli) ? rv : vxc_context_enter(cli);
     if (rv == 0) {
         warn_of_namespace_variable(cli);
     }
@@ -555,20 +555,20 @@ static int prepare(struct vxc_cli *cli)
 
 static int run_command(struct vxc_cli *cli)
 {
-    bool nowhere;
+    bool namespace_missing;
     int rv;
 
-    vxc_keep_enter(cli);
-    rv = vxc_namespace_enter(cli, &nowhere);
+    vxc_client_cache_begin_command(cli);
+    rv = vxc_namespace_enter(cli, &namespace_missing);
 
     if (rv != 0) {
         return rv;
     }
-    if (nowhere) {
-        return vxc_namespace_show_nothing(cli);
+    if (namespace_missing) {
+        return vxc_namespace_show_empty_result(cli);
     }
     rv = cli->command->run != NULL ? cli->command->run(cli) : vxc_cli_run_simple(cli);
-    if (rv <= VXC_EXIT_FALSE && !passes_options_on(cli)) {
+    if (rv <= VXC_EXIT_FALSE && !forwards_options(cli)) {
         vxc_view_explain_empty(cli, rv);
         vxc_credentials_report_unused(cli);
     }
@@ -600,8 +600,8 @@ static int run(struct vxc_cli *cli, int argc, char **argv)
     if (shows_help(cli)) {
         return show_help(cli);
     }
-    name_the_deed(cli);
-    rv = take_staleness(cli);
+    set_label(cli);
+    rv = parse_max_staleness(cli);
     rv = rv != 0 ? rv : prepare(cli);
     if (rv == 0 && cli->command->destructive) {
         rv = vxc_cli_confirm(cli);
@@ -612,25 +612,25 @@ static int run(struct vxc_cli *cli, int argc, char **argv)
     return rv;
 }
 
-int vxc_cli_run(struct vxc_keep *keep, int argc, char **argv)
+int vxc_cli_run(struct vxc_client_cache *cache, int argc, char **argv)
 {
-    struct vxc_cli cli = {.keep = keep};
+    struct vxc_cli cli = {.cache = cache};
     int status;
 
     cli.argv = calloc((size_t)argc + 1, sizeof *cli.argv);
-    cli.all = calloc((size_t)argc + 1, sizeof *cli.all);
-    if (cli.argv == NULL || cli.all == NULL) {
+    cli.given_options = calloc((size_t)argc + 1, sizeof *cli.given_options);
+    if (cli.argv == NULL || cli.given_options == NULL) {
         (void)fprintf(stderr, "vxc: out of memory\n");
         return VXC_EXIT_REFUSED;
     }
     status = run(&cli, argc, argv);
-    vxc_cli_hang_up(&cli);
+    vxc_cli_release_client(&cli);
     vxc_context_leave(&cli);
-    vxc_reply_free(&cli.kept);
+    vxc_reply_free(&cli.last_reply);
     for (size_t i = 0; i < cli.inputs_count; i++) {
         vxc_buffer_free(&cli.inputs[i]);
     }
-    free(cli.all);
+    free(cli.given_options);
     free(cli.argv);
     return status;
 }
@@ -644,7 +644,7 @@ static void on_file_size_limit(int number)
  * handler is not inherited by the commands that vxc runs. */
 static void survive_file_size_limit(void)
 {
-    if (!vxc_cli_ignores(SIGXFSZ)) {
+    if (!vxc_cli_signal_is_ignored(SIGXFSZ)) {
         (void)signal(SIGXFSZ, on_file_size_limit);
     }
 }
@@ -652,7 +652,7 @@ static void survive_file_size_limit(void)
 int vxc_cli_main(int argc, char **argv)
 {
     (void)setlocale(LC_CTYPE, "C.UTF-8"); /* for character widths in tables */
-    vxc_terminal_begin();
+    vxc_terminal_init();
     survive_file_size_limit();
     return vxc_cli_run(NULL, argc, argv);
 }

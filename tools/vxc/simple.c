@@ -93,8 +93,9 @@ static int write_file(struct vxc_cli *cli, const char *path, struct vxc_bytes by
         return vxc_cli_fail(cli, VXC_EXIT_REFUSED, "%s: %s", path, strerror(errno));
     }
     struct vxc_buffer shown = {0};
-    if (vxc_terminal_is(file)) { /* such as /dev/tty or /dev/stdout */
-        if (vxc_text_visible(&shown, vxc_slice_of(bytes), VXC_TEXT_ESCAPES_SOME) != VXC_OK) {
+    if (vxc_is_terminal(file)) { /* such as /dev/tty or /dev/stdout */
+        if (vxc_text_escape_lines(&shown, vxc_slice_of(bytes), VXC_TEXT_ESCAPES_CONTROLS) !=
+            VXC_OK) {
             vxc_fatal("out of memory while formatting the output");
         }
         bytes = vxc_bytes(shown.data, shown.size);
@@ -117,10 +118,10 @@ static void show_text(struct vxc_cli *cli, struct vxc_slice value)
     if (!vxc_utf8_is_valid(value)) {
         rv = vxc_text_escape(&text, value);
     } else {
-        rv = vxc_text_visible(&text, value, VXC_TEXT_ESCAPES_SOME);
+        rv = vxc_text_escape_lines(&text, value, VXC_TEXT_ESCAPES_CONTROLS);
         if (rv == VXC_OK && text.size != value.size) {
             vxc_buffer_clear(&text);
-            rv = vxc_text_visible(&text, value, VXC_TEXT_ESCAPES_ALL);
+            rv = vxc_text_escape_lines(&text, value, VXC_TEXT_ESCAPES_ALL);
         }
     }
     rv = rv != VXC_OK ? rv : vxc_buffer_put_u8(&text, '\n');
@@ -179,7 +180,7 @@ void vxc_cli_show_number(struct vxc_cli *cli, const char *name, int64_t number)
     vxc_out_end(&cli->out);
 }
 
-static void show_truth(struct vxc_cli *cli, const char *name)
+static void show_boolean(struct vxc_cli *cli, const char *name)
 {
     const char *const columns[] = {name, NULL};
 
@@ -242,18 +243,18 @@ static int show_reply(struct vxc_cli *cli, const struct vxc_reply *reply)
         return show_old(cli, reply);
     case VXC_SHOW_REMOVED:
         return reply->found ? show_old(cli, reply) : VXC_EXIT_FALSE;
-    case VXC_SHOW_TRUTH:
+    case VXC_SHOW_BOOLEAN:
         if (!reply->found) {
             return VXC_EXIT_FALSE;
         }
-        show_truth(cli, cli->command->name);
+        show_boolean(cli, cli->command->name);
         return VXC_EXIT_DONE;
-    case VXC_SHOW_DONE:
+    case VXC_SHOW_CHANGED:
         if (!reply->found) {
             return VXC_EXIT_FALSE;
         }
         break;
-    case VXC_SHOW_HELD:
+    case VXC_SHOW_COMPARISON:
         if (!reply->found) {
             return vxc_cli_fail(
                 cli, VXC_EXIT_CONFLICT,
@@ -338,7 +339,7 @@ int vxc_cli_pages(struct vxc_cli *cli, struct vxc_request *request, vxc_cli_row_
 /* ---- the command ---- */
 
 /* On a terminal, redirects a read of an absent key to an existing tagged key. */
-static bool retarget(struct vxc_typed *typed, struct vxc_request *request)
+static bool switch_to_tagged_key(struct vxc_typed *typed, struct vxc_request *request)
 {
     struct vxc_request tagged = *request;
 
@@ -406,9 +407,9 @@ static int run_map_get(struct vxc_typed *typed, struct vxc_request *request)
     struct vxc_cli *cli = typed->cli;
     struct vxc_reply reply;
     int rv = vxc_cli_call(cli, request, &reply);
-    const bool is_retargeted = rv == 0 && !reply.found && retarget(typed, request);
+    const bool uses_tagged_key = rv == 0 && !reply.found && switch_to_tagged_key(typed, request);
 
-    rv = is_retargeted ? vxc_cli_call(cli, request, &reply) : rv;
+    rv = uses_tagged_key ? vxc_cli_call(cli, request, &reply) : rv;
     if (rv != 0) {
         return rv;
     }
@@ -419,7 +420,7 @@ static int run_map_get(struct vxc_typed *typed, struct vxc_request *request)
     } else if (vxc_cli_has(cli, VXC_OPTION_FILE)) {
         return show_value(cli, &reply);
     } else if (vxc_out_is_interactive(&cli->out)) {
-        describe_entry(typed, request, is_retargeted || typed->encodes, reply.value);
+        describe_entry(typed, request, uses_tagged_key || typed->encodes, reply.value);
     } else if (typed->encodes && vxc_out_is_json(&cli->out)) {
         show_entry(typed, request, reply.value);
         return VXC_EXIT_DONE;
@@ -427,12 +428,14 @@ static int run_map_get(struct vxc_typed *typed, struct vxc_request *request)
     return show_value(cli, &reply);
 }
 
-static int run_listing(struct vxc_typed *typed, struct vxc_request *request, bool nowhere)
+static int run_listing(struct vxc_typed *typed, struct vxc_request *request, bool namespace_missing)
 {
-    if (!nowhere && request->operation == VXC_CALL_MULTIMAP_GET && retarget(typed, request)) {
+    if (!namespace_missing && request->operation == VXC_CALL_MULTIMAP_GET &&
+        switch_to_tagged_key(typed, request)) {
         describe_entry(typed, request, true, vxc_bytes(NULL, 0));
     }
-    return typed->status != 0 ? typed->status : vxc_cli_list(typed->cli, request, nowhere);
+    return typed->status != 0 ? typed->status
+                              : vxc_cli_list(typed->cli, request, namespace_missing);
 }
 
 /* Whether the request found no entry to read or change. */
@@ -481,7 +484,7 @@ static int run_request(struct vxc_typed *typed, struct vxc_request *request)
     return rv;
 }
 
-static int run(struct vxc_cli *cli, bool nowhere)
+static int run(struct vxc_cli *cli, bool namespace_missing)
 {
     const char *fields = cli->command->fields == NULL ? "" : cli->command->fields;
     struct vxc_request request = vxc_request(cli->command->operation);
@@ -491,10 +494,10 @@ static int run(struct vxc_cli *cli, bool nowhere)
 
     typed.accepts_untagged = !vxc_typed_stores(request.operation);
     rv = rv != 0 ? rv : fill_request(cli, &request);
-    rv = rv != 0 || nowhere ? rv : vxc_typed_encode(&typed, &request, "");
+    rv = rv != 0 || namespace_missing ? rv : vxc_typed_encode(&typed, &request, "");
     if (rv == 0) {
-        rv = cli->command->show >= VXC_SHOW_KEYS ? run_listing(&typed, &request, nowhere)
-             : nowhere ? show_reply(cli, &(struct vxc_reply){.message = ""})
+        rv = cli->command->show >= VXC_SHOW_KEYS ? run_listing(&typed, &request, namespace_missing)
+             : namespace_missing ? show_reply(cli, &(struct vxc_reply){.message = ""})
              : request.operation == VXC_CALL_MAP_GET ? run_map_get(&typed, &request)
                                                      : run_request(&typed, &request);
     }
@@ -507,7 +510,7 @@ int vxc_cli_run_simple(struct vxc_cli *cli)
     return run(cli, false);
 }
 
-int vxc_simple_show_nothing(struct vxc_cli *cli)
+int vxc_simple_show_empty_result(struct vxc_cli *cli)
 {
     return run(cli, true);
 }

@@ -9,14 +9,14 @@
 bool vxc_cli_poll(struct vxc_cli *cli, int fd, int64_t timeout_ms)
 {
     struct pollfd pollers[2];
-    int64_t own;
+    int64_t client_timeout_ms;
 
     if (vxc_client_dispatch(cli->client) > 0) { /* also sends queued requests */
         timeout_ms = 0;                         /* callbacks ran: poll without blocking */
     }
-    own = vxc_client_timeout_ms(cli->client);
-    if (own >= 0 && (timeout_ms < 0 || own < timeout_ms)) {
-        timeout_ms = own;
+    client_timeout_ms = vxc_client_timeout_ms(cli->client);
+    if (client_timeout_ms >= 0 && (timeout_ms < 0 || client_timeout_ms < timeout_ms)) {
+        timeout_ms = client_timeout_ms;
     }
     if (timeout_ms < 0 || timeout_ms > 60000) {
         timeout_ms = 60000;
@@ -33,25 +33,25 @@ bool vxc_cli_poll(struct vxc_cli *cli, int fd, int64_t timeout_ms)
     return pollers[1].revents != 0;
 }
 
-bool vxc_cli_ignores(int number)
+bool vxc_cli_signal_is_ignored(int number)
 {
     struct sigaction action;
 
     return sigaction(number, NULL, &action) == 0 && action.sa_handler == SIG_IGN;
 }
 
-int vxc_cli_signals(struct vxc_cli *cli, int more, int *fd)
+int vxc_cli_signals(struct vxc_cli *cli, int extra_signal, int *fd)
 {
     sigset_t set;
 
     (void)sigemptyset(&set);
     (void)sigaddset(&set, SIGINT);
     (void)sigaddset(&set, SIGTERM);
-    if (!vxc_cli_ignores(SIGHUP)) {
+    if (!vxc_cli_signal_is_ignored(SIGHUP)) {
         (void)sigaddset(&set, SIGHUP);
     }
-    if (more != 0) {
-        (void)sigaddset(&set, more);
+    if (extra_signal != 0) {
+        (void)sigaddset(&set, extra_signal);
     }
     if (sigprocmask(SIG_BLOCK, &set, NULL) == 0) {
         *fd = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);

@@ -27,7 +27,7 @@
 #include <unistd.h>
 
 /* Exit statuses that operators and scripts rely on (docs/reference/events.md). */
-enum { EXIT_CONFIGURATION = 2, EXIT_REFUSED = 5, EXIT_DAMAGE = 6 };
+enum { EXIT_CONFIGURATION = 2, EXIT_REFUSED = 5, EXIT_CORRUPTION = 6 };
 
 static int exit_status(int code)
 {
@@ -44,15 +44,15 @@ static int exit_status(int code)
     case VXC_EFOREIGN:
     case VXC_EVERSION:
     case VXC_ECRC:
-        return EXIT_DAMAGE;
+        return EXIT_CORRUPTION;
     default:
         return 1;
     }
 }
 
 /* Prints one line without blocking. */
-static void say(int stream, const char *format, ...) __attribute__((format(printf, 2, 3)));
-static void say(int stream, const char *format, ...)
+static void print_line(int stream, const char *format, ...) __attribute__((format(printf, 2, 3)));
+static void print_line(int stream, const char *format, ...)
 {
     char line[VXC_ASYNC_OUTPUT_SIZE_MAX];
     va_list args;
@@ -63,7 +63,7 @@ static void say(int stream, const char *format, ...)
     va_end(args);
     if (size >= 0) {
         const size_t used = (size_t)size < sizeof line - 2 ? (size_t)size : sizeof line - 2;
-        vxc_async_output_tame(line);
+        vxc_async_output_sanitize(line);
         line[used] = '\n';
         vxc_async_output_write(stream, line, used + 1, NULL);
     }
@@ -79,13 +79,13 @@ static int fail(int code, const char *text)
         vxc_logger_event(&logger, VXC_LOGGED_ENDED, "status=%d code=%s reason=\"%s\"", status,
                          vxc_error_name(code), text);
     } else {
-        say(STDERR_FILENO, "%svxcd: %s", vxc_logger_priority(VXC_LOG_ERROR), text);
+        print_line(STDERR_FILENO, "%svxcd: %s", vxc_logger_priority(VXC_LOG_ERROR), text);
     }
     notify_failure(status == EXIT_CONFIGURATION ? EINVAL : ECANCELED, text);
     return status;
 }
 
-static const char *const beginnings[] = {
+static const char *const start_kinds[] = {
     [VXC_NODE_NEW] = "new",
     [VXC_NODE_CLEAN] = "stopped cleanly",
     [VXC_NODE_RECOVERED] = "recovered after an unclean stop",
@@ -105,30 +105,32 @@ static void log_ready(struct vxc_node *node, const struct vxc_config *config)
                      "version=%s data=\"%s\" beginning=\"%s\" entries=%" PRIu64
                      " role=%s members=%" PRIu64 " address=%s admin=%s plaintext_on=%s "
                      "ready_ms=%" PRIu64,
-                     vxc_version(), config->data, beginnings[stats.beginning],
+                     vxc_version(), config->data, start_kinds[stats.beginning],
                      stats.recovered_index, stats.role, stats.members, vxc_node_address(node),
                      config->admin[0] != '\0' ? config->admin : "-",
                      vxc_config_is_plaintext(config) ? host : "-", stats.ready_ms);
 }
 
 /* An unknown environment variable is only a warning: it may belong to another program. */
-static void on_stray(void *data, const char *text)
+static void on_unknown_variable(void *data, const char *text)
 {
     vxc_logger_event(data, VXC_LOGGED_VARIABLE_UNKNOWN, "why=\"%s\"", text);
 }
 
-static void tell_strays(const struct vxc_config *config)
+static void log_unknown_variables(const struct vxc_config *config)
 {
     struct vxc_logger logger;
 
     vxc_config_logger(config, VXC_LOG_WARN, &logger);
-    vxc_config_stray_variables(&logger, on_stray);
+    vxc_config_unknown_variables(&logger, on_unknown_variable);
 }
 
 /* Prints the startup banner, whose last line reports readiness. */
-static void describe(struct vxc_node *node, const struct vxc_config *config)
+static void print_banner(struct vxc_node *node, const struct vxc_config *config)
 {
-    enum { ORDER_MS = 100 }; /* how long to wait for a flush, to keep stdout and stderr in order */
+    enum {
+        FLUSH_TIMEOUT_MS = 100
+    }; /* how long to wait for a flush, to keep stdout and stderr in order */
     struct vxc_node_stats stats;
 
     if (vxc_logger_is_json()) {
@@ -136,36 +138,37 @@ static void describe(struct vxc_node *node, const struct vxc_config *config)
         return;
     }
     (void)vxc_node_stats(node, &stats, sizeof stats); /* fails only before the node starts */
-    (void)vxc_async_output_rest(STDERR_FILENO, ORDER_MS);
-    say(STDOUT_FILENO, "vxcd %s  node %" PRIu64 "  data %s (%s)", vxc_version(), stats.node_id,
-        config->data, beginnings[stats.beginning]);
+    (void)vxc_async_output_flush(STDERR_FILENO, FLUSH_TIMEOUT_MS);
+    print_line(STDOUT_FILENO, "vxcd %s  node %" PRIu64 "  data %s (%s)", vxc_version(),
+               stats.node_id, config->data, start_kinds[stats.beginning]);
     const char *role = vxc_role_for_display(stats.role, isatty(STDOUT_FILENO) == 1);
     if (stats.beginning == VXC_NODE_NEW) {
-        say(STDOUT_FILENO, "state: empty, role %s", role);
+        print_line(STDOUT_FILENO, "state: empty, role %s", role);
     } else {
-        say(STDOUT_FILENO, "state: %" PRIu64 " entries recovered%s, role %s", stats.recovered_index,
-            stats.verified_rows > 0 ? ", every row verified" : "", role);
+        print_line(STDOUT_FILENO, "state: %" PRIu64 " entries recovered%s, role %s",
+                   stats.recovered_index, stats.verified_rows > 0 ? ", every row verified" : "",
+                   role);
     }
     if (stats.members != 1) {
-        say(STDOUT_FILENO, "cluster: %s%" PRIu64 " members", stats.members == 0 ? "joining, " : "",
-            stats.members);
+        print_line(STDOUT_FILENO, "cluster: %s%" PRIu64 " members",
+                   stats.members == 0 ? "joining, " : "", stats.members);
     }
     if (config->file_is_empty) {
-        say(STDOUT_FILENO, "warning: the --config file is empty: options that are not set "
-                           "elsewhere use their defaults");
+        print_line(STDOUT_FILENO, "warning: the --config file is empty: options that are not set "
+                                  "elsewhere use their defaults");
     }
     if (vxc_config_is_plaintext(config)) {
-        say(STDOUT_FILENO,
-            "warning: plaintext on %s: anyone on that network can read and change all data",
-            config->host);
+        print_line(STDOUT_FILENO,
+                   "warning: plaintext on %s: anyone on that network can read and change all data",
+                   config->host);
     }
     if (config->admin[0] != '\0') {
-        say(STDOUT_FILENO, "web UI: http%s://%s/", listen_is_local(config->admin) ? "" : "s",
-            config->admin);
+        print_line(STDOUT_FILENO, "web UI: http%s://%s/", listen_is_local(config->admin) ? "" : "s",
+                   config->admin);
     }
-    say(STDOUT_FILENO, "listening on %s, ready in %" PRIu64 " ms", vxc_node_address(node),
-        stats.ready_ms);
-    (void)vxc_async_output_rest(STDOUT_FILENO, ORDER_MS);
+    print_line(STDOUT_FILENO, "listening on %s, ready in %" PRIu64 " ms", vxc_node_address(node),
+               stats.ready_ms);
+    (void)vxc_async_output_flush(STDOUT_FILENO, FLUSH_TIMEOUT_MS);
 }
 
 /* If the process on the admin port also locks the data directory, reports that error instead. */
@@ -189,14 +192,14 @@ static int explain_port_in_use(const struct vxc_config *config, struct vxc_error
 static int start(struct vxc_node *node, const struct vxc_config *config, struct admin **admin,
                  struct vxc_error *err)
 {
-    const int early = config->admin[0] != '\0' ? admin_start(node, config, admin, err) : 0;
+    const int admin_rv = config->admin[0] != '\0' ? admin_start(node, config, admin, err) : 0;
     int rv;
 
-    if (early != 0 && early != VXC_EADDRESS) {
-        return early == VXC_EADDRINUSE ? explain_port_in_use(config, err) : early;
+    if (admin_rv != 0 && admin_rv != VXC_EADDRESS) {
+        return admin_rv == VXC_EADDRINUSE ? explain_port_in_use(config, err) : admin_rv;
     }
     rv = vxc_node_start(node, err);
-    return rv == 0 && early != 0 ? admin_start(node, config, admin, err) : rv;
+    return rv == 0 && admin_rv != 0 ? admin_start(node, config, admin, err) : rv;
 }
 
 static int run(const struct vxc_config *config, struct vxc_error *err)
@@ -208,18 +211,18 @@ static int run(const struct vxc_config *config, struct vxc_error *err)
 
     page_begin(config->tls);
     if (rv == 0) {
-        signals_reload(node);
+        signals_set_reload_target(node);
         notify = notify_start(node);
         rv = start(node, config, &admin, err);
     }
     if (rv == 0) {
-        signals_stop(node);
-        describe(node, config);
+        signals_set_stop_target(node);
+        print_banner(node, config);
         notify_started(notify);
         (void)vxc_node_run(node); /* cannot fail: started, and not run elsewhere */
         rv = vxc_node_ended(node, err);
     }
-    signals_stop(NULL);
+    signals_set_stop_target(NULL);
     notify_stop(notify);
     admin_stop(admin);
     vxc_node_free(node);
@@ -228,32 +231,32 @@ static int run(const struct vxc_config *config, struct vxc_error *err)
 }
 
 /* Process setup that must precede everything else. */
-static int settle(char **argv)
+static int early_setup(char **argv)
 {
-    const bool again = was_started_again();
+    const bool reexecuted = was_reexecuted();
 
-    vxc_descriptors_fill();
-    signals_hold();
-    if (!again) {
-        have_huge_pages(argv);
+    vxc_descriptors_reserve_standard();
+    signals_block();
+    if (!reexecuted) {
+        enable_huge_pages(argv);
     }
     (void)prctl(PR_SET_NAME, "vxcd"); /* a re-exec takes the name from its path */
-    return signals_wait();
+    return signals_start_thread();
 }
 
 int main(int argc, char **argv)
 {
     static struct vxc_config config;
     struct vxc_error err = {0};
-    int rv = settle(argv);
+    int rv = early_setup(argv);
 
-    vxc_logger_form(VXC_LOG_FORM_TEXT); /* until the options are loaded */
+    vxc_logger_set_format(VXC_LOGGER_FORMAT_TEXT); /* until the options are loaded */
     if (rv != 0) {
         return fail(rv, "cannot start the signal handling thread");
     }
     rv = load_options(argc, argv, &config, &err);
     if (rv != 0) {
-        tell_strays(&config); /* a misspelled variable may explain the error */
+        log_unknown_variables(&config); /* a misspelled variable may explain the error */
         return fail(rv, err.text);
     }
     if (config.help) {
@@ -264,9 +267,9 @@ int main(int argc, char **argv)
         printf("vxcd %s\n", vxc_version());
         return 0;
     }
-    reload_begin(argc, argv, &config);
-    tell_strays(&config);
-    signals_log_as(&config);
+    reload_init(argc, argv, &config);
+    log_unknown_variables(&config);
+    signals_configure_logger(&config);
     rv = prepare_process(&config, &err);
     rv = rv != 0 ? rv : owner_watch(&config, &err);
     rv = rv != 0 ? rv : run(&config, &err);

@@ -24,10 +24,10 @@
 #include <unistd.h>
 
 enum {
-    START_POLL_MS = 50,  /* maximum delay of READY=1 once a starting node waits */
-    LOOK_MS = 1000,      /* maximum age of the line in `systemctl status` */
-    PATIENCE_S = 5,      /* for a slow service manager, which must receive READY=1 */
-    LOG_FLUSH_MS = 1000, /* timeout if stderr's reader is blocked */
+    START_POLL_MS = 50,    /* maximum delay of READY=1 once a starting node waits */
+    STATUS_POLL_MS = 1000, /* maximum age of the line in `systemctl status` */
+    SEND_TIMEOUT_S = 5,    /* for a slow service manager, which must receive READY=1 */
+    LOG_FLUSH_MS = 1000,   /* timeout if stderr's reader is blocked */
     STATUS_MAX = VXC_ERROR_TEXT_MAX + 256, /* bytes: a reason, the role and the address */
     MESSAGE_MAX = STATUS_MAX + 64,         /* bytes: the status and the other assignments */
     WATCHDOG_MS_MIN = 2,                   /* so that half of it is nonzero */
@@ -35,8 +35,8 @@ enum {
 
 struct notify {
     struct vxc_node *node; /* borrowed */
-    uint64_t pause_ms;     /* between polls */
-    bool is_watched;
+    uint64_t interval_ms;  /* between polls */
+    bool has_watchdog;
     pthread_t thread;
     pthread_mutex_t lock; /* guards the fields below, and orders the messages */
     pthread_cond_t changed;
@@ -52,7 +52,7 @@ static atomic_bool is_quiet; /* send failures are no longer logged */
 
 /* Parses "/run/systemd/notify", or "@name" for an abstract socket. Returns the address size, or 0
  * if invalid. */
-static socklen_t read_address(const char *name, struct sockaddr_un *to)
+static socklen_t parse_address(const char *name, struct sockaddr_un *to)
 {
     const size_t size = strlen(name);
 
@@ -69,9 +69,9 @@ static socklen_t read_address(const char *name, struct sockaddr_un *to)
 
 static int send_to(const char *name, const char *message)
 {
-    const struct timeval patience = {.tv_sec = PATIENCE_S};
+    const struct timeval timeout = {.tv_sec = SEND_TIMEOUT_S};
     struct sockaddr_un to;
-    const socklen_t size = read_address(name, &to);
+    const socklen_t size = parse_address(name, &to);
     int fd;
     int rv;
 
@@ -82,7 +82,7 @@ static int send_to(const char *name, const char *message)
     if (fd < 0) {
         return errno;
     }
-    (void)setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience); /* cannot fail */
+    (void)setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout); /* cannot fail */
     do {
         rv = sendto(fd, message, strlen(message), MSG_NOSIGNAL, (struct sockaddr *)&to, size) < 0
                  ? errno
@@ -102,7 +102,7 @@ static void log_failure(const char *socket, const char *why)
 }
 
 /* Returns false if there is no service manager or the send failed. */
-static bool tell(const char *message)
+static bool send_message(const char *message)
 {
     const char *name = getenv("NOTIFY_SOCKET");
     int rv;
@@ -132,7 +132,7 @@ static bool has_cluster_conflict(struct vxc_node *node)
 }
 
 /* Blocks until the event loop responds. */
-static void describe(const struct notify *n, char line[STATUS_MAX])
+static void format_status(const struct notify *n, char line[STATUS_MAX])
 {
     struct vxc_node_stats stats = {.role = ""};
     struct vxc_error why = {0};
@@ -155,44 +155,44 @@ static void describe(const struct notify *n, char line[STATUS_MAX])
 }
 
 /* Sends the status if it changed; the next call retries a failure. Requires the lock. */
-static void report(struct notify *n, char line[STATUS_MAX], bool completes_start)
+static void report_status(struct notify *n, char line[STATUS_MAX], bool completes_start)
 {
     const bool sends_ready = completes_start && !is_ready;
     char message[MESSAGE_MAX];
 
-    vxc_async_output_tame(
+    vxc_async_output_sanitize(
         line); /* the line may quote a peer, and a newline would start another assignment */
     if (strcmp(line, n->line) != 0 || sends_ready) {
         (void)snprintf(message, sizeof message, "%sSTATUS=%s\n", sends_ready ? "READY=1\n" : "",
                        line);
-        if (tell(message)) {
+        if (send_message(message)) {
             memcpy(n->line, line, strlen(line) + 1);
             is_ready = is_ready || sends_ready;
         }
     }
-    if (is_ready && !n->is_watched) {
+    if (is_ready && !n->has_watchdog) {
         is_quiet = true; /* start-stop-daemon removes its socket after READY=1 */
     }
 }
 
 /* Requires the lock, and releases it while waiting for the event loop. */
-static void look(struct notify *n)
+static void poll_status(struct notify *n)
 {
     char line[STATUS_MAX];
     bool completes_start = true;
 
     if (n->is_started) {
         (void)pthread_mutex_unlock(&n->lock);
-        describe(n, line);
+        format_status(n, line);
         (void)pthread_mutex_lock(&n->lock);
     } else {
         completes_start = vxc_node_describe_start(n->node, line, sizeof line);
     }
     if (!n->stopping) {
-        report(n, line, completes_start);
+        report_status(n, line, completes_start);
     }
-    if (is_ready && n->is_watched) {
-        (void)tell("WATCHDOG=1\n");
+    if (is_ready && n->has_watchdog) {
+        (void)send_message("WATCHDOG=1\n");
     }
 }
 
@@ -201,13 +201,13 @@ void notify_started(struct notify *n)
     char line[STATUS_MAX];
 
     if (n == NULL) {
-        is_ready = tell("READY=1\n"); /* no thread; an enabled watchdog will time out */
+        is_ready = send_message("READY=1\n"); /* no thread; an enabled watchdog will time out */
         return;
     }
-    describe(n, line);
+    format_status(n, line);
     (void)pthread_mutex_lock(&n->lock);
     n->is_started = true;
-    report(n, line, true);
+    report_status(n, line, true);
     (void)pthread_mutex_unlock(&n->lock);
 }
 
@@ -219,13 +219,13 @@ void notify_failure(int errnum, const char *text)
     if (getenv("NOTIFY_SOCKET") == NULL) {
         return;
     }
-    (void)vxc_async_output_rest(STDERR_FILENO,
-                                /* flush first: the init script prints the server log next */
-                                LOG_FLUSH_MS);
+    (void)vxc_async_output_flush(STDERR_FILENO,
+                                 /* flush first: the init script prints the server log next */
+                                 LOG_FLUSH_MS);
     (void)snprintf(message, sizeof message, "ERRNO=%d\nSTATUS=%s", errnum, text);
-    vxc_async_output_tame(strchr(message, '\n') + 1);
+    vxc_async_output_sanitize(strchr(message, '\n') + 1);
     is_quiet = true; /* the error must remain the last log line */
-    (void)tell(message);
+    (void)send_message(message);
 }
 
 void notify_reload(void)
@@ -236,24 +236,24 @@ void notify_reload(void)
     (void)clock_gettime(CLOCK_MONOTONIC, &now); /* cannot fail */
     (void)snprintf(message, sizeof message, "RELOADING=1\nMONOTONIC_USEC=%" PRIu64 "\n",
                    (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000);
-    if (is_ready && tell(message)) {
-        (void)tell("READY=1\n");
+    if (is_ready && send_message(message)) {
+        (void)send_message("READY=1\n");
     }
 }
 
 /* ---- the thread ---- */
 
-static void *run(void *data)
+static void *notify_thread(void *data)
 {
     struct notify *n = data;
 
     (void)pthread_setname_np(pthread_self(), "vxcd-notify"); /* only for diagnostics */
     (void)pthread_mutex_lock(&n->lock);
     while (!n->stopping) {
-        const uint64_t pause_ms = is_ready || n->is_started ? n->pause_ms : START_POLL_MS;
+        const uint64_t interval_ms = is_ready || n->is_started ? n->interval_ms : START_POLL_MS;
 
-        if (!vxc_thread_wait(&n->changed, &n->lock, vxc_clock_now_ms() + pause_ms)) {
-            look(n);
+        if (!vxc_thread_wait(&n->changed, &n->lock, vxc_clock_now_ms() + interval_ms)) {
+            poll_status(n);
         }
     }
     (void)pthread_mutex_unlock(&n->lock);
@@ -280,19 +280,19 @@ static uint64_t watchdog_ms(void)
 
 struct notify *notify_start(struct vxc_node *node)
 {
-    const uint64_t watched_ms = watchdog_ms();
+    const uint64_t timeout_ms = watchdog_ms();
     struct notify *n = getenv("NOTIFY_SOCKET") != NULL ? vxc_calloc(1, sizeof *n) : NULL;
 
     if (n == NULL) {
         return NULL;
     }
     n->node = node;
-    n->is_watched = watched_ms != 0;
-    n->pause_ms = n->is_watched ? vxc_min_u64(watched_ms / 2, LOOK_MS) : LOOK_MS;
+    n->has_watchdog = timeout_ms != 0;
+    n->interval_ms = n->has_watchdog ? vxc_min_u64(timeout_ms / 2, STATUS_POLL_MS) : STATUS_POLL_MS;
     /* Neither can fail on Linux for a valid argument. */
     (void)pthread_cond_init(&n->changed, NULL);
     (void)pthread_mutex_init(&n->lock, NULL);
-    if (vxc_thread_create(&n->thread, run, n) != 0) {
+    if (vxc_thread_create(&n->thread, notify_thread, n) != 0) {
         log_failure(getenv("NOTIFY_SOCKET"), "cannot start the watchdog thread");
         vxc_free(n);
         return NULL;
@@ -307,7 +307,7 @@ void notify_stop(struct notify *n)
     }
     (void)pthread_mutex_lock(&n->lock);
     if (n->is_started) {
-        (void)tell("STOPPING=1\nSTATUS=stopping: writing the state to disk\n");
+        (void)send_message("STOPPING=1\nSTATUS=stopping: writing the state to disk\n");
     }
     n->stopping = true;
     (void)pthread_cond_signal(&n->changed);

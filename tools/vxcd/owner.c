@@ -14,28 +14,28 @@ enum {
     RETRY_MS = 100
 }; /* after a transient failure, such as a deadlock that the kernel suspects */
 
-struct watch {
+struct owner_lock {
     int descriptor;
     struct vxc_logger logger;
 };
 
 static void *await_last_owner(void *data)
 {
-    const struct watch *watch = data;
+    const struct owner_lock *owner_lock = data;
     struct flock whole = {.l_type = F_WRLCK};
 
     (void)pthread_setname_np(pthread_self(), "vxcd-owner"); /* only for diagnostics */
-    while (fcntl(watch->descriptor, F_SETLKW, &whole) != 0) {
+    while (fcntl(owner_lock->descriptor, F_SETLKW, &whole) != 0) {
         (void)poll(NULL, 0, RETRY_MS);
     }
-    vxc_logger_event(&watch->logger, VXC_LOGGED_OWNERS_GONE, "action=stop");
+    vxc_logger_event(&owner_lock->logger, VXC_LOGGED_OWNERS_GONE, "action=stop");
     (void)kill(getpid(), SIGTERM); /* cannot fail */
     return NULL;
 }
 
 int owner_watch(const struct vxc_config *config, struct vxc_error *err)
 {
-    static struct watch watch;
+    static struct owner_lock owner_lock;
     struct flock whole = {.l_type = F_WRLCK};
     pthread_t thread;
     int rc;
@@ -43,16 +43,16 @@ int owner_watch(const struct vxc_config *config, struct vxc_error *err)
     if (config->owner_lock[0] == '\0') {
         return 0;
     }
-    watch.descriptor = open(config->owner_lock, O_RDWR | O_CLOEXEC);
-    if (watch.descriptor < 0 || fcntl(watch.descriptor, F_GETLK, &whole) != 0) {
+    owner_lock.descriptor = open(config->owner_lock, O_RDWR | O_CLOEXEC);
+    if (owner_lock.descriptor < 0 || fcntl(owner_lock.descriptor, F_GETLK, &whole) != 0) {
         return vxc_error_set(err, VXC_EINVAL,
                              "--owner-lock: cannot lock %.300s: %s; the program that starts vxcd "
                              "must create this file and lock a part of it first",
                              config->owner_lock, strerror(errno));
     }
     (void)setsid(); /* fails only in a process that already leads its group */
-    vxc_config_logger(config, config->log_level, &watch.logger);
-    rc = vxc_thread_create(&thread, await_last_owner, &watch);
+    vxc_config_logger(config, config->log_level, &owner_lock.logger);
+    rc = vxc_thread_create(&thread, await_last_owner, &owner_lock);
     if (rc != 0) {
         return vxc_error_set(err, vxc_error_from_errno(rc),
                              "--owner-lock: cannot start a thread: %s", strerror(rc));

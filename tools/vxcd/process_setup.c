@@ -11,28 +11,28 @@
 
 /* ---- huge pages ---- */
 
-enum { MARKS = 6 };
+enum { MARKER_SIGNALS = 6 };
 
 /* The loader may strip the environment, but the signal mask survives an exec. So the marker of a
  * re-exec is a pattern that no other program uses: alternate signals among the last real-time ones
  * are blocked. */
-bool was_started_again(void)
+bool was_reexecuted(void)
 {
     sigset_t blocked;
     bool marked = pthread_sigmask(SIG_SETMASK, NULL, &blocked) == 0;
 
-    for (int i = 0; i < MARKS; i++) {
+    for (int i = 0; i < MARKER_SIGNALS; i++) {
         marked = marked && sigismember(&blocked, SIGRTMAX - i) == (i % 2 == 0);
     }
     return marked;
 }
 
-static void mark_start(void)
+static void set_reexec_marker(void)
 {
     sigset_t blocked;
 
     (void)pthread_sigmask(SIG_SETMASK, NULL, &blocked); /* neither can fail */
-    for (int i = 0; i < MARKS; i++) {
+    for (int i = 0; i < MARKER_SIGNALS; i++) {
         (void)(i % 2 == 0 ? sigaddset(&blocked, SIGRTMAX - i) : sigdelset(&blocked, SIGRTMAX - i));
     }
     (void)pthread_sigmask(SIG_SETMASK, &blocked, NULL);
@@ -55,7 +55,7 @@ static bool was_started_by_loader(void)
 
 /* The loader strips tunables from a privileged program (setcap). If the loader was run explicitly,
  * /proc/self/exe is the loader instead of vxcd. */
-static bool can_start_again(void)
+static bool can_reexec(void)
 {
     bool can = getauxval(AT_SECURE) == 0 && !was_started_by_loader();
 
@@ -68,11 +68,11 @@ static bool can_start_again(void)
 /* glibc backs its heap with huge pages only if a tunable is set before main(). Random reads of a
  * large table, which are dominated by TLB misses, then take two thirds of the time. An operator's
  * GLIBC_TUNABLES is respected. Failure costs only speed. */
-void have_huge_pages(char **argv)
+void enable_huge_pages(char **argv)
 {
-    if (getenv("GLIBC_TUNABLES") == NULL && can_start_again() &&
+    if (getenv("GLIBC_TUNABLES") == NULL && can_reexec() &&
         setenv("GLIBC_TUNABLES", "glibc.malloc.hugetlb=1", 1) == 0) {
-        mark_start();
+        set_reexec_marker();
         (void)execv("/proc/self/exe", argv);
     }
 }
@@ -81,11 +81,11 @@ void have_huge_pages(char **argv)
 
 /* Makes glibc return large freed buffers to the system. By default it raises the threshold to the
  * size last freed, so they stay in the heap and fragment it. */
-static void bound_the_heap(void)
+static void set_mmap_threshold(void)
 {
-    enum { OWN_MAPPING_BYTES = 1024 * 1024 };
+    enum { MMAP_THRESHOLD_BYTES = 1024 * 1024 };
 
-    (void)mallopt(M_MMAP_THRESHOLD, OWN_MAPPING_BYTES); /* failure only costs memory */
+    (void)mallopt(M_MMAP_THRESHOLD, MMAP_THRESHOLD_BYTES); /* failure only costs memory */
 }
 
 /* Allows VXC_CONNECTIONS_MAX descriptors, if the hard limit permits. */
@@ -104,7 +104,7 @@ int prepare_process(const struct vxc_config *config, struct vxc_error *err)
     (void)config;
     (void)err;
     raise_descriptor_limit();
-    bound_the_heap();
+    set_mmap_threshold();
     return 0;
 }
 

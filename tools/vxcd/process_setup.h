@@ -9,9 +9,9 @@
 #include <stdbool.h>
 
 /* Whether enable_huge_pages() has re-executed this process. Call before blocking any signal. */
-bool was_started_again(void);
+bool was_reexecuted(void);
 /* May re-execute the program, with the same process id. */
-void have_huge_pages(char **argv);
+void enable_huge_pages(char **argv);
 /* vxc_config_load(), limited to what this platform supports. */
 int load_options(int argc, char **argv, struct vxc_config *config, struct vxc_error *err);
 /* Adjusts the limits of the process before the node is created. */

@@ -8,13 +8,13 @@
 #include "node/config/config.h"
 
 /* Applies the logging options. `argv` and *config must live as long as the process. */
-void reload_begin(int argc, char **argv, const struct vxc_config *config);
+void reload_init(int argc, char **argv, const struct vxc_config *config);
 
 /* Reloads the options, and logs changes and which of them need a restart. If one is invalid,
  * nothing changes. */
 void reload_options(const struct vxc_logger *logger);
 
 /* Toggles debug logging. Returns true if it is now on. */
-bool reload_switch_debug(void);
+bool reload_toggle_debug(void);
 
 #endif

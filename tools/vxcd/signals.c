@@ -18,34 +18,34 @@
 #include <unistd.h>
 
 /* Stop signals within this time count as one: `timeout` signals both the process and its group. */
-enum { AGAIN_MS = 300 };
+enum { DUPLICATE_SIGNAL_MS = 300 };
 
-static const int awaited[] = {SIGTERM, SIGINT, SIGPWR, SIGHUP, SIGUSR1, SIGUSR2};
+static const int handled_signals[] = {SIGTERM, SIGINT, SIGPWR, SIGHUP, SIGUSR1, SIGUSR2};
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 /* guarded by `lock`: */
 static struct vxc_logger logger;
-static struct vxc_node *created; /* the node, starting or running */
-static struct vxc_node *running;
+static struct vxc_node *created_node; /* the node, starting or running */
+static struct vxc_node *running_node;
 static bool started;        /* startup is over */
 static uint64_t stopped_ms; /* time of the last stop request; 0 = never */
 
-static void fill(sigset_t *set)
+static void fill_signal_set(sigset_t *set)
 {
     (void)sigemptyset(set); /* none of these can fail */
-    for (size_t i = 0; i < sizeof awaited / sizeof awaited[0]; i++) {
-        (void)sigaddset(set, awaited[i]);
+    for (size_t i = 0; i < sizeof handled_signals / sizeof handled_signals[0]; i++) {
+        (void)sigaddset(set, handled_signals[i]);
     }
 }
 
-void signals_hold(void)
+void signals_block(void)
 {
     sigset_t set;
 
-    fill(&set);
+    fill_signal_set(&set);
     (void)pthread_sigmask(SIG_SETMASK, &set, NULL);
-    for (size_t i = 0; i < sizeof awaited / sizeof awaited[0]; i++) {
-        (void)signal(awaited[i], SIG_DFL); /* an ignored signal might never be delivered */
+    for (size_t i = 0; i < sizeof handled_signals / sizeof handled_signals[0]; i++) {
+        (void)signal(handled_signals[i], SIG_DFL); /* an ignored signal might never be delivered */
     }
     (void)alarm(0);                 /* an alarm survives exec */
     (void)signal(SIGPIPE, SIG_IGN); /* write() reports the error instead */
@@ -54,38 +54,38 @@ void signals_hold(void)
     (void)signal(SIGCHLD, getpid() == 1 ? SIG_IGN : SIG_DFL);
 }
 
-static void end_start(int number)
+static void abort_startup(int number)
 {
     vxc_logger_event(&logger, VXC_LOGGED_STOPPED, "signal=SIG%s during=start",
                      sigabbrev_np(number));
-    (void)vxc_async_output_rest(STDERR_FILENO, 1000);
+    (void)vxc_async_output_flush(STDERR_FILENO, 1000);
     _exit(0); /* as safe as a power failure: nothing was acknowledged yet */
 }
 
 static void on_signal(int number)
 {
-    if (number == SIGHUP && created != NULL) {
-        const bool has_tls = vxc_node_reload(created);
+    if (number == SIGHUP && created_node != NULL) {
+        const bool has_tls = vxc_node_reload(created_node);
 
         vxc_logger_event(&logger, VXC_LOGGED_SIGNAL, "signal=SIGHUP; reloading %s",
                          has_tls ? "the configuration and the TLS files" : "the configuration");
         reload_options(&logger);
         notify_reload();
-    } else if (number == SIGUSR1 && created != NULL) {
+    } else if (number == SIGUSR1 && created_node != NULL) {
         vxc_logger_event(&logger, VXC_LOGGED_SIGNAL, "signal=SIGUSR1; the log level is %s",
-                         reload_switch_debug() ? "debug until the next SIGUSR1"
+                         reload_toggle_debug() ? "debug until the next SIGUSR1"
                                                : "back to its configured value");
     } else if (number == SIGHUP || number == SIGUSR1 || number == SIGUSR2) {
         vxc_logger_event(&logger, VXC_LOGGED_SIGNAL, "signal=SIG%s; ignored", sigabbrev_np(number));
-    } else if (running != NULL) {
+    } else if (running_node != NULL) {
         const uint64_t now_ms = vxc_clock_ms(vxc_clock_system());
 
-        if (stopped_ms == 0 || now_ms - stopped_ms >= AGAIN_MS) {
-            vxc_node_stop(running);
+        if (stopped_ms == 0 || now_ms - stopped_ms >= DUPLICATE_SIGNAL_MS) {
+            vxc_node_stop(running_node);
             stopped_ms = now_ms;
         }
     } else if (!started) {
-        end_start(number);
+        abort_startup(number);
     }
 }
 
@@ -94,7 +94,7 @@ static void *wait_for_signals(void *data)
     sigset_t set;
 
     (void)pthread_setname_np(pthread_self(), "vxcd-signals"); /* only for diagnostics */
-    fill(&set);
+    fill_signal_set(&set);
     for (;;) {
         const int number = sigwaitinfo(&set, NULL);
 
@@ -107,7 +107,7 @@ static void *wait_for_signals(void *data)
     return data;
 }
 
-int signals_wait(void)
+int signals_start_thread(void)
 {
     pthread_t thread;
     int rv;
@@ -121,21 +121,21 @@ int signals_wait(void)
     return 0;
 }
 
-void signals_log_as(const struct vxc_config *options)
+void signals_configure_logger(const struct vxc_config *options)
 {
     (void)pthread_mutex_lock(&lock);
     vxc_config_logger(options, options->log_level, &logger);
     (void)pthread_mutex_unlock(&lock);
 }
 
-void signals_reload(struct vxc_node *node)
+void signals_set_reload_target(struct vxc_node *node)
 {
     (void)pthread_mutex_lock(&lock);
-    created = node;
+    created_node = node;
     (void)pthread_mutex_unlock(&lock);
 }
 
-void signals_stop(struct vxc_node *node)
+void signals_set_stop_target(struct vxc_node *node)
 {
     struct vxc_node_stats stats;
     const bool has_id = node != NULL && vxc_node_stats(node, &stats, sizeof stats) == 0;
@@ -144,7 +144,7 @@ void signals_stop(struct vxc_node *node)
     if (has_id) { /* with --discover, the id is unknown before the start */
         logger.node_id = stats.node_id;
     }
-    created = running = node;
+    created_node = running_node = node;
     started = true;
     (void)pthread_mutex_unlock(&lock);
 }

@@ -13,18 +13,19 @@
 
 /* Blocks the signals for signals_start_thread(), regardless of inherited masks and dispositions.
  * They stay blocked across an exec. */
-void signals_hold(void);
+void signals_block(void);
 
 /* Starts the signal thread; returns 0 or an error code. Until a node is running, a stop signal
  * exits the process. */
-int signals_wait(void);
+int signals_start_thread(void);
 
-void signals_log_as(const struct vxc_config *options);
+void signals_configure_logger(const struct vxc_config *options);
 
-/* Enables SIGHUP and SIGUSR1 for a node that is about to start, until signals_stop(NULL). */
-void signals_reload(struct vxc_node *node);
+/* Enables SIGHUP and SIGUSR1 for a node that is about to start, until
+ * signals_set_stop_target(NULL). */
+void signals_set_reload_target(struct vxc_node *node);
 
 /* Sets the node that stop signals apply to; NULL once it is shutting down. */
-void signals_stop(struct vxc_node *node);
+void signals_set_stop_target(struct vxc_node *node);
 
 #endif

@@ -14,7 +14,7 @@
 
 enum {
     LINGER_MS = 200,       /* idle time before the thread exits */
-    END_PATIENCE_MS = 1000 /* wait at exit for a stalled reader */
+    EXIT_TIMEOUT_MS = 1000 /* wait at exit for a stalled reader */
 };
 
 /* Bytes of the ring up to which each kind of line may fill it. */
@@ -22,8 +22,8 @@ enum fill {
     FILL_ORDINARY = VXC_ASYNC_OUTPUT_QUEUE_SIZE,
     FILL_AUDIT = FILL_ORDINARY + VXC_ASYNC_OUTPUT_AUDIT_SIZE,
     FILL_OPERATOR = FILL_AUDIT + VXC_ASYNC_OUTPUT_OPERATOR_SIZE,
-    FILL_LAST_WORDS = FILL_OPERATOR + VXC_ASYNC_OUTPUT_SIZE_MAX,
-    RING_SIZE = FILL_LAST_WORDS
+    FILL_FATAL = FILL_OPERATOR + VXC_ASYNC_OUTPUT_SIZE_MAX,
+    RING_SIZE = FILL_FATAL
 };
 
 /* Replaces the newline of an audit line in the ring. No line contains this byte. */
@@ -37,14 +37,14 @@ struct count {
 struct stream {
     const int descriptor;
     pthread_mutex_t lock;
-    pthread_cond_t more; /* signaled on new output or a stop request */
-    pthread_cond_t less; /* signaled after a write and when the thread exits */
+    pthread_cond_t has_work;     /* signaled on new output or a stop request */
+    pthread_cond_t has_progress; /* signaled after a write and when the thread exits */
     /* protected by the lock: */
     char *const ring; /* RING_SIZE bytes */
     size_t head, used;
-    uint64_t taken;        /* total bytes written or discarded */
-    struct count left_out; /* dropped lines not yet reported */
-    vxc_async_output_left_out_cb tell;
+    uint64_t consumed_bytes; /* total bytes written or discarded */
+    struct count dropped;    /* dropped lines not yet reported */
+    vxc_async_output_dropped_cb on_dropped;
     /* ordinary lines are dropped until the queue is empty, so that they form one gap */
     bool full;
     bool failed;  /* the last write failed */
@@ -52,7 +52,7 @@ struct stream {
     bool running;
     bool joinable; /* a thread is running or has yet to be joined */
     pthread_t thread;
-    bool ending; /* the thread must exit without lingering */
+    bool stopping; /* the thread must exit without lingering */
 };
 
 static char rings[2][RING_SIZE]; /* separate, so that they take no space in the executable */
@@ -60,8 +60,8 @@ static char rings[2][RING_SIZE]; /* separate, so that they take no space in the 
 #define STREAM(number)                                                                             \
     {                                                                                              \
         .descriptor = (number), .ring = rings[(number) == STDERR_FILENO],                          \
-        .lock = PTHREAD_MUTEX_INITIALIZER, .more = PTHREAD_COND_INITIALIZER,                       \
-        .less = PTHREAD_COND_INITIALIZER                                                           \
+        .lock = PTHREAD_MUTEX_INITIALIZER, .has_work = PTHREAD_COND_INITIALIZER,                   \
+        .has_progress = PTHREAD_COND_INITIALIZER                                                   \
     }
 
 /* Global, like the descriptors. */
@@ -103,7 +103,7 @@ static size_t pop(struct stream *s, char batch[VXC_ASYNC_OUTPUT_SIZE_MAX])
 }
 
 /* Counts the lines of a batch, and gives audit lines their newlines back. */
-static struct count end_lines(char *bytes, size_t size)
+static struct count restore_newlines(char *bytes, size_t size)
 {
     struct count count = {0};
 
@@ -129,8 +129,8 @@ static bool write_all(int descriptor, const char *bytes, size_t size)
             bytes += written;
             size -= (size_t)written;
         } else if (written < 0 && errno == EAGAIN) { /* another process set O_NONBLOCK */
-            struct pollfd room = {.fd = descriptor, .events = POLLOUT};
-            (void)poll(&room, 1, -1);
+            struct pollfd poller = {.fd = descriptor, .events = POLLOUT};
+            (void)poll(&poller, 1, -1);
         } else if (written == 0 || errno != EINTR) {
             return false;
         }
@@ -139,7 +139,7 @@ static bool write_all(int descriptor, const char *bytes, size_t size)
 }
 
 /* Returns false on timeout. */
-static bool await(pthread_cond_t *condition, pthread_mutex_t *lock, unsigned wait_ms)
+static bool wait_for(pthread_cond_t *condition, pthread_mutex_t *lock, unsigned wait_ms)
 {
     return vxc_thread_wait(condition, lock, vxc_clock_now_ms() + wait_ms);
 }
@@ -156,29 +156,29 @@ static void write_batch(struct stream *s, const char *batch, size_t size, struct
     s->writing = false;
     s->failed = !written;
     if (!written) {
-        s->left_out.lines += count.lines;
-        s->left_out.audit_lines += count.audit_lines;
+        s->dropped.lines += count.lines;
+        s->dropped.audit_lines += count.audit_lines;
     }
-    s->taken += size;
-    (void)pthread_cond_broadcast(&s->less);
+    s->consumed_bytes += size;
+    (void)pthread_cond_broadcast(&s->has_progress);
 }
 
 /* Reports dropped lines at the gap: after the lines queued before them or, after a write error,
  * before the next line. */
-static void tell_left_out(struct stream *s, char batch[VXC_ASYNC_OUTPUT_SIZE_MAX])
+static void report_dropped(struct stream *s, char batch[VXC_ASYNC_OUTPUT_SIZE_MAX])
 {
-    const struct count count = s->left_out;
+    const struct count count = s->dropped;
 
-    s->left_out = (struct count){0};
+    s->dropped = (struct count){0};
     s->full = false;
-    if (s->tell != NULL) {
+    if (s->on_dropped != NULL) {
         write_batch(s, batch,
-                    s->tell(batch, VXC_ASYNC_OUTPUT_SIZE_MAX, count.lines, count.audit_lines),
+                    s->on_dropped(batch, VXC_ASYNC_OUTPUT_SIZE_MAX, count.lines, count.audit_lines),
                     count);
     }
 }
 
-static void *run(void *data)
+static void *run_writer(void *data)
 {
     struct stream *s = data;
     char batch[VXC_ASYNC_OUTPUT_SIZE_MAX];
@@ -186,21 +186,21 @@ static void *run(void *data)
     (void)pthread_setname_np(pthread_self(), "vxc-say");
     (void)pthread_mutex_lock(&s->lock);
     for (;;) {
-        if (s->left_out.lines > 0 && (s->failed ? s->used > 0 : s->used == 0)) {
-            tell_left_out(s, batch);
+        if (s->dropped.lines > 0 && (s->failed ? s->used > 0 : s->used == 0)) {
+            report_dropped(s, batch);
         }
         if (s->used > 0) {
             const size_t size = pop(s, batch);
-            write_batch(s, batch, size, end_lines(batch, size));
-        } else if (s->failed || s->left_out.lines == 0) {
+            write_batch(s, batch, size, restore_newlines(batch, size));
+        } else if (s->failed || s->dropped.lines == 0) {
             s->full = false;
-            if (s->ending || (!await(&s->more, &s->lock, LINGER_MS) && s->used == 0)) {
+            if (s->stopping || (!wait_for(&s->has_work, &s->lock, LINGER_MS) && s->used == 0)) {
                 break;
             }
         }
     }
     s->running = false;
-    (void)pthread_cond_broadcast(&s->less);
+    (void)pthread_cond_broadcast(&s->has_progress);
     (void)pthread_mutex_unlock(&s->lock);
     return NULL;
 }
@@ -212,9 +212,9 @@ static void wake(struct stream *s)
         if (s->joinable) {
             (void)pthread_join(s->thread, NULL); /* already exiting */
         }
-        s->joinable = s->running = vxc_thread_create(&s->thread, run, s) == 0;
+        s->joinable = s->running = vxc_thread_create(&s->thread, run_writer, s) == 0;
     }
-    (void)pthread_cond_signal(&s->more);
+    (void)pthread_cond_signal(&s->has_work);
 }
 
 /* ---- fork: the child inherits the queue, but not the thread ---- */
@@ -231,44 +231,44 @@ static void after_fork(void)
     (void)pthread_mutex_unlock(&streams[0].lock);
 }
 
-static void begin_child(void)
+static void after_fork_in_child(void)
 {
     for (size_t i = 0; i < sizeof streams / sizeof streams[0]; i++) {
         struct stream *s = &streams[i];
 
         s->head = s->used = 0; /* the parent writes the queued lines */
-        s->left_out = (struct count){0};
+        s->dropped = (struct count){0};
         s->full = s->failed = s->writing = s->running = s->joinable = false;
-        (void)pthread_cond_init(&s->more, NULL); /* the child has no waiters */
-        (void)pthread_cond_init(&s->less, NULL);
+        (void)pthread_cond_init(&s->has_work, NULL); /* the child has no waiters */
+        (void)pthread_cond_init(&s->has_progress, NULL);
     }
     after_fork();
 }
 
-static void begin(void)
+static void register_fork_handlers(void)
 {
     /* on failure, children print nothing */
-    (void)pthread_atfork(before_fork, after_fork, begin_child);
+    (void)pthread_atfork(before_fork, after_fork, after_fork_in_child);
 }
 
 /* ---- interface ---- */
 
-static void put(struct stream *s, const char *lines, size_t size, enum fill fill,
-                vxc_async_output_left_out_cb left_out)
+static void enqueue(struct stream *s, const char *lines, size_t size, enum fill fill,
+                    vxc_async_output_dropped_cb on_dropped)
 {
     static pthread_once_t once = PTHREAD_ONCE_INIT;
     const bool is_audit = fill == FILL_AUDIT || fill == FILL_OPERATOR;
 
-    (void)pthread_once(&once, begin);
+    (void)pthread_once(&once, register_fork_handlers);
     (void)pthread_mutex_lock(&s->lock);
-    s->tell = left_out != NULL ? left_out : s->tell;
+    s->on_dropped = on_dropped != NULL ? on_dropped : s->on_dropped;
     if (size > VXC_ASYNC_OUTPUT_SIZE_MAX || s->used + size > (size_t)fill ||
         (s->full && fill == FILL_ORDINARY)) {
         s->full = true;
         for (size_t i = 0; i < size; i++) {
-            s->left_out.lines += lines[i] == '\n';
+            s->dropped.lines += lines[i] == '\n';
         }
-        s->left_out.audit_lines += is_audit;
+        s->dropped.audit_lines += is_audit;
     } else if (is_audit) {
         push(s, lines, size - 1);
         push(s, &(char){AUDIT_END}, 1);
@@ -280,33 +280,34 @@ static void put(struct stream *s, const char *lines, size_t size, enum fill fill
 }
 
 void vxc_async_output_write(int stream, const char *lines, size_t size,
-                            vxc_async_output_left_out_cb left_out)
+                            vxc_async_output_dropped_cb on_dropped)
 {
-    put(stream_of(stream), lines, size, FILL_ORDINARY, left_out);
+    enqueue(stream_of(stream), lines, size, FILL_ORDINARY, on_dropped);
 }
 
-void vxc_async_output_write_audit(const char *line, size_t size, bool is_of_operator,
-                                  vxc_async_output_left_out_cb left_out)
+void vxc_async_output_write_audit(const char *line, size_t size, bool is_operator,
+                                  vxc_async_output_dropped_cb on_dropped)
 {
-    put(stream_of(STDERR_FILENO), line, size, is_of_operator ? FILL_OPERATOR : FILL_AUDIT,
-        left_out);
+    enqueue(stream_of(STDERR_FILENO), line, size, is_operator ? FILL_OPERATOR : FILL_AUDIT,
+            on_dropped);
 }
 
-bool vxc_async_output_rest(int stream, unsigned patience_ms)
+bool vxc_async_output_flush(int stream, unsigned timeout_ms)
 {
     struct stream *s = stream_of(stream);
-    bool patient = true;
+    bool is_progressing = true;
     bool done;
 
     (void)pthread_mutex_lock(&s->lock);
     if (s->used > 0) {
         wake(s); /* an earlier thread creation may have failed */
     }
-    while (patient && s->running &&
-           (s->used > 0 || s->writing || (s->left_out.lines > 0 && !s->failed))) {
-        const uint64_t taken = s->taken;
+    while (is_progressing && s->running &&
+           (s->used > 0 || s->writing || (s->dropped.lines > 0 && !s->failed))) {
+        const uint64_t consumed_bytes = s->consumed_bytes;
 
-        patient = await(&s->less, &s->lock, patience_ms) || s->taken != taken;
+        is_progressing =
+            wait_for(&s->has_progress, &s->lock, timeout_ms) || s->consumed_bytes != consumed_bytes;
     }
     done = s->used == 0 && !s->writing;
     (void)pthread_mutex_unlock(&s->lock);
@@ -314,72 +315,72 @@ bool vxc_async_output_rest(int stream, unsigned patience_ms)
 }
 
 /* Flushes the queue and stops the thread, unless it is blocked on a stalled reader. */
-static void end_stream(struct stream *s)
+static void stop_stream(struct stream *s)
 {
-    (void)vxc_async_output_rest(s->descriptor, END_PATIENCE_MS);
+    (void)vxc_async_output_flush(s->descriptor, EXIT_TIMEOUT_MS);
     (void)pthread_mutex_lock(&s->lock);
-    s->ending = true;
-    (void)pthread_cond_signal(&s->more);
-    while (s->running && !s->writing && await(&s->less, &s->lock, END_PATIENCE_MS)) {
+    s->stopping = true;
+    (void)pthread_cond_signal(&s->has_work);
+    while (s->running && !s->writing && wait_for(&s->has_progress, &s->lock, EXIT_TIMEOUT_MS)) {
         /* the thread exits promptly */
     }
     if (s->joinable && !s->running) {
         (void)pthread_join(s->thread, NULL); /* already exiting */
         s->joinable = false;
     }
-    s->ending = false;
+    s->stopping = false;
     (void)pthread_mutex_unlock(&s->lock);
 }
 
-static _Atomic(vxc_async_output_shape_cb) last_shape;
+static _Atomic(vxc_async_output_format_cb) fatal_formatter;
 
-void vxc_async_output_shape_last(vxc_async_output_shape_cb shape)
+void vxc_async_output_set_fatal_format(vxc_async_output_format_cb formatter)
 {
-    atomic_store(&last_shape, shape);
+    atomic_store(&fatal_formatter, formatter);
 }
 
-static void put_last(struct stream *s, const char *lines, size_t size)
+static void enqueue_fatal(struct stream *s, const char *lines, size_t size)
 {
-    const vxc_async_output_shape_cb shape = atomic_load(&last_shape);
+    const vxc_async_output_format_cb formatter = atomic_load(&fatal_formatter);
     const char *end;
 
-    if (shape == NULL) {
-        put(s, lines, size, FILL_LAST_WORDS, NULL);
+    if (formatter == NULL) {
+        enqueue(s, lines, size, FILL_FATAL, NULL);
         return;
     }
     for (; (end = memchr(lines, '\n', size)) != NULL; lines = end + 1) {
         char line[VXC_ASYNC_OUTPUT_SIZE_MAX];
         const size_t line_size = (size_t)(end - lines);
 
-        put(s, line, shape(line, sizeof line, lines, line_size), FILL_LAST_WORDS, NULL);
+        enqueue(s, line, formatter(line, sizeof line, lines, line_size), FILL_FATAL, NULL);
         size -= line_size + 1;
     }
 }
 
-void vxc_async_output_last(const char *lines, size_t size)
+void vxc_async_output_write_fatal(const char *lines, size_t size)
 {
     struct stream *s = stream_of(STDERR_FILENO);
     bool running;
 
-    put_last(s, lines, size);
+    enqueue_fatal(s, lines, size);
     (void)pthread_mutex_lock(&s->lock);
     running = s->running;
     (void)pthread_mutex_unlock(&s->lock);
     if (!running) { /* no thread could start: write only if that does not block */
-        struct pollfd room = {.fd = STDERR_FILENO, .events = POLLOUT};
-        if (poll(&room, 1, 0) == 1 && (room.revents & POLLOUT) != 0) {
+        struct pollfd poller = {.fd = STDERR_FILENO, .events = POLLOUT};
+        if (poll(&poller, 1, 0) == 1 && (poller.revents & POLLOUT) != 0) {
             (void)!write(STDERR_FILENO, lines, size); /* best effort */
         }
         return;
     }
-    end_stream(s);
+    stop_stream(s);
 }
 
 /* At the end of the process, and before the library is unloaded. */
-__attribute__((destructor)) static void finish(void)
+__attribute__((destructor)) static void flush_at_exit(void)
 {
     for (size_t i = 0; i < sizeof streams / sizeof streams[0]; i++) {
-        end_stream(&streams[i]);
+        stop_stream(&streams[i]);
     }
 }
 
@@ -400,7 +401,7 @@ static size_t control_size(const unsigned char *s)
     return 0;
 }
 
-void vxc_async_output_tame(char *text)
+void vxc_async_output_sanitize(char *text)
 {
     while (*text != '\0') {
         const size_t size = control_size((const unsigned char *)text);

@@ -94,11 +94,11 @@ static void put_head(struct object *o, const struct vxc_log_head *head)
 
 /* ---- parsing the format into members ---- */
 
-enum place { BETWEEN, IN_KEY, IN_WORD, IN_QUOTES, IN_MESSAGE };
+enum parse_state { BETWEEN, IN_KEY, IN_WORD, IN_QUOTES, IN_MESSAGE };
 
 struct members {
     struct object *object;
-    enum place place;
+    enum parse_state state;
     char key[32];
     size_t key_size;
     char value[2048]; /* the size of the longest text line */
@@ -112,7 +112,7 @@ static bool is_number(const struct members *m)
     const size_t sign = m->value_size > 0 && m->value[0] == '-';
     const size_t digits = m->value_size - sign;
 
-    if (m->place != IN_WORD || m->is_text || digits == 0 || digits > 20 ||
+    if (m->state != IN_WORD || m->is_text || digits == 0 || digits > 20 ||
         (digits > 1 && m->value[sign] == '0')) {
         return false;
     }
@@ -126,12 +126,12 @@ static bool is_number(const struct members *m)
 
 static void end_member(struct members *m)
 {
-    if (m->place == IN_MESSAGE) {
+    if (m->state == IN_MESSAGE) {
         put_member(m->object, "message", 7, m->value, m->value_size, false);
-    } else if (m->place != BETWEEN) {
+    } else if (m->state != BETWEEN) {
         put_member(m->object, m->key, m->key_size, m->value, m->value_size, is_number(m));
     }
-    m->place = BETWEEN;
+    m->state = BETWEEN;
     m->key_size = m->value_size = 0;
     m->pieces = 0;
     m->is_text = false;
@@ -139,8 +139,8 @@ static void end_member(struct members *m)
 
 static void add_value(struct members *m, const char *bytes, size_t size, bool is_text)
 {
-    const size_t room = sizeof m->value - m->value_size;
-    const size_t taken = size < room ? size : room;
+    const size_t capacity = sizeof m->value - m->value_size;
+    const size_t taken = size < capacity ? size : capacity;
 
     memcpy(m->value + m->value_size, bytes, taken);
     m->value_size += taken;
@@ -149,29 +149,29 @@ static void add_value(struct members *m, const char *bytes, size_t size, bool is
 }
 
 /* Consumes one literal character of the format. */
-static void take_literal(struct members *m, char c)
+static void consume_literal(struct members *m, char c)
 {
-    switch (m->place) {
+    switch (m->state) {
     case BETWEEN:
         if (c == ' ' || c == ';') {
-            m->place = c == ';' ? IN_MESSAGE : BETWEEN;
+            m->state = c == ';' ? IN_MESSAGE : BETWEEN;
             break;
         }
-        m->place = IN_KEY;
+        m->state = IN_KEY;
         /* fall through */
     case IN_KEY:
         if (c == '=') {
-            m->place = IN_WORD;
+            m->state = IN_WORD;
         } else if (m->key_size < sizeof m->key && (isalnum((unsigned char)c) || c == '_')) {
             m->key[m->key_size++] = c;
         }
         break;
     case IN_WORD:
         if (c == '"' && m->pieces == 0) {
-            m->place = IN_QUOTES;
+            m->state = IN_QUOTES;
         } else if (c == ';') {
             end_member(m);
-            m->place = IN_MESSAGE;
+            m->state = IN_MESSAGE;
         } else if (c == ' ') {
             end_member(m);
         } else {
@@ -226,7 +226,7 @@ static const char *read_conversion(const char *at, struct conversion *c, va_list
 #pragma GCC diagnostic ignored "-Wformat-nonliteral"
 
 /* Like snprintf(), returns the untruncated size. */
-static int print(char *out, size_t size, const struct conversion *c, va_list *args)
+static int format_argument(char *out, size_t size, const struct conversion *c, va_list *args)
 {
     switch (c->kind) {
     case 's':
@@ -255,15 +255,15 @@ static int print(char *out, size_t size, const struct conversion *c, va_list *ar
 
 #pragma GCC diagnostic pop
 
-static void take_argument(struct members *m, const struct conversion *c, va_list *args)
+static void consume_argument(struct members *m, const struct conversion *c, va_list *args)
 {
     char text[sizeof m->value];
-    const int size = print(text, sizeof text, c, args);
+    const int size = format_argument(text, sizeof text, c, args);
     const size_t used = size < 0 ? 0 : (size_t)size < sizeof text ? (size_t)size : sizeof text - 1;
 
-    if (m->place == BETWEEN || m->place == IN_KEY) { /* the argument holds preformatted members */
+    if (m->state == BETWEEN || m->state == IN_KEY) { /* the argument holds preformatted members */
         for (size_t i = 0; i < used; i++) {
-            take_literal(m, text[i]);
+            consume_literal(m, text[i]);
         }
     } else {
         add_value(m, text, used, strchr("diu", c->kind) == NULL);
@@ -284,11 +284,11 @@ size_t vxc_log_json(char *out, size_t size, const struct vxc_log_head *head, con
         struct conversion c;
 
         if (*format != '%') {
-            take_literal(&members, *format++);
+            consume_literal(&members, *format++);
             continue;
         }
         format = read_conversion(format + 1, &c, &args);
-        take_argument(&members, &c, &args);
+        consume_argument(&members, &c, &args);
     }
     va_end(args);
     end_member(&members);

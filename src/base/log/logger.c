@@ -53,7 +53,7 @@ void vxc_log_text(char line[VXC_LOG_LINE_SIZE], char time[VXC_LOG_TIME_SIZE],
     used = snprintf(line, VXC_LOG_LINE_SIZE, "%s %s %s node=%" PRIu64 " ", time, head->level,
                     head->event, node_id); /* always fits */
     (void)vsnprintf(line + used, VXC_LOG_LINE_SIZE - (size_t)used, format, args);
-    vxc_async_output_tame(line + used);
+    vxc_async_output_sanitize(line + used);
 }
 
 /* ---- loggers ---- */
@@ -71,20 +71,20 @@ void vxc_logger_init(struct vxc_logger *logger, enum vxc_log_level level)
     *logger = (struct vxc_logger){.level = level, .sink = to_stderr};
 }
 
-static void tell(const struct vxc_logger *logger, enum vxc_log_level level, enum vxc_logged event,
-                 bool is_of_operator, const char *format, va_list args)
+static void log_event(const struct vxc_logger *logger, enum vxc_log_level level,
+                      enum vxc_logged event, bool is_operator, const char *format, va_list args)
     __attribute__((format(printf, 5, 0)));
 
-static void tell(const struct vxc_logger *logger, enum vxc_log_level level, enum vxc_logged event,
-                 bool is_of_operator, const char *format, va_list args)
+static void log_event(const struct vxc_logger *logger, enum vxc_log_level level,
+                      enum vxc_logged event, bool is_operator, const char *format, va_list args)
 {
-    const enum vxc_log_rank rank = is_of_operator              ? VXC_LOG_OPERATOR_AUDIT
-                                   : event == VXC_LOGGED_AUDIT ? VXC_LOG_AUDIT
-                                                               : VXC_LOG_ORDINARY;
+    const enum vxc_log_class rank = is_operator                 ? VXC_LOG_OPERATOR_AUDIT
+                                    : event == VXC_LOGGED_AUDIT ? VXC_LOG_AUDIT
+                                                                : VXC_LOG_ORDINARY;
     char line[VXC_LOG_LINE_SIZE];
     char time[VXC_LOG_TIME_SIZE];
     struct vxc_log_head head;
-    va_list again;
+    va_list args_copy;
 
     if (logger == NULL || logger->sink == NULL) {
         return;
@@ -93,20 +93,20 @@ static void tell(const struct vxc_logger *logger, enum vxc_log_level level, enum
         level > (logger->sink == to_stderr ? vxc_log_stderr_level(logger->level) : logger->level)) {
         return;
     }
-    va_copy(again, args);
+    va_copy(args_copy, args);
     vxc_log_text(line, time, &head, level, event, logger->node_id, format, args);
     if (level <= VXC_LOG_INFO) {
         vxc_recent_add(level, line);
     }
     if (logger->sink == to_stderr) {
-        vxc_log_stderr(level, rank, logger->json, &head, line, format, again);
+        vxc_log_stderr(level, rank, logger->json, &head, line, format, args_copy);
     } else {
         if (logger->json) {
-            line[vxc_log_json(line, sizeof line - 1, &head, format, again)] = '\0';
+            line[vxc_log_json(line, sizeof line - 1, &head, format, args_copy)] = '\0';
         }
         logger->sink(logger->data, level, line);
     }
-    va_end(again);
+    va_end(args_copy);
 }
 
 void vxc_logger_event(const struct vxc_logger *logger, enum vxc_logged event, const char *format,
@@ -115,7 +115,7 @@ void vxc_logger_event(const struct vxc_logger *logger, enum vxc_logged event, co
     va_list args;
 
     va_start(args, format);
-    tell(logger, events[event].level, event, false, format, args);
+    log_event(logger, events[event].level, event, false, format, args);
     va_end(args);
 }
 
@@ -125,42 +125,42 @@ void vxc_logger_event_at(const struct vxc_logger *logger, enum vxc_log_level lev
     va_list args;
 
     va_start(args, format);
-    tell(logger, level, event, false, format, args);
+    log_event(logger, level, event, false, format, args);
     va_end(args);
 }
 
-void vxc_logger_audit(const struct vxc_logger *logger, bool is_of_operator, const char *format, ...)
+void vxc_logger_audit(const struct vxc_logger *logger, bool is_operator, const char *format, ...)
 {
     va_list args;
 
     va_start(args, format);
-    tell(logger, events[VXC_LOGGED_AUDIT].level, VXC_LOGGED_AUDIT, is_of_operator, format, args);
+    log_event(logger, events[VXC_LOGGED_AUDIT].level, VXC_LOGGED_AUDIT, is_operator, format, args);
     va_end(args);
 }
 
 /* ---- rate limit ---- */
 
-bool vxc_logger_rate_limit_take(struct vxc_logger_rate_limit *pace, uint64_t now_ms,
-                                uint64_t *left_out)
+bool vxc_logger_rate_limit_take(struct vxc_logger_rate_limit *limit, uint64_t now_ms,
+                                uint64_t *suppressed)
 {
-    if (pace->told_ms != 0 && now_ms - pace->told_ms < VXC_LOGGER_RATE_LIMIT_MS) {
-        pace->left_out++;
+    if (limit->logged_ms != 0 && now_ms - limit->logged_ms < VXC_LOGGER_RATE_LIMIT_MS) {
+        limit->suppressed++;
         return false;
     }
-    *left_out = pace->left_out;
-    *pace = (struct vxc_logger_rate_limit){.told_ms = now_ms};
+    *suppressed = limit->suppressed;
+    *limit = (struct vxc_logger_rate_limit){.logged_ms = now_ms};
     return true;
 }
 
-uint64_t vxc_logger_rate_limit_rest(struct vxc_logger_rate_limit *pace, uint64_t now_ms)
+uint64_t vxc_logger_rate_limit_flush(struct vxc_logger_rate_limit *limit, uint64_t now_ms)
 {
-    const uint64_t left_out = pace->left_out;
+    const uint64_t suppressed = limit->suppressed;
 
-    if (left_out == 0 || now_ms - pace->told_ms < VXC_LOGGER_RATE_LIMIT_MS) {
+    if (suppressed == 0 || now_ms - limit->logged_ms < VXC_LOGGER_RATE_LIMIT_MS) {
         return 0;
     }
-    *pace = (struct vxc_logger_rate_limit){.told_ms = now_ms};
-    return left_out;
+    *limit = (struct vxc_logger_rate_limit){.logged_ms = now_ms};
+    return suppressed;
 }
 
 /* ---- levels ---- */

@@ -45,23 +45,23 @@ void vxc_logger_event_at(const struct vxc_logger *logger, enum vxc_log_level lev
 
 /* Logs the audit event. Lines about operators' requests are the last to be dropped from a full
  * queue. */
-void vxc_logger_audit(const struct vxc_logger *logger, bool is_of_operator, const char *format, ...)
+void vxc_logger_audit(const struct vxc_logger *logger, bool is_operator, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
 enum { VXC_LOGGER_RATE_LIMIT_MS = 1000 };
 
 /* Logs a frequent event at most once per second, and counts the rest. */
 struct vxc_logger_rate_limit {
-    uint64_t told_ms; /* time of the last logged event, by the caller's clock */
-    uint64_t left_out;
+    uint64_t logged_ms; /* time of the last logged event, by the caller's clock */
+    uint64_t suppressed;
 };
 
 /* Returns true if the event may be logged now, with the number suppressed since the last one in
  * *suppressed. Otherwise counts the event. */
-bool vxc_logger_rate_limit_take(struct vxc_logger_rate_limit *pace, uint64_t now_ms,
-                                uint64_t *left_out);
+bool vxc_logger_rate_limit_take(struct vxc_logger_rate_limit *limit, uint64_t now_ms,
+                                uint64_t *suppressed);
 /* Returns the unreported number of suppressed events once the interval has passed, otherwise 0. */
-uint64_t vxc_logger_rate_limit_rest(struct vxc_logger_rate_limit *pace, uint64_t now_ms);
+uint64_t vxc_logger_rate_limit_flush(struct vxc_logger_rate_limit *limit, uint64_t now_ms);
 
 /* Accepts "error", "warn", "info" or "debug". Errors: VXC_EINVAL. */
 int vxc_logger_level_parse(const char *text, enum vxc_log_level *level);
@@ -73,14 +73,14 @@ const char *vxc_logger_level_name(enum vxc_log_level level);
  * Thread-safe.
  */
 
-enum vxc_log_form {
-    VXC_LOG_FORM_TEXT,
-    VXC_LOG_FORM_JSON, /* one object per line, including fatal messages */
+enum vxc_logger_format {
+    VXC_LOGGER_FORMAT_TEXT,
+    VXC_LOGGER_FORMAT_JSON, /* one object per line, including fatal messages */
 };
 
 /* Sets the format of later events. If stderr is the systemd journal (JOURNAL_STREAM), each line
  * begins with its priority, such as <4>, and text lines omit the time. */
-void vxc_logger_form(enum vxc_log_form form);
+void vxc_logger_set_format(enum vxc_logger_format form);
 bool vxc_logger_is_json(void);
 /* Returns the journal prefix for a level, such as "<3>", or "" outside the journal. */
 const char *vxc_logger_priority(enum vxc_log_level level);

@@ -13,15 +13,15 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
-enum { LINE_SIZE = VXC_ASYNC_OUTPUT_SIZE_MAX, AS_MADE = -1 };
+enum { LINE_SIZE = VXC_ASYNC_OUTPUT_SIZE_MAX, NO_OVERRIDE = -1 };
 
 /* Global, like stderr. */
-static atomic_int form = VXC_LOG_FORM_TEXT;
+static atomic_int current_format = VXC_LOGGER_FORMAT_TEXT;
 static atomic_bool to_journal;
-static atomic_int chosen_level = AS_MADE;
+static atomic_int level_override = NO_OVERRIDE;
 
 /* The node that logged last. Reports of dropped lines and fatal errors carry its id. */
-static atomic_uint_fast64_t speaker;
+static atomic_uint_fast64_t last_node_id;
 
 /* ---- the journal ---- */
 
@@ -30,14 +30,14 @@ static atomic_uint_fast64_t speaker;
 static bool is_journal(int descriptor)
 {
     const char *stream = getenv("JOURNAL_STREAM");
-    struct stat is;
+    struct stat status;
     char expected[64];
 
-    if (stream == NULL || fstat(descriptor, &is) != 0) {
+    if (stream == NULL || fstat(descriptor, &status) != 0) {
         return false;
     }
-    (void)snprintf(expected, sizeof expected, "%ju:%ju", (uintmax_t)is.st_dev,
-                   (uintmax_t)is.st_ino);
+    (void)snprintf(expected, sizeof expected, "%ju:%ju", (uintmax_t)status.st_dev,
+                   (uintmax_t)status.st_ino);
     return strcmp(stream, expected) == 0;
 }
 
@@ -61,43 +61,43 @@ static size_t put_priority(char *line, enum vxc_log_level level)
 /* ---- settings ---- */
 
 /* Formats one line of a fatal message. */
-static size_t shape_last(char *out, size_t size, const char *line, size_t line_size);
+static size_t format_fatal(char *out, size_t size, const char *line, size_t line_size);
 
-void vxc_logger_form(enum vxc_log_form chosen)
+void vxc_logger_set_format(enum vxc_logger_format chosen)
 {
-    atomic_store(&form, chosen);
+    atomic_store(&current_format, chosen);
     atomic_store(&to_journal, is_journal(STDERR_FILENO));
-    vxc_async_output_shape_last(chosen == VXC_LOG_FORM_JSON || atomic_load(&to_journal) ? shape_last
-                                                                                        : NULL);
+    vxc_async_output_set_fatal_format(
+        chosen == VXC_LOGGER_FORMAT_JSON || atomic_load(&to_journal) ? format_fatal : NULL);
 }
 
 bool vxc_logger_is_json(void)
 {
-    return atomic_load(&form) == VXC_LOG_FORM_JSON;
+    return atomic_load(&current_format) == VXC_LOGGER_FORMAT_JSON;
 }
 
 void vxc_logger_set_level(enum vxc_log_level level)
 {
-    atomic_store(&chosen_level, (int)level);
+    atomic_store(&level_override, (int)level);
 }
 
-enum vxc_log_level vxc_log_stderr_level(enum vxc_log_level made_with)
+enum vxc_log_level vxc_log_stderr_level(enum vxc_log_level configured)
 {
-    const int level = atomic_load_explicit(&chosen_level, memory_order_relaxed);
+    const int level = atomic_load_explicit(&level_override, memory_order_relaxed);
 
-    return level == AS_MADE ? made_with : (enum vxc_log_level)level;
+    return level == NO_OVERRIDE ? configured : (enum vxc_log_level)level;
 }
 
 /* ---- lines ---- */
 
 /* Formats one line, with its newline. Returns its size. */
-static size_t shape(char *out, size_t size, enum vxc_log_level level, bool json,
-                    const struct vxc_log_head *head, const char *line, const char *format,
-                    va_list args) __attribute__((format(printf, 7, 0)));
+static size_t format_line(char *out, size_t size, enum vxc_log_level level, bool json,
+                          const struct vxc_log_head *head, const char *line, const char *format,
+                          va_list args) __attribute__((format(printf, 7, 0)));
 
-static size_t shape(char *out, size_t size, enum vxc_log_level level, bool json,
-                    const struct vxc_log_head *head, const char *line, const char *format,
-                    va_list args)
+static size_t format_line(char *out, size_t size, enum vxc_log_level level, bool json,
+                          const struct vxc_log_head *head, const char *line, const char *format,
+                          va_list args)
 {
     size_t used = put_priority(out, level);
 
@@ -116,44 +116,44 @@ static size_t shape(char *out, size_t size, enum vxc_log_level level, bool json,
 }
 
 /* Formats an event that does not pass through a logger. */
-static size_t shape_own(char *out, size_t size, enum vxc_log_level level, enum vxc_logged event,
-                        uint64_t node_id, const char *format, ...)
+static size_t format_event(char *out, size_t size, enum vxc_log_level level, enum vxc_logged event,
+                           uint64_t node_id, const char *format, ...)
     __attribute__((format(printf, 6, 7)));
 
-static size_t shape_own(char *out, size_t size, enum vxc_log_level level, enum vxc_logged event,
-                        uint64_t node_id, const char *format, ...)
+static size_t format_event(char *out, size_t size, enum vxc_log_level level, enum vxc_logged event,
+                           uint64_t node_id, const char *format, ...)
 {
     char line[VXC_LOG_LINE_SIZE];
     char time[VXC_LOG_TIME_SIZE];
     struct vxc_log_head head;
     va_list args;
-    va_list again;
+    va_list args_copy;
 
     va_start(args, format);
-    va_copy(again, args);
+    va_copy(args_copy, args);
     vxc_log_text(line, time, &head, level, event, node_id, format, args);
-    size = shape(out, size, level, false, &head, line, format, again);
-    va_end(again);
+    size = format_line(out, size, level, false, &head, line, format, args_copy);
+    va_end(args_copy);
     va_end(args);
     return size;
 }
 
-static size_t tell_left_out(char *line, size_t size, uint64_t lines, uint64_t audit_lines)
+static size_t format_dropped(char *line, size_t size, uint64_t lines, uint64_t audit_lines)
 {
-    return shape_own(
-        line, size, VXC_LOG_WARN, VXC_LOGGED_LOG_LEFT_OUT, atomic_load(&speaker),
+    return format_event(
+        line, size, VXC_LOG_WARN, VXC_LOGGED_LOG_LEFT_OUT, atomic_load(&last_node_id),
         "lines=%" PRIu64
         " why=\"the log reader was too slow, or the write failed\" audit_lines=%" PRIu64,
         lines, audit_lines);
 }
 
-static size_t shape_last(char *out, size_t size, const char *line, size_t line_size)
+static size_t format_fatal(char *out, size_t size, const char *line, size_t line_size)
 {
     size_t used;
 
     if (vxc_logger_is_json()) {
-        return shape_own(out, size, VXC_LOG_ERROR, VXC_LOGGED_FATAL, atomic_load(&speaker),
-                         "reason=\"%.*s\"", (int)line_size, line);
+        return format_event(out, size, VXC_LOG_ERROR, VXC_LOGGED_FATAL, atomic_load(&last_node_id),
+                            "reason=\"%.*s\"", (int)line_size, line);
     }
     used = put_priority(out, VXC_LOG_ERROR);
     line_size = line_size < size - used - 1 ? line_size : size - used - 1;
@@ -162,17 +162,18 @@ static size_t shape_last(char *out, size_t size, const char *line, size_t line_s
     return used + line_size + 1;
 }
 
-void vxc_log_stderr(enum vxc_log_level level, enum vxc_log_rank rank, bool json,
+void vxc_log_stderr(enum vxc_log_level level, enum vxc_log_class log_class, bool json,
                     const struct vxc_log_head *head, const char *line, const char *format,
                     va_list args)
 {
     char whole[LINE_SIZE];
-    const size_t size = shape(whole, sizeof whole, level, json, head, line, format, args);
+    const size_t size = format_line(whole, sizeof whole, level, json, head, line, format, args);
 
-    atomic_store(&speaker, head->node_id);
-    if (rank != VXC_LOG_ORDINARY) {
-        vxc_async_output_write_audit(whole, size, rank == VXC_LOG_OPERATOR_AUDIT, tell_left_out);
+    atomic_store(&last_node_id, head->node_id);
+    if (log_class != VXC_LOG_ORDINARY) {
+        vxc_async_output_write_audit(whole, size, log_class == VXC_LOG_OPERATOR_AUDIT,
+                                     format_dropped);
     } else {
-        vxc_async_output_write(STDERR_FILENO, whole, size, tell_left_out);
+        vxc_async_output_write(STDERR_FILENO, whole, size, format_dropped);
     }
 }

@@ -11,28 +11,28 @@
 
 enum {
 #define X(us) +1
-    VXC_LATENCY_STEPS = 0 VXC_LATENCY_MAP(X)
+    VXC_LATENCY_BUCKETS = 0 VXC_LATENCY_MAP(X)
 #undef X
 };
 
 struct vxc_latency {
-    uint64_t counts[VXC_LATENCY_STEPS + 1];
+    uint64_t counts[VXC_LATENCY_BUCKETS + 1];
     uint64_t sum_us;
 };
 
 static inline void vxc_latency_add(struct vxc_latency *latency, uint64_t us)
 {
-    static const uint32_t ends[VXC_LATENCY_STEPS] = {
+    static const uint32_t upper_bounds[VXC_LATENCY_BUCKETS] = {
 #define X(us) (us),
         VXC_LATENCY_MAP(X)
 #undef X
     };
-    int step = 0;
+    int bucket = 0;
 
-    while (step < VXC_LATENCY_STEPS && us > ends[step]) {
-        step++;
+    while (bucket < VXC_LATENCY_BUCKETS && us > upper_bounds[bucket]) {
+        bucket++;
     }
-    latency->counts[step]++;
+    latency->counts[bucket]++;
     latency->sum_us += us;
 }
 

@@ -62,13 +62,13 @@ uint64_t vxc_clock_now_us(void)
     return system_monotonic_ns(NULL) / 1000;
 }
 
-void vxc_utc_text(int64_t seconds, char text[VXC_UTC_TEXT])
+void vxc_utc_text(int64_t seconds, char text[VXC_UTC_TEXT_SIZE])
 {
     const time_t time = (time_t)seconds;
     struct tm parts = {0};
 
     if (gmtime_r(&time, &parts) == NULL ||
-        strftime(text, VXC_UTC_TEXT, "%Y-%m-%dT%H:%M:%SZ", &parts) == 0) {
+        strftime(text, VXC_UTC_TEXT_SIZE, "%Y-%m-%dT%H:%M:%SZ", &parts) == 0) {
         text[0] = '\0';
     }
 }

@@ -6,7 +6,7 @@
 
 #include <stdint.h>
 
-#define VXC_UTC_TEXT 32u /* bytes of a formatted UTC time, with NUL */
+#define VXC_UTC_TEXT_SIZE 32u /* bytes of a formatted UTC time, with NUL */
 
 struct vxc_clock {
     void *data;
@@ -20,7 +20,7 @@ struct vxc_clock {
 const struct vxc_clock *vxc_clock_system(void);
 
 /* Formats as 2026-03-01T12:00:00Z, or "" if the year is out of range. */
-void vxc_utc_text(int64_t seconds, char text[VXC_UTC_TEXT]);
+void vxc_utc_text(int64_t seconds, char text[VXC_UTC_TEXT_SIZE]);
 
 static inline uint64_t vxc_clock_ms(const struct vxc_clock *c)
 {

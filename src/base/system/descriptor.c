@@ -10,7 +10,7 @@ static bool is_closed(int fd)
     return fcntl(fd, F_GETFD) < 0 && errno == EBADF;
 }
 
-void vxc_descriptors_fill(void)
+void vxc_descriptors_reserve_standard(void)
 {
     for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++) {
         if (is_closed(fd) && open("/dev/null", O_RDWR) < 0) { /* takes the lowest free number */

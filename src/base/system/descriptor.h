@@ -4,6 +4,6 @@
 
 /* Opens /dev/null on any of descriptors 0, 1 and 2 that is closed. Otherwise a later file or socket
  * would get that number and receive printed output. Call it before opening anything. */
-void vxc_descriptors_fill(void);
+void vxc_descriptors_reserve_standard(void);
 
 #endif

@@ -13,7 +13,7 @@
  * library reserves it. */
 enum { MARK = 32 };
 
-enum { OPEN_TRIES_MAX = 100 }; /* in case the host program forks in a tight loop */
+enum { OPEN_ATTEMPTS_MAX = 100 }; /* in case the host program forks in a tight loop */
 
 static pthread_once_t once = PTHREAD_ONCE_INIT;
 /* Held during a fork, and while a descriptor is created and marked. It guards all below. */
@@ -143,11 +143,11 @@ int vxc_fork_safe_pipe(int ends[2])
  * share the open file, and with it a later flock(): the file is opened again. */
 int vxc_fork_safe_open(int directory, const char *path, int flags)
 {
-    for (int tries = 1;; tries++) {
+    for (int attempt = 1;; attempt++) {
         const unsigned before = vxc_fork_count();
         const int fd = openat(directory, path, flags | O_CLOEXEC, 0600);
 
-        if (fd < 0 || vxc_close_on_fork(fd) == before || tries == OPEN_TRIES_MAX) {
+        if (fd < 0 || vxc_close_on_fork(fd) == before || attempt == OPEN_ATTEMPTS_MAX) {
             return fd;
         }
         (void)close(fd); /* never used */

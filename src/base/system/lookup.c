@@ -17,8 +17,8 @@
 
 enum slot_state {
     SLOT_FREE,
-    SLOT_RUNS, /* its thread is running and reads `host` */
-    SLOT_KEPT, /* holds a result that had no waiter */
+    SLOT_RUNNING, /* its thread is running and reads `host` */
+    SLOT_CACHED,  /* holds a result that had no waiter */
 };
 
 /* One name being resolved, shared by its waiters. */
@@ -26,7 +26,7 @@ struct slot {
     enum slot_state state;
     char host[VXC_ENDPOINT_HOST_MAX];
     uint64_t since_ms; /* start time or, if cached, completion time */
-    LIST_HEAD(, vxc_lookup) askers;
+    LIST_HEAD(, vxc_lookup) waiters;
     struct vxc_addresses found;
 };
 
@@ -50,25 +50,25 @@ static void read_addresses(struct vxc_addresses *addresses, const struct addrinf
     }
 }
 
-socklen_t vxc_address_complete(union vxc_address *address, const char *port)
+socklen_t vxc_address_set_port(union vxc_address *address, const char *port)
 {
     const in_port_t number = htons((in_port_t)strtoul(port, NULL, 10)); /* already validated */
 
     if (address->any.sa_family == AF_INET6) {
-        address->six.sin6_port = number;
-        return sizeof address->six;
+        address->ipv6.sin6_port = number;
+        return sizeof address->ipv6;
     }
-    address->four.sin_port = number;
-    return sizeof address->four;
+    address->ipv4.sin_port = number;
+    return sizeof address->ipv4;
 }
 
-static int look_up(const char *host, int flags, struct vxc_addresses *addresses, int *reason)
+static int resolve(const char *host, int flags, struct vxc_addresses *addresses, int *saved_errno)
 {
     const struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = flags};
     struct addrinfo *found = NULL;
     const int code = getaddrinfo(host, NULL, &hints, &found);
 
-    *reason = errno;
+    *saved_errno = errno;
     addresses->count = 0;
     if (code != 0) {
         return code;
@@ -80,29 +80,31 @@ static int look_up(const char *host, int flags, struct vxc_addresses *addresses,
 
 /* ---- called with the lock ---- */
 
-static void tell(struct vxc_lookup *asker, int code, int reason, const struct vxc_addresses *found)
+static void notify_waiter(struct vxc_lookup *waiter, int code, int saved_errno,
+                          const struct vxc_addresses *found)
 {
     const uint64_t one = 1;
 
-    LIST_REMOVE(asker, link);
-    asker->waits = false;
-    asker->code = code;
-    asker->reason = reason;
-    asker->found = *found;
-    (void)!write(asker->fd, &one, sizeof one); /* a single eventfd write cannot block */
+    LIST_REMOVE(waiter, link);
+    waiter->is_waiting = false;
+    waiter->code = code;
+    waiter->saved_errno = saved_errno;
+    waiter->found = *found;
+    (void)!write(waiter->fd, &one, sizeof one); /* a single eventfd write cannot block */
 }
 
-static void tell_all(struct slot *slot, int code, int reason, const struct vxc_addresses *found)
+static void notify_waiters(struct slot *slot, int code, int saved_errno,
+                           const struct vxc_addresses *found)
 {
-    struct vxc_lookup *asker;
+    struct vxc_lookup *waiter;
 
-    while ((asker = LIST_FIRST(&slot->askers)) != NULL) {
-        tell(asker, code, reason, found);
+    while ((waiter = LIST_FIRST(&slot->waiters)) != NULL) {
+        notify_waiter(waiter, code, saved_errno, found);
     }
 }
 
 /* Returns the newest slot with this name and state, or NULL. */
-static struct slot *find(const char *host, enum slot_state state)
+static struct slot *find_slot(const char *host, enum slot_state state)
 {
     struct slot *newest = NULL;
 
@@ -117,59 +119,60 @@ static struct slot *find(const char *host, enum slot_state state)
 }
 
 /* Returns a free slot, else a cached one, else NULL. Also counts the running ones. */
-static struct slot *find_room(size_t *running)
+static struct slot *find_available_slot(size_t *running)
 {
-    struct slot *room = NULL;
+    struct slot *available = NULL;
 
     *running = 0;
     for (size_t i = 0; i < VXC_CLIENT_LOOKUPS_MAX; i++) {
-        *running += slots[i].state == SLOT_RUNS;
-        if (slots[i].state != SLOT_RUNS && (room == NULL || slots[i].state == SLOT_FREE)) {
-            room = &slots[i];
+        *running += slots[i].state == SLOT_RUNNING;
+        if (slots[i].state != SLOT_RUNNING && (available == NULL || slots[i].state == SLOT_FREE)) {
+            available = &slots[i];
         }
     }
-    return room;
+    return available;
 }
 
 /* ---- the thread ---- */
 
-static void *run(void *data)
+static void *run_resolver(void *data)
 {
     struct slot *slot = data;
     struct vxc_addresses found;
-    int reason;
+    int saved_errno;
     int code;
 
     (void)pthread_setname_np(pthread_self(), "vxc-lookup");
-    code = look_up(slot->host, 0, &found, &reason);
+    code = resolve(slot->host, 0, &found, &saved_errno);
     (void)pthread_mutex_lock(&lock);
-    if (LIST_EMPTY(&slot->askers) && code == 0) {
+    if (LIST_EMPTY(&slot->waiters) && code == 0) {
         slot->found = found;
         slot->since_ms = vxc_clock_ms(vxc_clock_system());
-        slot->state = SLOT_KEPT;
+        slot->state = SLOT_CACHED;
     } else {
-        tell_all(slot, code, reason, &found);
+        notify_waiters(slot, code, saved_errno, &found);
         slot->state = SLOT_FREE;
     }
     (void)pthread_mutex_unlock(&lock);
     return NULL;
 }
 
-static int start(struct slot *slot, const char *host, uint64_t now_ms, struct vxc_error *err)
+static int start_resolver(struct slot *slot, const char *host, uint64_t now_ms,
+                          struct vxc_error *err)
 {
     pthread_t thread;
     int rv;
 
     memcpy(slot->host, host, strlen(host) + 1); /* the caller has checked the length */
     slot->since_ms = now_ms;
-    LIST_INIT(&slot->askers);
-    rv = vxc_thread_create(&thread, run, slot);
+    LIST_INIT(&slot->waiters);
+    rv = vxc_thread_create(&thread, run_resolver, slot);
     if (rv != 0) {
         slot->state = SLOT_FREE;
         return vxc_error_set(err, VXC_ENOMEM, "%s: cannot start a thread for the DNS lookup: %s",
                              host, strerror(rv));
     }
-    slot->state = SLOT_RUNS;
+    slot->state = SLOT_RUNNING;
     (void)pthread_detach(thread); /* cannot fail */
     return 0;
 }
@@ -191,14 +194,14 @@ static void after_fork_in_child(void)
     const struct vxc_addresses none = {0};
 
     for (size_t i = 0; i < VXC_CLIENT_LOOKUPS_MAX; i++) {
-        if (slots[i].state == SLOT_RUNS) {
-            struct vxc_lookup *asker;
+        if (slots[i].state == SLOT_RUNNING) {
+            struct vxc_lookup *waiter;
             /* The parent shares these descriptors, so do not write to them. */
-            while ((asker = LIST_FIRST(&slots[i].askers)) != NULL) {
-                LIST_REMOVE(asker, link);
-                asker->waits = false;
-                asker->code = EAI_AGAIN;
-                asker->found = none;
+            while ((waiter = LIST_FIRST(&slots[i].waiters)) != NULL) {
+                LIST_REMOVE(waiter, link);
+                waiter->is_waiting = false;
+                waiter->code = EAI_AGAIN;
+                waiter->found = none;
             }
             slots[i].state = SLOT_FREE;
         }
@@ -206,7 +209,7 @@ static void after_fork_in_child(void)
     (void)pthread_mutex_unlock(&lock);
 }
 
-static void watch_forks(void)
+static void register_fork_handlers(void)
 {
     /* Fails only without memory; a child's lookups may then hang. */
     (void)pthread_atfork(before_fork, after_fork_in_parent, after_fork_in_child);
@@ -215,17 +218,17 @@ static void watch_forks(void)
 /* ---- starting and ending lookups ---- */
 
 /* Called with the lock. */
-static int ask(struct vxc_lookup *lookup, const char *host, struct vxc_error *err)
+static int join_or_start(struct vxc_lookup *lookup, const char *host, struct vxc_error *err)
 {
     const uint64_t now_ms = vxc_clock_ms(vxc_clock_system());
-    struct slot *slot = find(host, SLOT_KEPT);
-    struct slot *room;
+    struct slot *slot = find_slot(host, SLOT_CACHED);
+    struct slot *available;
     size_t running;
     int rv;
 
     if (slot != NULL) {
         slot->state = SLOT_FREE; /* a cached result is used only once */
-        if (now_ms - slot->since_ms < VXC_CLIENT_LOOKUP_KEPT_MS) {
+        if (now_ms - slot->since_ms < VXC_CLIENT_LOOKUP_CACHE_MS) {
             lookup->found = slot->found;
             return 0;
         }
@@ -234,25 +237,25 @@ static int ask(struct vxc_lookup *lookup, const char *host, struct vxc_error *er
     if (lookup->fd < 0) {
         return vxc_error_set(err, VXC_EIO, "%s: eventfd: %s", host, strerror(errno));
     }
-    slot = find(host, SLOT_RUNS);
-    room = find_room(&running);
+    slot = find_slot(host, SLOT_RUNNING);
+    available = find_available_slot(&running);
     /* A slow lookup may be stuck on a dead name server, or predate the network. Start another if
      * enough slots are free. */
     if (slot == NULL || (now_ms - slot->since_ms >= VXC_CLIENT_LOOKUP_SHARED_MS &&
                          running < VXC_CLIENT_LOOKUPS_MAX / 2)) {
-        rv = room == NULL
+        rv = available == NULL
                  ? vxc_error_set(err, VXC_EBUSY, "%s: too many DNS lookups in progress (%u)", host,
                                  VXC_CLIENT_LOOKUPS_MAX)
-                 : start(room, host, now_ms, err);
+                 : start_resolver(available, host, now_ms, err);
         if (rv != 0) {
             (void)close(lookup->fd); /* never used */
             lookup->fd = -1;
             return rv;
         }
-        slot = room;
+        slot = available;
     }
-    LIST_INSERT_HEAD(&slot->askers, lookup, link);
-    lookup->waits = true;
+    LIST_INSERT_HEAD(&slot->waiters, lookup, link);
+    lookup->is_waiting = true;
     return 0;
 }
 
@@ -262,37 +265,37 @@ int vxc_lookup_begin(struct vxc_lookup *lookup, const char *host, struct vxc_err
     int rv;
 
     *lookup = (struct vxc_lookup){.fd = -1};
-    if (look_up(host, AI_NUMERICHOST, &lookup->found, &lookup->reason) == 0) {
+    if (resolve(host, AI_NUMERICHOST, &lookup->found, &lookup->saved_errno) == 0) {
         return 0;
     }
     vxc_check(strlen(host) < VXC_ENDPOINT_HOST_MAX);
-    (void)pthread_once(&once, watch_forks);
+    (void)pthread_once(&once, register_fork_handlers);
     (void)pthread_mutex_lock(&lock);
-    rv = ask(lookup, host, err);
+    rv = join_or_start(lookup, host, err);
     (void)pthread_mutex_unlock(&lock);
     return rv;
 }
 
-bool vxc_lookup_is_over(const struct vxc_lookup *lookup)
+bool vxc_lookup_is_done(const struct vxc_lookup *lookup)
 {
-    bool over;
+    bool is_done;
 
     if (lookup->fd < 0) {
         return true;
     }
     (void)pthread_mutex_lock(&lock);
-    over = !lookup->waits;
+    is_done = !lookup->is_waiting;
     (void)pthread_mutex_unlock(&lock);
-    return over;
+    return is_done;
 }
 
 int vxc_lookup_end(struct vxc_lookup *lookup, struct vxc_addresses *found, struct vxc_error *err)
 {
     if (lookup->fd >= 0) {
         (void)pthread_mutex_lock(&lock);
-        if (lookup->waits) {
+        if (lookup->is_waiting) {
             LIST_REMOVE(lookup, link);
-            lookup->waits = false;
+            lookup->is_waiting = false;
             lookup->code = EAI_AGAIN;
         }
         (void)pthread_mutex_unlock(&lock);
@@ -301,7 +304,7 @@ int vxc_lookup_end(struct vxc_lookup *lookup, struct vxc_addresses *found, struc
     }
     if (lookup->code != 0) {
         return vxc_error_set(err, VXC_EADDRESS, "%s",
-                             lookup->code == EAI_SYSTEM ? strerror(lookup->reason)
+                             lookup->code == EAI_SYSTEM ? strerror(lookup->saved_errno)
                                                         : gai_strerror(lookup->code));
     }
     if (found != NULL) {

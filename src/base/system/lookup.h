@@ -28,8 +28,8 @@
 
 union vxc_address {
     struct sockaddr any;
-    struct sockaddr_in four;
-    struct sockaddr_in6 six;
+    struct sockaddr_in ipv4;
+    struct sockaddr_in6 ipv6;
 };
 
 struct vxc_addresses {
@@ -42,21 +42,21 @@ struct vxc_lookup {
     int fd; /* readable when done; -1 = completed immediately */
     /* private: */
     LIST_ENTRY(vxc_lookup) link;
-    bool waits; /* linked to a running slot */
-    int code;   /* result of getaddrinfo() */
-    int reason; /* for EAI_SYSTEM */
+    bool is_waiting; /* linked to a running slot */
+    int code;        /* result of getaddrinfo() */
+    int saved_errno; /* for EAI_SYSTEM */
     struct vxc_addresses found;
 };
 
 /* Starts a lookup; call vxc_lookup_end() only after success. Errors: VXC_EBUSY (too many lookups),
  * VXC_ENOMEM (no thread), VXC_EIO (no descriptor). */
 int vxc_lookup_begin(struct vxc_lookup *lookup, const char *host, struct vxc_error *err);
-bool vxc_lookup_is_over(const struct vxc_lookup *lookup);
+bool vxc_lookup_is_done(const struct vxc_lookup *lookup);
 /* Finishes or cancels the lookup. Returns 0 with at least one address, or VXC_EADDRESS. `found` may
  * be NULL. */
 int vxc_lookup_end(struct vxc_lookup *lookup, struct vxc_addresses *found, struct vxc_error *err);
 
 /* Sets the port and returns the size of the address. */
-socklen_t vxc_address_complete(union vxc_address *address, const char *port);
+socklen_t vxc_address_set_port(union vxc_address *address, const char *port);
 
 #endif

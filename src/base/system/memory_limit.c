@@ -15,10 +15,10 @@ struct statistics {
     const char *anonymous, *shared, *mapped;
 };
 
-static const struct statistics of_machine = {"meminfo", "AnonPages:", "Shmem:", "Mapped:"};
-static const struct statistics of_v1 = {"memory.stat", "total_rss ", "total_shmem ",
-                                        "total_mapped_file "};
-static const struct statistics of_v2 = {"memory.stat", "anon ", "shmem ", "file_mapped "};
+static const struct statistics machine_keys = {"meminfo", "AnonPages:", "Shmem:", "Mapped:"};
+static const struct statistics v1_keys = {"memory.stat", "total_rss ", "total_shmem ",
+                                          "total_mapped_file "};
+static const struct statistics v2_keys = {"memory.stat", "anon ", "shmem ", "file_mapped "};
 
 struct search {
     const char *root;
@@ -54,8 +54,8 @@ static uint64_t parse_bytes(const char *line, const char *key)
 }
 
 /* Lowers the limit to the value of `key` in a file. Returns false if the file does not exist. */
-static bool consider(struct search *s, const char *directory, const char *name, const char *key,
-                     const struct statistics *statistics)
+static bool read_limit(struct search *s, const char *directory, const char *name, const char *key,
+                       const struct statistics *statistics)
 {
     FILE *file = open_file(directory, name);
     uint64_t bytes = NONE;
@@ -107,12 +107,12 @@ static void search_v1(struct search *s, const char *group)
     const size_t mount_size = find_group(s, "/memory", group, directory);
 
     do {
-        if (consider(s, directory, "memory.limit_in_bytes", "", &of_v1) && nearest[0] == '\0') {
+        if (read_limit(s, directory, "memory.limit_in_bytes", "", &v1_keys) && nearest[0] == '\0') {
             memcpy(nearest, directory, sizeof nearest);
         }
     } while (ascend(directory, mount_size));
     if (nearest[0] != '\0') { /* this value includes hidden parents */
-        (void)consider(s, nearest, "memory.stat", "hierarchical_memory_limit ", &of_v1);
+        (void)read_limit(s, nearest, "memory.stat", "hierarchical_memory_limit ", &v1_keys);
     }
 }
 
@@ -123,9 +123,9 @@ static void search_v2(struct search *s, const char *group)
     FILE *type;
 
     do {
-        (void)consider(s, directory, "memory.max", "", &of_v2);
+        (void)read_limit(s, directory, "memory.max", "", &v2_keys);
         /* Above this limit the kernel throttles the process, which is as bad as the OOM killer. */
-        (void)consider(s, directory, "memory.high", "", &of_v2);
+        (void)read_limit(s, directory, "memory.high", "", &v2_keys);
     } while (ascend(directory, mount_size));
     type = open_file(directory, "cgroup.type"); /* every group has it, except the true root */
     if (type != NULL) {
@@ -211,15 +211,15 @@ struct vxc_memory_limit vxc_memory_limit_read(const char *root, int pid)
 {
     struct search s = {.root = root,
                        .lowest = {.bytes = physical_bytes(), .source = "physical memory"},
-                       .statistics = &of_machine};
+                       .statistics = &machine_keys};
     char proc[PATH_MAX];
 
     (void)snprintf(proc, sizeof proc, "%s/proc", root);
     memcpy(s.directory, proc, sizeof proc);
     /* LXCFS reports a container's limit here, but does not change the system call. */
-    (void)consider(&s, proc, of_machine.file, "MemTotal:", &of_machine);
+    (void)read_limit(&s, proc, machine_keys.file, "MemTotal:", &machine_keys);
     search_cgroups(&s, proc, pid);
-    s.lowest.may_be_hidden = s.hides_parents && s.statistics == &of_machine;
+    s.lowest.may_be_hidden = s.hides_parents && s.statistics == &machine_keys;
     read_usage(&s);
     return s.lowest;
 }

@@ -90,27 +90,27 @@ bool vxc_text_list_next(const char **rest, const char **word, size_t *size)
 
 bool vxc_host_is_loopback(const char *host)
 {
-    struct in_addr four;
-    struct in6_addr six;
+    struct in_addr ipv4;
+    struct in6_addr ipv6;
 
-    if (inet_pton(AF_INET, host, &four) == 1) {
-        return (ntohl(four.s_addr) >> 24) == 127;
+    if (inet_pton(AF_INET, host, &ipv4) == 1) {
+        return (ntohl(ipv4.s_addr) >> 24) == 127;
     }
-    if (inet_pton(AF_INET6, host, &six) == 1) {
-        return IN6_IS_ADDR_LOOPBACK(&six);
+    if (inet_pton(AF_INET6, host, &ipv6) == 1) {
+        return IN6_IS_ADDR_LOOPBACK(&ipv6);
     }
     return strcmp(host, "localhost") == 0;
 }
 
 bool vxc_host_is_wildcard(const char *host)
 {
-    struct in_addr four;
-    struct in6_addr six;
+    struct in_addr ipv4;
+    struct in6_addr ipv6;
 
-    if (inet_pton(AF_INET, host, &four) == 1) {
-        return four.s_addr == htonl(INADDR_ANY);
+    if (inet_pton(AF_INET, host, &ipv4) == 1) {
+        return ipv4.s_addr == htonl(INADDR_ANY);
     }
-    return inet_pton(AF_INET6, host, &six) == 1 && IN6_IS_ADDR_UNSPECIFIED(&six);
+    return inet_pton(AF_INET6, host, &ipv6) == 1 && IN6_IS_ADDR_UNSPECIFIED(&ipv6);
 }
 
 bool vxc_host_is_numeric(const char *host)

@@ -45,7 +45,7 @@ static int read_all(int fd, const char *path, struct vxc_buffer *out, struct vxc
 /* ---- UTF-16, as Notepad and PowerShell write it ---- */
 
 /* Unpaired surrogates become U+FFFD, which is harmless in a comment. */
-static int from_utf16(struct vxc_buffer *text, bool big)
+static int from_utf16(struct vxc_buffer *text, bool big_endian)
 {
     struct vxc_buffer out = {0};
     int rv = vxc_buffer_reserve(&out, 1);
@@ -53,7 +53,7 @@ static int from_utf16(struct vxc_buffer *text, bool big)
     for (size_t at = 2; rv == 0 && at + 1 < text->size;) {
         uint8_t bytes[VXC_UTF8_SIZE_MAX];
         uint32_t c;
-        const size_t size = vxc_utf16_decode(text->data + at, text->size - at, big, &c);
+        const size_t size = vxc_utf16_decode(text->data + at, text->size - at, big_endian, &c);
 
         c = vxc_unicode_is_surrogate(c) ? VXC_UNICODE_REPLACEMENT : c;
         rv = vxc_buffer_append(&out, bytes, vxc_utf8_encode(c, bytes));
@@ -69,7 +69,7 @@ static int from_utf16(struct vxc_buffer *text, bool big)
 }
 
 /* Converts the file's bytes to a NUL-terminated UTF-8 string. */
-static int make_text(struct vxc_buffer *text, const char *path, struct vxc_error *err)
+static int decode_text(struct vxc_buffer *text, const char *path, struct vxc_error *err)
 {
     int rv = 0;
 
@@ -125,7 +125,7 @@ static bool begins_comment(const char *s)
 }
 
 /* Unquotes the value or strips its trailing comment, in place. Returns NULL or an error message. */
-static const char *take_value(char **value)
+static const char *parse_value(char **value)
 {
     char *s = skip_blanks(*value);
 
@@ -161,34 +161,34 @@ static char *skip_export(char *s)
     return strncmp(s, word, size) == 0 && blank_size(s + size) != 0 ? skip_blanks(s + size) : s;
 }
 
-static int read_line(const char *path, unsigned number, char *line, bool all, vxc_settings_cb cb,
-                     void *data, struct vxc_error *err)
+static int read_line(const char *path, unsigned number, char *line, bool report_all,
+                     vxc_settings_cb cb, void *data, struct vxc_error *err)
 {
     char *name = skip_export(skip_blanks(line));
     char *value = name + strcspn(name, "=:");
-    const char *wrong = NULL;
+    const char *problem = NULL;
 
     if (*name == '\0' || begins_comment(name)) {
         return 0;
     }
     if (*name == '[') {
-        wrong = strchr(name, ']') == NULL ? "missing ] after the section name" : NULL;
+        problem = strchr(name, ']') == NULL ? "missing ] after the section name" : NULL;
     } else if (*value == '\0' || value == name) {
-        wrong = "expected name = value or [section]";
+        problem = "expected name = value or [section]";
     } else {
         *value++ = '\0';
         trim_end(name);
-        wrong = take_value(&value);
+        problem = parse_value(&value);
     }
-    if (wrong != NULL) {
-        return all ? cb(data, number, NULL, wrong, err)
-                   : vxc_error_set(err, VXC_EINVAL, "%s:%u: %s", path, number, wrong);
+    if (problem != NULL) {
+        return report_all ? cb(data, number, NULL, problem, err)
+                          : vxc_error_set(err, VXC_EINVAL, "%s:%u: %s", path, number, problem);
     }
     return *name == '[' ? 0 : cb(data, number, name, value, err);
 }
 
-static int read_settings(const char *path, struct vxc_buffer *text, bool all, vxc_settings_cb cb,
-                         void *data, struct vxc_error *err)
+static int read_settings(const char *path, struct vxc_buffer *text, bool report_all,
+                         vxc_settings_cb cb, void *data, struct vxc_error *err)
 {
     const int fd = open(path, O_RDONLY | O_CLOEXEC);
     unsigned number = 1;
@@ -201,7 +201,7 @@ static int read_settings(const char *path, struct vxc_buffer *text, bool all, vx
     }
     rv = read_all(fd, path, text, err);
     (void)close(fd); /* opened for reading */
-    rv = rv != 0 ? rv : make_text(text, path, err);
+    rv = rv != 0 ? rv : decode_text(text, path, err);
     if (rv != 0) {
         return rv;
     }
@@ -214,7 +214,7 @@ static int read_settings(const char *path, struct vxc_buffer *text, bool all, vx
         char *next = *end == '\0' ? end : end + (end[0] == '\r' && end[1] == '\n' ? 2 : 1);
 
         *end = '\0';
-        rv = read_line(path, number++, line, all, cb, data, err);
+        rv = read_line(path, number++, line, report_all, cb, data, err);
         line = next;
     }
     return rv;

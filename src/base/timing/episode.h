@@ -9,18 +9,18 @@
 #include <stdint.h>
 
 struct vxc_episode {
-    bool seen; /* the condition has held since `since_ms`, with gaps shorter than `quiet_ms` */
-    bool told; /* the beginning has been reported */
+    bool seen;     /* the condition has held since `since_ms`, with gaps shorter than `quiet_ms` */
+    bool reported; /* the beginning has been reported */
     uint64_t since_ms;
     uint64_t last_ms; /* when the condition last held */
 };
 
-enum vxc_news { VXC_NEWS_NONE, VXC_NEWS_BEGINS, VXC_NEWS_ENDS };
+enum vxc_episode_change { VXC_EPISODE_UNCHANGED, VXC_EPISODE_BEGAN, VXC_EPISODE_ENDED };
 
 /* Records whether the condition holds now. The episode begins once the condition has lasted for
  * `after_ms`, and ends once it has been absent for `quiet_ms`. */
-enum vxc_news vxc_episode_follow(struct vxc_episode *episode, bool holds, uint64_t now_ms,
-                                 uint64_t after_ms, uint64_t quiet_ms);
+enum vxc_episode_change vxc_episode_update(struct vxc_episode *episode, bool holds, uint64_t now_ms,
+                                           uint64_t after_ms, uint64_t quiet_ms);
 
 /* The time since the condition first held; also valid when the episode has just ended. */
 static inline uint64_t vxc_episode_ms(const struct vxc_episode *episode, uint64_t now_ms)

@@ -32,7 +32,7 @@ static void fail_calls(struct vxc_client *client)
     {
         if (waiter->for_ready) {
             waiter->denied = true;
-            vxc_driver_done(waiter);
+            vxc_waiter_complete(waiter);
         }
     }
     client->denial.check_ms = vxc_client_now_ms(client) + CHECK_MS;
@@ -52,7 +52,7 @@ void vxc_denial_begin(struct vxc_client *client, const char *reason)
     }
 }
 
-bool vxc_denial_holds(struct vxc_client *client)
+bool vxc_denial_turn(struct vxc_client *client)
 {
     const uint64_t now_ms = vxc_client_now_ms(client);
 
@@ -61,7 +61,7 @@ bool vxc_denial_holds(struct vxc_client *client)
     }
     if (vxc_identity_has_changed(client)) {
         client->denial.count = 1; /* a new credential starts with short delays */
-        vxc_core_renew(client->core, now_ms);
+        vxc_core_on_credentials_changed(client->core, now_ms);
     } else if (now_ms < client->denial.until_ms) {
         fail_calls(client);
         return true;
@@ -94,6 +94,6 @@ void vxc_denial_on_input(struct vxc_client *client)
         if (!vxc_core_is_authenticated(client->core)) {
             vxc_tls_context_mark_denied(client->tls.context);
         }
-        vxc_core_renew(client->core, vxc_client_now_ms(client));
+        vxc_core_on_credentials_changed(client->core, vxc_client_now_ms(client));
     }
 }

@@ -25,23 +25,23 @@ uint64_t vxc_identity_process_id(const struct vxc_clock *clock)
     return base + (uint64_t)getpid();
 }
 
-int vxc_identity_set(struct vxc_client *client, const char *file)
+int vxc_identity_set_token_file(struct vxc_client *client, const char *file)
 {
     char *absolute = NULL;
 
     if (file != NULL && file[0] != '\0' && (absolute = vxc_path_absolute(file)) == NULL) {
         return vxc_error_set(&client->error, VXC_ENOMEM, "%s", vxc_strerror(VXC_ENOMEM));
     }
-    vxc_kept_close(client);
+    vxc_search_pool_close(client);
     vxc_free(client->token_path);
     client->token_path = absolute;
     client->token_is_piped = false;
     return 0;
 }
 
-int vxc_identity_set_environment(struct vxc_client *client)
+int vxc_identity_set_from_environment(struct vxc_client *client)
 {
-    return vxc_identity_set(client, getenv(FILE_VARIABLE));
+    return vxc_identity_set_token_file(client, getenv(FILE_VARIABLE));
 }
 
 int vxc_identity_check_transport(struct vxc_client *client)
@@ -58,7 +58,7 @@ int vxc_identity_check_transport(struct vxc_client *client)
 /* ---- change detection ---- */
 
 /* Mixes the inode, size and change time of a regular file into the hash, with the FNV-1a prime. */
-static uint64_t stamp_file(uint64_t stamp, const char *path)
+static uint64_t hash_file_metadata(uint64_t stamp, const char *path)
 {
     struct stat s;
 
@@ -75,23 +75,23 @@ static uint64_t stamp_file(uint64_t stamp, const char *path)
 }
 
 /* The result changes whenever a credential file does, even an unusable one. */
-static uint64_t stamp_credentials(const struct vxc_client *client)
+static uint64_t hash_credential_files(const struct vxc_client *client)
 {
     static const char *const names[] = {"tls.crt", "tls.key"};
-    uint64_t stamp = client->token_path == NULL ? 0 : stamp_file(0, client->token_path);
+    uint64_t stamp = client->token_path == NULL ? 0 : hash_file_metadata(0, client->token_path);
 
     for (size_t i = 0; client->tls.dir != NULL && i < sizeof names / sizeof names[0]; i++) {
         char path[PATH_MAX];
 
         (void)snprintf(path, sizeof path, "%s/%s", client->tls.dir, names[i]);
-        stamp = stamp_file(stamp, path);
+        stamp = hash_file_metadata(stamp, path);
     }
     return stamp;
 }
 
 bool vxc_identity_has_changed(const struct vxc_client *client)
 {
-    return stamp_credentials(client) != client->credentials_stamp;
+    return hash_credential_files(client) != client->credentials_stamp;
 }
 
 int vxc_identity_load(struct vxc_client *client, struct vxc_error *err)
@@ -99,10 +99,10 @@ int vxc_identity_load(struct vxc_client *client, struct vxc_error *err)
     struct vxc_token_file token = {.size = 0};
     int rv = 0;
 
-    if (client->is_scout) {
+    if (client->is_probe) {
         return 0;
     }
-    client->credentials_stamp = stamp_credentials(client);
+    client->credentials_stamp = hash_credential_files(client);
     if (client->token_is_piped && client->denial.count == 0) {
         return 0;
     }

@@ -48,7 +48,7 @@ bool vxc_endpoints_equal(const struct vxc_endpoint *a, const struct vxc_endpoint
 int vxc_address_connect(const union vxc_address *address, const char *port)
 {
     union vxc_address to = *address;
-    const socklen_t size = vxc_address_complete(&to, port);
+    const socklen_t size = vxc_address_set_port(&to, port);
     const int one = 1;
     const int fd = vxc_fork_safe_socket(to.any.sa_family);
 
@@ -104,7 +104,7 @@ static int connect_to_any(const struct vxc_addresses *addresses, const char *por
         const int fd = vxc_address_connect(&addresses->list[i], port);
         reason = fd < 0                  ? errno
                  : addresses->count == 1 ? 0
-                                         : vxc_connect_result(fd, VXC_CLIENT_CONNECT_MS_ALONE);
+                                         : vxc_connect_result(fd, VXC_CLIENT_CONNECT_MS_MAX);
         if (fd >= 0 && reason == 0) {
             return fd;
         }
@@ -117,12 +117,12 @@ static int connect_to_any(const struct vxc_addresses *addresses, const char *por
 }
 
 /* Waits for a started lookup, and releases it. */
-static int wait_for_name(struct vxc_lookup *lookup, struct vxc_addresses *addresses,
-                         struct vxc_error *err)
+static int await_lookup(struct vxc_lookup *lookup, struct vxc_addresses *addresses,
+                        struct vxc_error *err)
 {
     struct pollfd poller = {.fd = lookup->fd, .events = POLLIN};
 
-    if (!vxc_lookup_is_over(lookup) && poll(&poller, 1, VXC_LOOKUP_WAIT_MS) == 0) {
+    if (!vxc_lookup_is_done(lookup) && poll(&poller, 1, VXC_LOOKUP_WAIT_MS) == 0) {
         (void)vxc_lookup_end(lookup, NULL, NULL); /* discards the result */
         return vxc_error_set(err, VXC_EADDRESS, "host name lookup timed out");
     }
@@ -138,7 +138,7 @@ int vxc_endpoint_connect(const struct vxc_endpoint *endpoint, int *fd, struct vx
     if (rv != 0) {
         return rv;
     }
-    rv = wait_for_name(&lookup, &addresses, err);
+    rv = await_lookup(&lookup, &addresses, err);
     if (rv == 0) {
         *fd = connect_to_any(&addresses, endpoint->port);
         rv = *fd >= 0 ? 0 : vxc_error_set(err, VXC_ECLOSED, "%s", strerror(errno));

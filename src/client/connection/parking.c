@@ -23,7 +23,7 @@ static void reset_on_close(int fd)
     (void)setsockopt(fd, SOL_SOCKET, SO_LINGER, &immediately, sizeof immediately); /* best effort */
 }
 
-static bool has_ended(int fd)
+static bool is_closed_by_peer(int fd)
 {
     struct pollfd poller = {.fd = fd, .events = POLLRDHUP};
 
@@ -42,7 +42,7 @@ static void discard_input(int fd)
 
 /* The earliest time at which the server can have closed the connection: not before it was last seen
  * open, nor before its last packet. That may be long ago if this process was paused. */
-static uint64_t end_ms(struct vxc_client *client, int fd, uint64_t seen_open_ms)
+static uint64_t earliest_close_ms(struct vxc_client *client, int fd, uint64_t seen_open_ms)
 {
     const uint64_t now_ms = vxc_client_now_ms(client);
     struct tcp_info info = {0};
@@ -75,15 +75,16 @@ void vxc_parking_turn(struct vxc_client *client)
     struct vxc_parking *parking = &client->parking;
     uint64_t now_ms;
 
-    if (parking->count == 0 || !vxc_core_keeps_parked(client->core)) {
+    if (parking->count == 0 || !vxc_core_needs_parked(client->core)) {
         vxc_parking_close(client);
         return;
     }
     now_ms = vxc_client_now_ms(client);
     for (size_t i = parking->count; i-- > 0;) {
         discard_input(parking->fds[i]);
-        if (has_ended(parking->fds[i])) {
-            vxc_core_on_closed(client->core, end_ms(client, parking->fds[i], parking->checked_ms));
+        if (is_closed_by_peer(parking->fds[i])) {
+            vxc_core_on_closed(client->core,
+                               earliest_close_ms(client, parking->fds[i], parking->checked_ms));
             close_at(parking, i);
         }
     }
@@ -100,15 +101,16 @@ uint64_t vxc_parking_due_ms(const struct vxc_client *client)
     /* A reset has no timestamp. Without these checks it would count from the start of the driver's
      * last sleep, and could put a lock in doubt immediately. */
     return vxc_core_must_park(client->core) && vxc_core_has_locks(client->core)
-               ? client->looked_ms + interval_ms
+               ? client->seen_open_ms + interval_ms
                : UINT64_MAX;
 }
 
 void vxc_parking_check(struct vxc_client *client)
 {
     vxc_parking_turn(client);
-    if (vxc_core_must_park(client->core) && has_ended(client->fd)) {
-        vxc_core_on_hangup(client->core, end_ms(client, client->fd, client->looked_ms));
+    if (vxc_core_must_park(client->core) && is_closed_by_peer(client->fd)) {
+        vxc_core_on_hangup(client->core,
+                           earliest_close_ms(client, client->fd, client->seen_open_ms));
     }
 }
 
@@ -125,7 +127,7 @@ void vxc_parking_on_disconnect(struct vxc_client *client, int why)
 {
     struct vxc_parking *parking = &client->parking;
     const uint64_t now_ms = vxc_client_now_ms(client);
-    const bool parks = vxc_core_may_park(client->core, why) && !has_ended(client->fd);
+    const bool parks = vxc_core_may_park(client->core, why) && !is_closed_by_peer(client->fd);
 
     vxc_parking_check(client);
     if (why == VXC_ELIMIT) { /* a parked connection may occupy the node's last slot */

@@ -43,22 +43,22 @@ void vxc_path_check_stop(struct vxc_client *client)
 uint64_t vxc_path_check_due_ms(const struct vxc_client *client)
 {
     const struct vxc_path_check *check = &client->path_check;
-    const uint64_t silent_ms = vxc_core_silent_since_ms(client->core);
+    const uint64_t silent_since_ms = vxc_core_silent_since_ms(client->core);
     const struct vxc_server *server = vxc_core_server(client->core);
 
     if (check->state != VXC_PATH_IDLE) {
         return check->due_ms;
     }
-    if (silent_ms == UINT64_MAX || silent_ms == check->silent_ms || !server->primary ||
-        VXC_PLANTED(path_not_checked)) {
+    if (silent_since_ms == UINT64_MAX || silent_since_ms == check->silent_since_ms ||
+        !server->primary || VXC_PLANTED(path_not_checked)) {
         return UINT64_MAX;
     }
-    return vxc_max_u64(silent_ms + VXC_CLIENT_PATH_CHECK_MS,
+    return vxc_max_u64(silent_since_ms + VXC_CLIENT_PATH_CHECK_MS,
                        server->node_id == check->tested_id ? check->due_ms : 0);
 }
 
 /* If a step fails, there is no test, and the usual timeout applies. */
-static void resolve(struct vxc_client *client)
+static void resolve_witness(struct vxc_client *client)
 {
     const struct vxc_endpoint *witness = vxc_router_witness(&client->router);
     struct vxc_path_check *check = &client->path_check;
@@ -74,21 +74,21 @@ static void connect_both(struct vxc_client *client)
     struct vxc_path_check *check = &client->path_check;
     struct vxc_addresses found;
 
-    if (!vxc_lookup_is_over(&check->lookup)) {
+    if (!vxc_lookup_is_done(&check->lookup)) {
         check->due_ms = vxc_client_now_ms(client) + LOOKUP_POLL_MS;
         return;
     }
     check->state = VXC_PATH_IDLE;
     if (vxc_lookup_end(&check->lookup, &found, NULL) == 0) {
         check->primary_fd =
-            vxc_address_connect(&client->address, vxc_router_place(&client->router)->port);
+            vxc_address_connect(&client->address, vxc_router_endpoint(&client->router)->port);
         check->witness_fd = vxc_address_connect(&found.list[0], check->witness.port);
         check->due_ms = vxc_client_now_ms(client) + VXC_CLIENT_PATH_CHECK_MS;
         check->state = VXC_PATH_CONNECTING;
     }
 }
 
-static bool finish(struct vxc_client *client)
+static bool finish_check(struct vxc_client *client)
 {
     struct vxc_path_check *check = &client->path_check;
     const bool is_cut_off = is_accepted(check->witness_fd) && !is_accepted(check->primary_fd);
@@ -103,21 +103,22 @@ static bool finish(struct vxc_client *client)
 bool vxc_path_check_turn(struct vxc_client *client)
 {
     struct vxc_path_check *check = &client->path_check;
-    const uint64_t silent_ms = vxc_core_silent_since_ms(client->core);
+    const uint64_t silent_since_ms = vxc_core_silent_since_ms(client->core);
 
-    if (silent_ms != check->silent_ms) {
+    if (silent_since_ms != check->silent_since_ms) {
         vxc_path_check_stop(client);
     }
-    if (silent_ms == UINT64_MAX || vxc_client_now_ms(client) < vxc_path_check_due_ms(client)) {
+    if (silent_since_ms == UINT64_MAX ||
+        vxc_client_now_ms(client) < vxc_path_check_due_ms(client)) {
         return false;
     }
     if (check->state == VXC_PATH_CONNECTING) {
-        return finish(client);
+        return finish_check(client);
     }
     if (check->state == VXC_PATH_IDLE) {
-        check->silent_ms = silent_ms;
+        check->silent_since_ms = silent_since_ms;
         check->tested_id = vxc_core_server(client->core)->node_id;
-        resolve(client);
+        resolve_witness(client);
     }
     if (check->state == VXC_PATH_RESOLVING) {
         connect_both(client);

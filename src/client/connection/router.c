@@ -11,17 +11,17 @@
 int vxc_router_init(struct vxc_router *router, const char *endpoints, bool fixed,
                     uint32_t random_seed, struct vxc_error *err)
 {
-    struct vxc_endpoint given[VXC_ENDPOINTS_MAX];
+    struct vxc_endpoint configured[VXC_ENDPOINTS_MAX];
     size_t count;
-    const int rv = vxc_endpoints_parse(endpoints, given, &count, err);
+    const int rv = vxc_endpoints_parse(endpoints, configured, &count, err);
 
     if (rv != 0) {
         return rv;
     }
     *router = (struct vxc_router){
-        .given_count = count, .count = count, .fixed = fixed, .random = random_seed | 1};
+        .configured_count = count, .count = count, .fixed = fixed, .random = random_seed | 1};
     for (size_t i = 0; i < count; i++) {
-        router->places[i].endpoint = given[i];
+        router->endpoints[i].endpoint = configured[i];
     }
     return 0;
 }
@@ -29,32 +29,32 @@ int vxc_router_init(struct vxc_router *router, const char *endpoints, bool fixed
 /* ---- the endpoint list ---- */
 
 /* Returns the index, or router->count if not found. */
-static size_t find(const struct vxc_router *router, const struct vxc_endpoint *endpoint)
+static size_t find_endpoint(const struct vxc_router *router, const struct vxc_endpoint *endpoint)
 {
     size_t i = 0;
 
-    while (i < router->count && !vxc_endpoints_equal(&router->places[i].endpoint, endpoint)) {
+    while (i < router->count && !vxc_endpoints_equal(&router->endpoints[i].endpoint, endpoint)) {
         i++;
     }
     return i;
 }
 
 /* Returns the index, or router->count if the endpoint cannot be added. */
-static size_t find_or_add(struct vxc_router *router, const struct vxc_endpoint *endpoint)
+static size_t find_or_add_endpoint(struct vxc_router *router, const struct vxc_endpoint *endpoint)
 {
-    const size_t i = find(router, endpoint);
+    const size_t i = find_endpoint(router, endpoint);
 
-    if (i < router->count || router->fixed || i == VXC_ROUTER_PLACES_MAX ||
-        i - router->given_count == VXC_CLIENT_LEARNED_MAX) {
+    if (i < router->count || router->fixed || i == VXC_ROUTER_ENDPOINTS_MAX ||
+        i - router->configured_count == VXC_CLIENT_LEARNED_MAX) {
         return i;
     }
-    router->places[i] = (struct vxc_router_place){.endpoint = *endpoint};
+    router->endpoints[i] = (struct vxc_router_endpoint){.endpoint = *endpoint};
     router->count++;
     return i;
 }
 
 /* Parses an address that a server sent. */
-static bool read_address(struct vxc_slice address, struct vxc_endpoint *endpoint)
+static bool parse_address(struct vxc_slice address, struct vxc_endpoint *endpoint)
 {
     struct vxc_endpoint list[VXC_ENDPOINTS_MAX];
     char text[sizeof *endpoint + 4]; /* a host in brackets, a colon and a port */
@@ -79,7 +79,7 @@ static bool is_among(const struct vxc_endpoint *endpoint, const struct vxc_slice
     struct vxc_endpoint other;
 
     for (size_t i = 0; i < count; i++) {
-        if (read_address(addresses[i], &other) && vxc_endpoints_equal(endpoint, &other)) {
+        if (parse_address(addresses[i], &other) && vxc_endpoints_equal(endpoint, &other)) {
             return true;
         }
     }
@@ -90,34 +90,36 @@ static bool is_among(const struct vxc_endpoint *endpoint, const struct vxc_slice
 static bool names_other_endpoint(const struct vxc_router *router, const char *address)
 {
     struct vxc_endpoint named;
-    const size_t at =
-        read_address(vxc_slice_of_string(address), &named) ? find(router, &named) : router->count;
+    const size_t at = parse_address(vxc_slice_of_string(address), &named)
+                          ? find_endpoint(router, &named)
+                          : router->count;
 
-    return at < router->given_count && at != router->at;
+    return at < router->configured_count && at != router->current;
 }
 
 void vxc_router_learn(struct vxc_router *router, const struct vxc_slice *addresses, size_t count)
 {
-    size_t kept = router->given_count, at = router->at;
+    size_t kept = router->configured_count, at = router->current;
     struct vxc_endpoint endpoint;
 
-    router->is_direct = router->is_direct || is_among(vxc_router_place(router), addresses, count);
+    router->is_direct =
+        router->is_direct || is_among(vxc_router_endpoint(router), addresses, count);
     if (router->fixed) {
         return;
     }
     /* Always keep the current endpoint, because it has a connection. */
-    for (size_t i = router->given_count; i < router->count; i++) {
-        if (i != router->at && !is_among(&router->places[i].endpoint, addresses, count)) {
+    for (size_t i = router->configured_count; i < router->count; i++) {
+        if (i != router->current && !is_among(&router->endpoints[i].endpoint, addresses, count)) {
             continue;
         }
-        at = i == router->at ? kept : at;
-        router->places[kept++] = router->places[i];
+        at = i == router->current ? kept : at;
+        router->endpoints[kept++] = router->endpoints[i];
     }
     router->count = kept;
-    router->at = at;
+    router->current = at;
     for (size_t i = 0; i < count; i++) {
-        if (read_address(addresses[i], &endpoint)) {
-            (void)find_or_add(router, &endpoint); /* skipped if the list is full */
+        if (parse_address(addresses[i], &endpoint)) {
+            (void)find_or_add_endpoint(router, &endpoint); /* skipped if the list is full */
         }
     }
 }
@@ -127,10 +129,11 @@ void vxc_router_learn_more(struct vxc_router *router, const struct vxc_slice *ad
 {
     struct vxc_endpoint endpoint;
 
-    router->is_direct = router->is_direct || is_among(vxc_router_place(router), addresses, count);
+    router->is_direct =
+        router->is_direct || is_among(vxc_router_endpoint(router), addresses, count);
     for (size_t i = 0; i < count; i++) {
-        if (read_address(addresses[i], &endpoint)) {
-            const size_t at = find_or_add(router, &endpoint);
+        if (parse_address(addresses[i], &endpoint)) {
+            const size_t at = find_or_add_endpoint(router, &endpoint);
 
             if (at == router->count) {
                 vxc_router_learn(router, addresses, count);
@@ -149,11 +152,11 @@ void vxc_router_learn_sites(struct vxc_router *router, const struct vxc_slice *a
 
     for (size_t i = 0; i < count; i++) {
         struct vxc_endpoint endpoint;
-        const size_t at =
-            read_address(addresses[i], &endpoint) ? find(router, &endpoint) : router->count;
+        const size_t at = parse_address(addresses[i], &endpoint) ? find_endpoint(router, &endpoint)
+                                                                 : router->count;
 
         if (at < router->count) {
-            router->places[at].remote = remote[i];
+            router->endpoints[at].remote = remote[i];
         }
         remote_count += remote[i];
     }
@@ -174,21 +177,21 @@ void vxc_router_add(struct vxc_router *router, const char *address)
 {
     struct vxc_endpoint endpoint;
 
-    if (read_address(vxc_slice_of_string(address), &endpoint)) {
-        (void)find_or_add(router, &endpoint); /* skipped if the list is full */
+    if (parse_address(vxc_slice_of_string(address), &endpoint)) {
+        (void)find_or_add_endpoint(router, &endpoint); /* skipped if the list is full */
     }
 }
 
 /* ---- next endpoint and timeouts ---- */
 
-const struct vxc_endpoint *vxc_router_place(const struct vxc_router *router)
+const struct vxc_endpoint *vxc_router_endpoint(const struct vxc_router *router)
 {
-    return &router->places[router->at].endpoint;
+    return &router->endpoints[router->current].endpoint;
 }
 
 uint64_t vxc_router_due_ms(const struct vxc_router *router)
 {
-    return router->places[router->at].due_ms;
+    return router->endpoints[router->current].due_ms;
 }
 
 bool vxc_router_has_others(const struct vxc_router *router)
@@ -200,51 +203,54 @@ bool vxc_router_has_others(const struct vxc_router *router)
 static uint64_t grown_timeout_ms(const struct vxc_router *router, uint64_t first_ms)
 {
     return vxc_backoff_delay(first_ms, VXC_CLIENT_TIMEOUT_GROWTH_MAX * first_ms,
-                             router->places[router->at].failures);
+                             router->endpoints[router->current].failures);
 }
 
 /* Doubles limit_ms for each failure of the endpoint. Without an alternative, uses the maximum. */
-static uint64_t patience_ms(const struct vxc_router *router, uint64_t limit_ms, bool has_others)
+static uint64_t timeout_with_backoff_ms(const struct vxc_router *router, uint64_t limit_ms,
+                                        bool has_others)
 {
     limit_ms = grown_timeout_ms(router, limit_ms);
-    if (!has_others || limit_ms > VXC_CLIENT_CONNECT_MS_ALONE) {
-        limit_ms = VXC_CLIENT_CONNECT_MS_ALONE;
+    if (!has_others || limit_ms > VXC_CLIENT_CONNECT_MS_MAX) {
+        limit_ms = VXC_CLIENT_CONNECT_MS_MAX;
     }
     return router->attempt_ms_max != 0 ? vxc_min_u64(limit_ms, router->attempt_ms_max) : limit_ms;
 }
 
-uint64_t vxc_router_connect_ms(const struct vxc_router *router, bool is_last)
+uint64_t vxc_router_connect_timeout_ms(const struct vxc_router *router, bool is_last)
 {
-    return patience_ms(router, VXC_CLIENT_CONNECT_MS, !is_last || vxc_router_has_others(router));
+    return timeout_with_backoff_ms(router, VXC_CLIENT_CONNECT_MS,
+                                   !is_last || vxc_router_has_others(router));
 }
 
-uint64_t vxc_router_lookup_ms(const struct vxc_router *router, bool is_silent)
+uint64_t vxc_router_lookup_timeout_ms(const struct vxc_router *router, bool last_timed_out)
 {
-    return patience_ms(router, is_silent ? VXC_CLIENT_LOOKUP_MS_SILENT : VXC_CLIENT_LOOKUP_MS,
-                       vxc_router_has_others(router));
+    return timeout_with_backoff_ms(
+        router, last_timed_out ? VXC_CLIENT_LOOKUP_MS_SILENT : VXC_CLIENT_LOOKUP_MS,
+        vxc_router_has_others(router));
 }
 
-uint64_t vxc_router_hello_ms(const struct vxc_router *router, bool is_last)
+uint64_t vxc_router_hello_timeout_ms(const struct vxc_router *router, bool is_last)
 {
-    if (router->is_scout) { /* a new connection may succeed long before TCP retransmits */
-        return vxc_router_connect_ms(router, true);
+    if (router->is_probe) { /* a new connection may succeed long before TCP retransmits */
+        return vxc_router_connect_timeout_ms(router, true);
     }
     return !is_last || vxc_router_has_others(router)
-               ? patience_ms(router, VXC_CLIENT_HELLO_MS, true)
+               ? timeout_with_backoff_ms(router, VXC_CLIENT_HELLO_MS, true)
                : UINT64_MAX;
 }
 
 uint64_t vxc_router_probe_attempt_ms(const struct vxc_router *router,
-                                     const struct vxc_router *scout)
+                                     const struct vxc_router *probe)
 {
-    const uint64_t ms = grown_timeout_ms(scout, VXC_CLIENT_PROBE_CONNECT_MS);
+    const uint64_t ms = grown_timeout_ms(probe, VXC_CLIENT_PROBE_CONNECT_MS);
 
     return router->attempt_ms_max != 0 ? vxc_min_u64(ms, router->attempt_ms_max) : ms;
 }
 
-size_t vxc_router_turn(const struct vxc_router *router, size_t addresses)
+size_t vxc_router_first_address(const struct vxc_router *router, size_t address_count)
 {
-    return router->places[router->at].turn % addresses;
+    return router->endpoints[router->current].address_rotation % address_count;
 }
 
 bool vxc_router_is_slowed(const struct vxc_router *router, uint64_t now_ms)
@@ -260,37 +266,38 @@ static uint32_t next_random(struct vxc_router *router)
 }
 
 /* A number from min to max, for jitter. Not cryptographically secure. */
-static uint64_t chance(struct vxc_router *router, uint64_t min, uint64_t max)
+static uint64_t random_between(struct vxc_router *router, uint64_t min, uint64_t max)
 {
     return min + next_random(router) % (max - min + 1);
 }
 
 static uint64_t earliest_ms(const struct vxc_router *router, size_t at)
 {
-    const struct vxc_router_place *place = &router->places[at];
+    const struct vxc_router_endpoint *entry = &router->endpoints[at];
 
-    return vxc_max_u64(place->due_ms, place->remote ? router->nearby_until_ms : 0);
+    return vxc_max_u64(entry->due_ms, entry->remote ? router->nearby_until_ms : 0);
 }
 
 /* Breaks a tie while the client may depend on a load balancer, where every learned address can cost
  * a timeout: a configured endpoint follows a learned one, and learned ones take turns. */
 static bool is_preferred(const struct vxc_router *router, size_t at, size_t best)
 {
-    if (router->is_direct || best < router->given_count) {
+    if (router->is_direct || best < router->configured_count) {
         return false;
     }
-    return at < router->given_count ? router->at >= router->given_count
-                                    : router->places[at].due_ms < router->places[best].due_ms;
+    return at < router->configured_count
+               ? router->current >= router->configured_count
+               : router->endpoints[at].due_ms < router->endpoints[best].due_ms;
 }
 
 /* Selects the endpoint that is due first, scanning from the one after the current. */
-static void choose(struct vxc_router *router, uint64_t now_ms)
+static void select_next_endpoint(struct vxc_router *router, uint64_t now_ms)
 {
     uint64_t best_ms = UINT64_MAX;
-    size_t best = router->at;
+    size_t best = router->current;
 
     for (size_t i = 1; i <= router->count; i++) {
-        const size_t at = (router->at + i) % router->count;
+        const size_t at = (router->current + i) % router->count;
         const uint64_t due_ms = earliest_ms(router, at);
         const uint64_t from_ms = due_ms > now_ms ? due_ms : now_ms;
         if (from_ms < best_ms || (from_ms == best_ms && is_preferred(router, at, best))) {
@@ -298,34 +305,35 @@ static void choose(struct vxc_router *router, uint64_t now_ms)
             best = at;
         }
     }
-    router->at = best;
-    router->places[best].due_ms = earliest_ms(router, best);
+    router->current = best;
+    router->endpoints[best].due_ms = earliest_ms(router, best);
 }
 
 /* Behind a load balancer, only a new connection can lead to another node. It is needed at once if
  * there is a primary, and otherwise at growing intervals, in case this node is partitioned. */
-bool vxc_router_may_keep(const struct vxc_router *router, const char *primary, uint64_t opened_ms,
+bool vxc_router_may_pool(const struct vxc_router *router, const char *primary, uint64_t opened_ms,
                          uint64_t now_ms)
 {
     const uint64_t age_ms = now_ms - opened_ms, began_ms = router->search_began_ms;
     const uint64_t searched_ms = began_ms != 0 && began_ms < opened_ms ? opened_ms - began_ms : 0;
 
-    if (age_ms >= VXC_CLIENT_KEPT_MS_MAX || VXC_PLANTED(search_reconnects)) {
+    if (age_ms >= VXC_CLIENT_POOLED_MS_MAX || VXC_PLANTED(search_reconnects)) {
         return false;
     }
     if (primary == NULL) { /* the load balancer may have chosen a node that hangs */
-        return router->is_direct || router->given_count > 1 || router->at >= router->given_count;
+        return router->is_direct || router->configured_count > 1 ||
+               router->current >= router->configured_count;
     }
     return router->is_direct || names_other_endpoint(router, primary) ||
            (primary[0] == '\0' &&
-            (router->given_count > 1 || age_ms < VXC_CLIENT_KEPT_MS_MIN + 4 * searched_ms));
+            (router->configured_count > 1 || age_ms < VXC_CLIENT_POOLED_MS_MIN + 4 * searched_ms));
 }
 
 /* ---- an unreachable primary ---- */
 
 void vxc_router_note_primary(struct vxc_router *router, struct vxc_slice address, uint64_t term)
 {
-    if (read_address(address, &router->primary.endpoint) && term != router->primary.term) {
+    if (parse_address(address, &router->primary.endpoint) && term != router->primary.term) {
         router->primary.term = term;
         router->primary.is_unreachable = false; /* even the same node may have restarted */
     }
@@ -333,7 +341,7 @@ void vxc_router_note_primary(struct vxc_router *router, struct vxc_slice address
 
 void vxc_router_note_reachable(struct vxc_router *router, bool is_reachable)
 {
-    if (vxc_endpoints_equal(vxc_router_place(router), &router->primary.endpoint)) {
+    if (vxc_endpoints_equal(vxc_router_endpoint(router), &router->primary.endpoint)) {
         router->primary.is_unreachable = !is_reachable;
     }
 }
@@ -341,14 +349,15 @@ void vxc_router_note_reachable(struct vxc_router *router, bool is_reachable)
 /* Later endpoints are preferred, because a configured one may be another name of the primary. */
 const struct vxc_endpoint *vxc_router_witness(const struct vxc_router *router)
 {
-    const struct vxc_router_place *best = NULL;
+    const struct vxc_router_endpoint *best = NULL;
 
     for (size_t i = 0; i < router->count; i++) {
-        const struct vxc_router_place *place = &router->places[i];
+        const struct vxc_router_endpoint *entry = &router->endpoints[i];
 
-        if (i != router->at && !vxc_endpoints_equal(&place->endpoint, &router->primary.endpoint) &&
-            (best == NULL || place->failures <= best->failures)) {
-            best = place;
+        if (i != router->current &&
+            !vxc_endpoints_equal(&entry->endpoint, &router->primary.endpoint) &&
+            (best == NULL || entry->failures <= best->failures)) {
+            best = entry;
         }
     }
     return best != NULL ? &best->endpoint : NULL;
@@ -371,7 +380,7 @@ bool vxc_cluster_id_is_set(const uint8_t *cluster_id)
 
 bool vxc_router_is_learned(const struct vxc_router *router)
 {
-    return router->pinned || router->at >= router->given_count;
+    return router->pinned || router->current >= router->configured_count;
 }
 
 int vxc_router_verify(struct vxc_router *router, const uint8_t *cluster_id, struct vxc_error *err)
@@ -381,7 +390,7 @@ int vxc_router_verify(struct vxc_router *router, const uint8_t *cluster_id, stru
     if (memcmp(cluster_id, router->cluster_id, sizeof router->cluster_id) == 0) {
         return 0;
     }
-    if (!is_set && router->at < router->given_count) {
+    if (!is_set && router->current < router->configured_count) {
         return 0; /* the node has no cluster id yet */
     }
     if (vxc_router_is_learned(router)) {
@@ -391,7 +400,7 @@ int vxc_router_verify(struct vxc_router *router, const uint8_t *cluster_id, stru
                                  : "its cluster id cannot be verified yet");
     }
     memcpy(router->cluster_id, cluster_id, sizeof router->cluster_id);
-    router->count = router->given_count;
+    router->count = router->configured_count;
     router->layout = VXC_LAYOUT_UNKNOWN;
     router->is_direct = router->has_members = false;
     router->primary.term = 0;
@@ -409,7 +418,7 @@ int vxc_router_accept(struct vxc_router *router, const uint8_t *cluster_id, uint
     int rv;
 
     if (epoch < highest && !VXC_PLANTED(sites_client_goes_back)) {
-        router->outdated = *vxc_router_place(router);
+        router->outdated = *vxc_router_endpoint(router);
         router->outdated_epoch = epoch;
         return vxc_error_set(err, VXC_ECONFLICT,
                              "the node is in epoch %" PRIu64
@@ -421,7 +430,7 @@ int vxc_router_accept(struct vxc_router *router, const uint8_t *cluster_id, uint
         return rv;
     }
     router->outdated_epoch = 0;
-    router->is_direct = router->is_direct || router->at >= router->given_count;
+    router->is_direct = router->is_direct || router->current >= router->configured_count;
     if (memcmp(cluster_id, router->cluster_id, sizeof router->cluster_id) == 0) {
         vxc_router_note_epoch(router, epoch);
     }
@@ -438,7 +447,7 @@ void vxc_router_note_epoch(struct vxc_router *router, uint64_t epoch)
     /* After a failover, the delays and the redirect describe a cluster that no longer exists. */
     if (epoch > vxc_epoch_of(vxc_router_epoch(router))) {
         for (size_t i = 0; i < router->count; i++) {
-            router->places[i].due_ms = 0;
+            router->endpoints[i].due_ms = 0;
         }
         router->search_began_ms = 0;
         vxc_redirect_clear(&router->redirect);
@@ -471,21 +480,22 @@ void vxc_router_pin(struct vxc_router *router, const uint8_t *cluster_id)
 
 /* ---- outcome of an attempt ---- */
 
-void vxc_router_begin(struct vxc_router *router)
+void vxc_router_begin_attempt(struct vxc_router *router)
 {
-    router->places[router->at].bars = router->places[router->at].is_queued = false;
+    router->endpoints[router->current].has_rejected = router->endpoints[router->current].is_queued =
+        false;
 }
 
-void vxc_router_queued(struct vxc_router *router)
+void vxc_router_note_queued_handshake(struct vxc_router *router)
 {
-    router->places[router->at].is_queued = true;
+    router->endpoints[router->current].is_queued = true;
 }
 
-bool vxc_router_barred(struct vxc_router *router)
+bool vxc_router_note_rejection(struct vxc_router *router)
 {
-    router->places[router->at].bars = true;
+    router->endpoints[router->current].has_rejected = true;
     for (size_t i = 0; i < router->count; i++) {
-        if (!router->places[i].bars) {
+        if (!router->endpoints[i].has_rejected) {
             return false;
         }
     }
@@ -494,54 +504,56 @@ bool vxc_router_barred(struct vxc_router *router)
 
 void vxc_router_found(struct vxc_router *router)
 {
-    for (size_t i = router->given_count; !router->is_direct && i < router->count; i++) {
-        router->places[i].failures = 0; /* or the next search starts with the longest timeouts */
+    for (size_t i = router->configured_count; !router->is_direct && i < router->count; i++) {
+        router->endpoints[i].failures = 0; /* or the next search starts with the longest timeouts */
     }
-    router->places[router->at].failures = 0;
-    router->places[router->at].due_ms = 0;
+    router->endpoints[router->current].failures = 0;
+    router->endpoints[router->current].due_ms = 0;
     router->search_began_ms = 0;
     router->was_found = true;
     router->primary.is_unreachable = false;
     vxc_redirect_clear(&router->redirect);
 }
 
-void vxc_router_failed(struct vxc_router *router, uint64_t now_ms, bool silent)
+void vxc_router_failed(struct vxc_router *router, uint64_t now_ms, bool timed_out)
 {
-    struct vxc_router_place *place = &router->places[router->at];
+    struct vxc_router_endpoint *entry = &router->endpoints[router->current];
     const uint64_t first_ms =
-        router->is_scout ? VXC_CLIENT_PROBE_HELLO_MS : VXC_CLIENT_RECONNECT_MS_MIN;
-    uint64_t delay_ms = vxc_backoff_delay(first_ms, VXC_CLIENT_RECONNECT_MS_MAX, place->failures);
+        router->is_probe ? VXC_CLIENT_PROBE_HELLO_MS : VXC_CLIENT_RECONNECT_MS_MIN;
+    uint64_t delay_ms = vxc_backoff_delay(first_ms, VXC_CLIENT_RECONNECT_MS_MAX, entry->failures);
 
     /* A silent endpoint is likely to cost another timeout, so try the others first. */
-    if (silent && vxc_router_has_others(router)) {
+    if (timed_out && vxc_router_has_others(router)) {
         delay_ms = VXC_CLIENT_RECONNECT_MS_MAX;
     }
-    place->failures++;
-    place->turn++;
-    place->due_ms = now_ms + vxc_backoff_jitter(delay_ms, next_random(router));
-    choose(router, now_ms);
-    if (place->is_queued && vxc_endpoints_equal(&place->endpoint, &router->redirect.primary)) {
-        vxc_router_go(router, &router->redirect.follower);
+    entry->failures++;
+    entry->address_rotation++;
+    entry->due_ms = now_ms + vxc_backoff_jitter(delay_ms, next_random(router));
+    select_next_endpoint(router, now_ms);
+    if (entry->is_queued && vxc_endpoints_equal(&entry->endpoint, &router->redirect.primary)) {
+        vxc_router_select(router, &router->redirect.follower);
     }
 }
 
 static uint64_t search_delay_ms(struct vxc_router *router, uint64_t now_ms)
 {
-    const uint64_t times = vxc_router_is_slowed(router, now_ms) ? VXC_CLIENT_SEARCH_LAZY_TIMES : 1;
+    const uint64_t times =
+        vxc_router_is_slowed(router, now_ms) ? VXC_CLIENT_SEARCH_SLOWDOWN_FACTOR : 1;
 
     if (router->search_began_ms == 0) {
         router->search_began_ms = now_ms;
     }
-    return chance(router, times * VXC_CLIENT_SEARCH_MS_MIN, times * VXC_CLIENT_SEARCH_MS_MAX);
+    return random_between(router, times * VXC_CLIENT_SEARCH_MS_MIN,
+                          times * VXC_CLIENT_SEARCH_MS_MAX);
 }
 
 void vxc_router_postponed(struct vxc_router *router, uint64_t now_ms)
 {
-    struct vxc_router_place *place = &router->places[router->at];
+    struct vxc_router_endpoint *entry = &router->endpoints[router->current];
 
-    place->failures = 0;
-    place->turn++; /* its name may also resolve to another node */
-    place->due_ms = now_ms + search_delay_ms(router, now_ms);
+    entry->failures = 0;
+    entry->address_rotation++; /* its name may also resolve to another node */
+    entry->due_ms = now_ms + search_delay_ms(router, now_ms);
 }
 
 /* Whether the error means that the primary responded but cannot serve yet. */
@@ -556,11 +568,12 @@ void vxc_router_note_failure(struct vxc_router *router, int why, const char *rea
     if (is_temporary(why)) {
         vxc_redirect_clear(&router->redirect);
     } else if (why != VXC_ENOTPRIMARY) {
-        vxc_redirect_failed(&router->redirect, vxc_router_place(router), reason);
+        vxc_redirect_failed(&router->redirect, vxc_router_endpoint(router), reason);
     }
 }
 
-void vxc_router_ended(struct vxc_router *router, uint64_t now_ms, int why, const char *primary)
+void vxc_router_on_disconnect(struct vxc_router *router, uint64_t now_ms, int why,
+                              const char *primary)
 {
     if (router->was_found && router->has_nearby && why != VXC_ETIMEOUT && why != VXC_ECONFLICT) {
         router->nearby_until_ms = now_ms + VXC_CLIENT_NEARBY_MS;
@@ -568,8 +581,8 @@ void vxc_router_ended(struct vxc_router *router, uint64_t now_ms, int why, const
     router->was_found = false;
     if (router->returning) {
         router->returning = false;
-        router->places[0].failures = 0; /* a silent node gets only the shortest timeouts */
-        vxc_router_go(router, &router->places[0].endpoint);
+        router->endpoints[0].failures = 0; /* a silent node gets only the shortest timeouts */
+        vxc_router_select(router, &router->endpoints[0].endpoint);
     } else if (why == VXC_ENOTPRIMARY) {
         vxc_router_refused(router, now_ms, primary);
     } else if (is_temporary(why)) {
@@ -582,43 +595,43 @@ void vxc_router_ended(struct vxc_router *router, uint64_t now_ms, int why, const
 void vxc_router_refused(struct vxc_router *router, uint64_t now_ms, const char *primary)
 {
     struct vxc_endpoint named;
-    const bool is_named = read_address(vxc_slice_of_string(primary), &named);
+    const bool is_named = parse_address(vxc_slice_of_string(primary), &named);
 
     router->is_direct = router->is_direct || names_other_endpoint(router, primary);
     vxc_router_postponed(router, now_ms);
-    vxc_redirect_refused(&router->redirect, vxc_router_place(router), is_named ? &named : NULL);
+    vxc_redirect_refused(&router->redirect, vxc_router_endpoint(router), is_named ? &named : NULL);
     if (is_named) {
-        const size_t at = find_or_add(router, &named);
+        const size_t at = find_or_add_endpoint(router, &named);
         if (at == router->count) {
             vxc_redirect_failed(&router->redirect, &named, "it is not a configured endpoint");
-        } else if (at != router->at &&
-                   (router->places[at].due_ms <= now_ms || router->places[at].is_queued)) {
-            router->at = at;
-            router->places[at].due_ms = vxc_min_u64(router->places[at].due_ms, now_ms);
+        } else if (at != router->current &&
+                   (router->endpoints[at].due_ms <= now_ms || router->endpoints[at].is_queued)) {
+            router->current = at;
+            router->endpoints[at].due_ms = vxc_min_u64(router->endpoints[at].due_ms, now_ms);
             return;
         }
     }
-    choose(router, now_ms);
+    select_next_endpoint(router, now_ms);
 }
 
 /* ---- explicit selection ---- */
 
-void vxc_router_go(struct vxc_router *router, const struct vxc_endpoint *endpoint)
+void vxc_router_select(struct vxc_router *router, const struct vxc_endpoint *endpoint)
 {
-    const size_t at = find(router, endpoint);
+    const size_t at = find_endpoint(router, endpoint);
 
     if (at < router->count) {
-        router->at = at;
-        router->places[at].due_ms = 0;
+        router->current = at;
+        router->endpoints[at].due_ms = 0;
     }
 }
 
 bool vxc_router_is_fallback(const struct vxc_router *router, bool is_primary)
 {
-    return router->at != 0 && (is_primary || router->at >= router->given_count);
+    return router->current != 0 && (is_primary || router->current >= router->configured_count);
 }
 
-void vxc_router_return(struct vxc_router *router)
+void vxc_router_return_to_first(struct vxc_router *router)
 {
     router->returning = true;
     router->was_found = false; /* the first endpoints may be in another site */

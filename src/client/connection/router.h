@@ -30,28 +30,28 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define VXC_ROUTER_PLACES_MAX      (VXC_ENDPOINTS_MAX + VXC_CLIENT_LEARNED_MAX)
+#define VXC_ROUTER_ENDPOINTS_MAX   (VXC_ENDPOINTS_MAX + VXC_CLIENT_LEARNED_MAX)
 #define VXC_ROUTER_CLUSTER_ID_SIZE VXC_EPOCHS_ID_SIZE
 
-struct vxc_router_place {
+struct vxc_router_endpoint {
     struct vxc_endpoint endpoint;
-    unsigned failures; /* consecutive */
-    unsigned turn;     /* selects the resolved address to try first; advances on failure */
-    uint64_t due_ms;   /* earliest time of the next attempt */
-    bool bars;         /* the last attempt was rejected for the client's configuration */
-    bool is_queued;    /* the last attempt's TLS handshake is still queued at the node */
-    bool remote;       /* in another site than the node that sent the member list */
+    unsigned failures;         /* consecutive */
+    unsigned address_rotation; /* selects the resolved address to try first; advances on failure */
+    uint64_t due_ms;           /* earliest time of the next attempt */
+    bool has_rejected;         /* the last attempt was rejected for the client's configuration */
+    bool is_queued;            /* the last attempt's TLS handshake is still queued at the node */
+    bool remote;               /* in another site than the node that sent the member list */
 };
 
 enum vxc_layout { VXC_LAYOUT_UNKNOWN, VXC_LAYOUT_ONE_SITE, VXC_LAYOUT_SITES };
 
 struct vxc_router {
-    struct vxc_router_place places[VXC_ROUTER_PLACES_MAX]; /* configured, then learned */
-    size_t given_count;
+    struct vxc_router_endpoint endpoints[VXC_ROUTER_ENDPOINTS_MAX]; /* configured, then learned */
+    size_t configured_count;
     size_t count;
-    size_t at;                /* index of the endpoint in use, or to try next */
+    size_t current;           /* index of the endpoint in use, or to try next */
     bool fixed;               /* use only configured endpoints; may be set at any time */
-    bool is_scout;            /* belongs to a probe (probe.c), and has one endpoint */
+    bool is_probe;            /* belongs to a probe (probe.c), and has one endpoint */
     uint64_t search_began_ms; /* 0 = not searching for a primary */
     uint64_t attempt_ms_max;  /* caps each timeout; may be set at any time; 0 = none */
     uint32_t random;
@@ -83,25 +83,25 @@ int vxc_router_init(struct vxc_router *router, const char *endpoints, bool fixed
 
 /* ---- next endpoint and timeouts ---- */
 
-const struct vxc_endpoint *vxc_router_place(const struct vxc_router *router);
+const struct vxc_endpoint *vxc_router_endpoint(const struct vxc_router *router);
 uint64_t vxc_router_due_ms(const struct vxc_router *router); /* earliest time to connect */
 /* The connect timeout. It is shorter if other addresses or endpoints remain. */
-uint64_t vxc_router_connect_ms(const struct vxc_router *router, bool is_last);
+uint64_t vxc_router_connect_timeout_ms(const struct vxc_router *router, bool is_last);
 /* The timeouts for the DNS lookup and for the hello reply. */
-uint64_t vxc_router_lookup_ms(const struct vxc_router *router, bool is_silent);
-uint64_t vxc_router_hello_ms(const struct vxc_router *router, bool is_last);
+uint64_t vxc_router_lookup_timeout_ms(const struct vxc_router *router, bool last_timed_out);
+uint64_t vxc_router_hello_timeout_ms(const struct vxc_router *router, bool is_last);
 /* The attempt_ms_max for the router of a probe. The client's own limit applies too. */
 uint64_t vxc_router_probe_attempt_ms(const struct vxc_router *router,
-                                     const struct vxc_router *scout);
+                                     const struct vxc_router *probe);
 /* The index of the resolved address to try first. */
-size_t vxc_router_turn(const struct vxc_router *router, size_t addresses);
+size_t vxc_router_first_address(const struct vxc_router *router, size_t address_count);
 /* Whether the search has taken so long that the nodes are polled less often. */
 bool vxc_router_is_slowed(const struct vxc_router *router, uint64_t now_ms);
 bool vxc_router_has_others(const struct vxc_router *router);
 
 /* Whether the connection to the current endpoint may be pooled. `primary` is the address that the
  * node has named, "" if none, or NULL if its TLS handshake has timed out. */
-bool vxc_router_may_keep(const struct vxc_router *router, const char *primary, uint64_t opened_ms,
+bool vxc_router_may_pool(const struct vxc_router *router, const char *primary, uint64_t opened_ms,
                          uint64_t now_ms);
 
 /* ---- an unreachable primary ---- */
@@ -139,24 +139,25 @@ bool vxc_cluster_id_is_set(const uint8_t *cluster_id);
 
 /* ---- outcome of an attempt ---- */
 
-void vxc_router_begin(struct vxc_router *router);
+void vxc_router_begin_attempt(struct vxc_router *router);
 /* Records a rejection that only a configuration change can fix. Returns true if all endpoints have
  * rejected the client. The disconnect must be reported too. */
-bool vxc_router_barred(struct vxc_router *router);
+bool vxc_router_note_rejection(struct vxc_router *router);
 /* Records that the attempt timed out but its TLS handshake was pooled. If that node is the primary,
  * the client confirms the redirect and returns to it. Call it before vxc_router_on_disconnect(). */
-void vxc_router_queued(struct vxc_router *router);
+void vxc_router_note_queued_handshake(struct vxc_router *router);
 /* Resets the backoff, because the current node serves the client. */
 void vxc_router_found(struct vxc_router *router);
 /* Backs off after a failed connect, a broken connection or a timeout. */
-void vxc_router_failed(struct vxc_router *router, uint64_t now_ms, bool silent);
+void vxc_router_failed(struct vxc_router *router, uint64_t now_ms, bool timed_out);
 /* Moves on from a node that is not the primary. `primary` is the "host:port" that it named, or
  * "". */
 void vxc_router_refused(struct vxc_router *router, uint64_t now_ms, const char *primary);
 /* Schedules an early retry of a node that cannot serve yet. */
 void vxc_router_postponed(struct vxc_router *router, uint64_t now_ms);
 /* Treats the attempt as failed, refused or postponed, depending on the error code `why`. */
-void vxc_router_ended(struct vxc_router *router, uint64_t now_ms, int why, const char *primary);
+void vxc_router_on_disconnect(struct vxc_router *router, uint64_t now_ms, int why,
+                              const char *primary);
 /* Records the reason for a disconnect in router->redirect. Call it before
  * vxc_router_on_disconnect(). */
 void vxc_router_note_failure(struct vxc_router *router, int why, const char *reason);
@@ -181,10 +182,10 @@ void vxc_router_add(struct vxc_router *router, const char *address);
 
 /* Selects this endpoint for an immediate attempt, if it is in the list. Call it while
  * disconnected. */
-void vxc_router_go(struct vxc_router *router, const struct vxc_endpoint *endpoint);
+void vxc_router_select(struct vxc_router *router, const struct vxc_endpoint *endpoint);
 /* Whether the current endpoint is a fallback for stale reads, which prefer the first endpoint. */
 bool vxc_router_is_fallback(const struct vxc_router *router, bool is_primary);
 /* Selects the first endpoint for the attempt after the next disconnect. */
-void vxc_router_return(struct vxc_router *router);
+void vxc_router_return_to_first(struct vxc_router *router);
 
 #endif

@@ -17,11 +17,11 @@
 
 /* ---- disconnecting ---- */
 
-static void go_on(struct vxc_client *client)
+static void schedule_next_attempt(struct vxc_client *client)
 {
-    vxc_endpoint_format(vxc_router_place(&client->router), client->endpoint_text);
+    vxc_endpoint_format(vxc_router_endpoint(&client->router), client->endpoint_text);
     client->connect_due_ms = vxc_router_due_ms(&client->router);
-    vxc_core_set_others(client->core, vxc_router_has_others(&client->router));
+    vxc_core_set_has_other_servers(client->core, vxc_router_has_others(&client->router));
 }
 
 void vxc_socket_close(struct vxc_client *client)
@@ -35,10 +35,10 @@ void vxc_socket_close(struct vxc_client *client)
     }
     vxc_client_tls_close(client);
     vxc_path_check_stop(client);
-    client->connecting = client->looking_up = client->tls.shaking = false;
+    client->connecting = client->looking_up = client->tls.in_handshake = false;
 }
 
-static const char *without_endpoint(const struct vxc_client *client, const char *reason)
+static const char *strip_endpoint_prefix(const struct vxc_client *client, const char *reason)
 {
     const size_t size = strlen(client->endpoint_text);
 
@@ -55,7 +55,7 @@ static enum vxc_failure_cause disconnect_cause(const struct vxc_client *client, 
     if (why == VXC_ETIMEOUT || why == VXC_ENOTPRIMARY || why == VXC_ECONFLICT) {
         return VXC_FAILURE_OTHER;
     }
-    if (client->tls.shaking) {
+    if (client->tls.in_handshake) {
         return vxc_tls_stream_problem(client->tls.stream)[0] != '\0' ? VXC_FAILURE_CERTIFICATE
                                                                      : VXC_FAILURE_HANDSHAKE;
     }
@@ -77,10 +77,10 @@ static void disconnect(struct vxc_client *client, int why)
     vxc_parking_on_disconnect(client, why);
     vxc_probes_on_disconnect(client, why);
     if (why == VXC_EDENIED || why == VXC_ELIMIT) {
-        vxc_kept_close(client);
-    } else if (!vxc_kept_add(client, why) && why == VXC_ETIMEOUT &&
+        vxc_search_pool_close(client);
+    } else if (!vxc_search_pool_add(client, why) && why == VXC_ETIMEOUT &&
                vxc_core_state(client->core) <= VXC_CORE_HELLO) {
-        client->tls.slow += client->tls.stream != NULL;
+        client->tls.handshake_timeouts += client->tls.stream != NULL;
     }
     vxc_socket_close(client);
     client->addresses_left = 0;
@@ -89,10 +89,11 @@ static void disconnect(struct vxc_client *client, int why)
     if (denied_by_primary) {
         vxc_router_found(&client->router); /* retry the same node */
     } else {
-        vxc_router_note_failure(&client->router, why, without_endpoint(client, reason.text));
-        vxc_router_ended(&client->router, now_ms, why, vxc_core_primary_address(client->core));
+        vxc_router_note_failure(&client->router, why, strip_endpoint_prefix(client, reason.text));
+        vxc_router_on_disconnect(&client->router, now_ms, why,
+                                 vxc_core_primary_address(client->core));
     }
-    go_on(client);
+    schedule_next_attempt(client);
     vxc_core_on_disconnected(client->core, reason.text);
 }
 
@@ -111,7 +112,7 @@ static void disconnect_unreachable(struct vxc_client *client, int why, const cha
 /* Disconnects after the configuration error in client->error, which only the user can fix. */
 static void disconnect_refused(struct vxc_client *client, int why)
 {
-    const bool by_all = vxc_router_barred(&client->router);
+    const bool by_all = vxc_router_note_rejection(&client->router);
 
     client->refusal = client->error;
     client->refusal.code = VXC_ECLOSED;
@@ -119,8 +120,8 @@ static void disconnect_refused(struct vxc_client *client, int why)
     client->refusal_cause = client->disconnect_cause == VXC_FAILURE_CERTIFICATE
                                 ? VXC_FAILURE_CERTIFICATE
                                 : VXC_FAILURE_HANDSHAKE;
-    if (by_all && client->heeds_refusals) {
-        vxc_core_hurry(client->core, vxc_client_now_ms(client));
+    if (by_all && client->fails_on_refusals) {
+        vxc_core_expire_all(client->core, vxc_client_now_ms(client));
     }
 }
 
@@ -133,13 +134,13 @@ void vxc_socket_on_members(void *data, const struct vxc_slice *addresses, size_t
     } else {
         vxc_router_learn_more(&client->router, addresses, count);
     }
-    vxc_core_set_others(client->core, vxc_router_has_others(&client->router));
+    vxc_core_set_has_other_servers(client->core, vxc_router_has_others(&client->router));
 }
 
 /* ---- input ---- */
 
 /* Passes received bytes to the core. Returns false if the connection was dropped. */
-static bool take(struct vxc_client *client, struct vxc_slice bytes)
+static bool handle_input(struct vxc_client *client, struct vxc_slice bytes)
 {
     struct vxc_error err = {0};
     const int rv = vxc_core_input(client->core, bytes, vxc_client_now_ms(client), &err);
@@ -162,12 +163,12 @@ static bool take(struct vxc_client *client, struct vxc_slice bytes)
         return false;
     }
     if (vxc_core_state(client->core) > VXC_CORE_HELLO) {
-        vxc_kept_close(client);
+        vxc_search_pool_close(client);
     }
     if (vxc_core_state(client->core) == VXC_CORE_READY) {
-        client->tls.slow = 0;
+        client->tls.handshake_timeouts = 0;
         client->refusal.code = 0;
-        client->heeds_refusals = false;
+        client->fails_on_refusals = false;
         if (!vxc_core_is_searching(client->core)) {
             vxc_router_found(&client->router);
         }
@@ -177,22 +178,22 @@ static bool take(struct vxc_client *client, struct vxc_slice bytes)
 }
 
 /* Decrypts received bytes for handle_input(). */
-static bool take_sealed(struct vxc_client *client, struct vxc_slice bytes)
+static bool handle_tls_input(struct vxc_client *client, struct vxc_slice bytes)
 {
-    struct vxc_slice opened;
+    struct vxc_slice plaintext;
 
     do {
         struct vxc_error err = {0};
-        const int rv = vxc_client_tls_open(client, &bytes, &opened, &err);
+        const int rv = vxc_client_tls_decrypt(client, &bytes, &plaintext, &err);
 
         if (rv != 0) {
             disconnect_because(client, VXC_ECLOSED, err.text);
             return false;
         }
-        if (opened.size > 0 && !take(client, opened)) {
+        if (plaintext.size > 0 && !handle_input(client, plaintext)) {
             return false;
         }
-    } while (opened.size == VXC_CLIENT_READ_SIZE);
+    } while (plaintext.size == VXC_CLIENT_READ_SIZE);
     return true;
 }
 
@@ -204,7 +205,7 @@ static bool take_sealed(struct vxc_client *client, struct vxc_slice bytes)
  * application's event loop could otherwise miss the change.
  */
 
-static void go_on_soon(struct vxc_client *client)
+static void continue_next_turn(struct vxc_client *client)
 {
     client->connect_due_ms = vxc_client_now_ms(client);
 }
@@ -214,7 +215,7 @@ static void begin_lookup(struct vxc_client *client)
     struct vxc_error err = {0};
     int rv;
 
-    go_on(client);
+    schedule_next_attempt(client);
     rv = vxc_identity_load(client, &err);
     if (rv == VXC_ENOMEM) {
         disconnect_because(client, rv, err.text);
@@ -224,15 +225,17 @@ static void begin_lookup(struct vxc_client *client)
         vxc_denial_begin(client, err.text);
         return;
     }
-    vxc_router_begin(&client->router);
-    rv = vxc_lookup_begin(&client->lookup, vxc_router_place(&client->router)->host, &client->error);
+    vxc_router_begin_attempt(&client->router);
+    rv = vxc_lookup_begin(&client->lookup, vxc_router_endpoint(&client->router)->host,
+                          &client->error);
     if (rv != 0) {
         disconnect(client, VXC_ECLOSED); /* another endpoint may need no lookup */
         return;
     }
     client->looking_up = true;
     client->connect_due_ms =
-        vxc_client_now_ms(client) + vxc_router_lookup_ms(&client->router, client->names_are_silent);
+        vxc_client_now_ms(client) +
+        vxc_router_lookup_timeout_ms(&client->router, client->lookup_timed_out);
 }
 
 static void finish_lookup(struct vxc_client *client)
@@ -241,61 +244,62 @@ static void finish_lookup(struct vxc_client *client)
     struct vxc_error err = {0};
     int rv;
 
-    if (!vxc_lookup_is_over(&client->lookup)) {
+    if (!vxc_lookup_is_done(&client->lookup)) {
         if (vxc_client_now_ms(client) >= client->connect_due_ms) {
-            client->names_are_silent = true;
+            client->lookup_timed_out = true;
             /* The lookup continues in the background, and the next attempt can use its result. */
             disconnect_because(client, VXC_ECLOSED, "host name lookup timed out");
         }
         return;
     }
     client->looking_up = false;
-    client->names_are_silent = client->names_are_silent && !had_fd;
+    client->lookup_timed_out = client->lookup_timed_out && !had_fd;
     rv = vxc_lookup_end(&client->lookup, &client->addresses, &err);
     if (rv != 0) {
         disconnect_unreachable(client, rv, err.text);
         return;
     }
     client->addresses_left = client->addresses.count;
-    client->address_at = vxc_router_turn(&client->router, client->addresses.count);
+    client->next_address = vxc_router_first_address(&client->router, client->addresses.count);
     if (had_fd) {
-        go_on_soon(client);
+        continue_next_turn(client);
     }
 }
 
 /* The timeout grows, because a new primary must handshake with all clients at once, and retries add
  * to its load. */
-static uint64_t shake_ms(const struct vxc_client *client)
+static uint64_t handshake_timeout_ms(const struct vxc_client *client)
 {
-    return vxc_backoff_delay(VXC_TLS_PATIENCE_MS_MIN, VXC_TLS_PATIENCE_MS_MAX, client->tls.slow);
+    return vxc_backoff_delay(VXC_TLS_HANDSHAKE_MS_MIN, VXC_TLS_HANDSHAKE_MS_MAX,
+                             client->tls.handshake_timeouts);
 }
 
 static void await_handshake(struct vxc_client *client)
 {
     client->addresses_left = 0;
-    client->connect_due_ms = vxc_client_now_ms(client) + shake_ms(client);
+    client->connect_due_ms = vxc_client_now_ms(client) + handshake_timeout_ms(client);
 }
 
 /* Connects to the next address, skipping those that fail immediately. */
 static void begin_connect(struct vxc_client *client)
 {
-    const struct vxc_endpoint *place = vxc_router_place(&client->router);
+    const struct vxc_endpoint *endpoint = vxc_router_endpoint(&client->router);
     int error = 0;
 
     client->pid = getpid();
     while (client->fd < 0 && client->addresses_left > 0) {
-        client->address = client->addresses.list[client->address_at];
-        if (!vxc_kept_take(client)) {
-            client->kept_bytes = 0;
+        client->address = client->addresses.list[client->next_address];
+        if (!vxc_search_pool_take(client)) {
+            client->pooled_sent_bytes = 0;
             client->opened_ms = vxc_client_now_ms(client);
-            client->fd = vxc_address_connect(&client->address, place->port);
+            client->fd = vxc_address_connect(&client->address, endpoint->port);
             error = errno;
         }
-        client->address_at = (client->address_at + 1) % client->addresses.count;
+        client->next_address = (client->next_address + 1) % client->addresses.count;
         client->addresses_left--;
     }
     if (client->fd < 0 && (error == EMFILE || error == ENFILE)) {
-        vxc_kept_close(client);
+        vxc_search_pool_close(client);
         disconnect_because(client, VXC_ECLOSED, strerror(error));
         return;
     }
@@ -304,29 +308,31 @@ static void begin_connect(struct vxc_client *client)
         return;
     }
     client->connecting = true;
-    if (client->tls.shaking) {
+    if (client->tls.in_handshake) {
         await_handshake(client);
         return;
     }
-    client->connect_due_ms = vxc_client_now_ms(client) +
-                             vxc_router_connect_ms(&client->router, client->addresses_left == 0);
+    client->connect_due_ms =
+        vxc_client_now_ms(client) +
+        vxc_router_connect_timeout_ms(&client->router, client->addresses_left == 0);
 }
 
 /* With TLS, the node has yet to finish its side of the handshake, so a slow handshake extends the
  * timeout. */
-static uint64_t hello_ms(const struct vxc_client *client)
+static uint64_t hello_timeout_ms(const struct vxc_client *client)
 {
-    const uint64_t ms = vxc_router_hello_ms(&client->router, client->addresses.count == 1);
+    const uint64_t ms = vxc_router_hello_timeout_ms(&client->router, client->addresses.count == 1);
     const uint64_t took_ms =
-        client->kept_bytes == 0 ? vxc_client_now_ms(client) - client->opened_ms : 0;
+        client->pooled_sent_bytes == 0 ? vxc_client_now_ms(client) - client->opened_ms : 0;
 
-    return client->tls.stream == NULL ? ms
-                                      : vxc_max_u64(ms, vxc_min_u64(shake_ms(client) + 2 * took_ms,
-                                                                    VXC_TLS_PATIENCE_MS_MAX));
+    return client->tls.stream == NULL
+               ? ms
+               : vxc_max_u64(ms, vxc_min_u64(handshake_timeout_ms(client) + 2 * took_ms,
+                                             VXC_TLS_HANDSHAKE_MS_MAX));
 }
 
 /* Lets the core send its hello. Disconnects and returns false if the token must not be sent. */
-static bool arrive(struct vxc_client *client)
+static bool on_established(struct vxc_client *client)
 {
     const int rv = vxc_identity_check_transport(client);
 
@@ -336,15 +342,15 @@ static bool arrive(struct vxc_client *client)
     }
     client->connecting = false;
     client->reached = true;
-    client->looked_ms = vxc_client_now_ms(client);
+    client->seen_open_ms = vxc_client_now_ms(client);
     client->addresses_left = 0;
-    vxc_core_set_hello_ms(client->core, hello_ms(client));
+    vxc_core_set_hello_timeout_ms(client->core, hello_timeout_ms(client));
     vxc_core_on_connected(client->core, vxc_client_now_ms(client));
-    vxc_core_set_sent_bytes(client->core, client->kept_bytes);
+    vxc_core_set_sent_bytes(client->core, client->pooled_sent_bytes);
     return true;
 }
 
-static void go_on_shaking(struct vxc_client *client)
+static void continue_handshake(struct vxc_client *client)
 {
     struct vxc_slice rest;
     const int rv = vxc_client_tls_handshake(client, &rest);
@@ -362,14 +368,14 @@ static void go_on_shaking(struct vxc_client *client)
             disconnect(client, VXC_ECLOSED);
         }
     } else {
-        client->tls.shaking = false;
-        if (arrive(client)) {
-            (void)take_sealed(client, rest); /* normally empty */
+        client->tls.in_handshake = false;
+        if (on_established(client)) {
+            (void)handle_tls_input(client, rest); /* normally empty */
         }
     }
 }
 
-static void begin_shaking(struct vxc_client *client)
+static void begin_handshake(struct vxc_client *client)
 {
     const int rv = vxc_client_tls_begin(client);
 
@@ -378,17 +384,17 @@ static void begin_shaking(struct vxc_client *client)
         disconnect(client, rv);
         return;
     }
-    client->tls.shaking = client->reached = true;
+    client->tls.in_handshake = client->reached = true;
     await_handshake(client);
-    go_on_shaking(client);
+    continue_handshake(client);
 }
 
 static void finish_connect(struct vxc_client *client)
 {
     int error;
 
-    if (client->tls.shaking) {
-        go_on_shaking(client);
+    if (client->tls.in_handshake) {
+        continue_handshake(client);
         return;
     }
     error = vxc_connect_result(client->fd, 0);
@@ -399,12 +405,12 @@ static void finish_connect(struct vxc_client *client)
         vxc_router_note_reachable(&client->router, true);
     }
     if (error == 0 && client->tls.context != NULL && client->tls.stream == NULL) {
-        begin_shaking(client);
+        begin_handshake(client);
     } else if (error == 0) {
-        (void)arrive(client);
+        (void)on_established(client);
     } else if (client->addresses_left > 0) {
         vxc_socket_close(client);
-        go_on_soon(client);
+        continue_next_turn(client);
     } else if (error == EINPROGRESS) {
         disconnect_unreachable(client, VXC_ETIMEOUT, "connection attempt timed out");
     } else {
@@ -412,13 +418,13 @@ static void finish_connect(struct vxc_client *client)
     }
 }
 
-static void get_there(struct vxc_client *client)
+static void advance_connect(struct vxc_client *client)
 {
     if (client->connecting) {
         finish_connect(client);
         return;
     }
-    if (vxc_denial_holds(client)) {
+    if (vxc_denial_turn(client)) {
         return;
     }
     if (!client->looking_up && client->addresses_left == 0 &&
@@ -426,9 +432,9 @@ static void get_there(struct vxc_client *client)
         begin_lookup(client);
     }
     if (client->looking_up) {
-        const bool at_once = client->lookup.fd < 0;
+        const bool is_immediate = client->lookup.fd < 0;
         finish_lookup(client);
-        if (!at_once) {
+        if (!is_immediate) {
             return;
         }
     }
@@ -440,12 +446,12 @@ static void get_there(struct vxc_client *client)
     }
 }
 
-const char *vxc_socket_waits_for(const struct vxc_client *client)
+const char *vxc_socket_describe_wait(const struct vxc_client *client)
 {
-    return client->looking_up    ? "host name lookup is still in progress"
-           : client->tls.shaking ? "no response to the TLS handshake"
-           : client->connecting  ? "no response to the connection attempt"
-                                 : "";
+    return client->looking_up         ? "host name lookup is still in progress"
+           : client->tls.in_handshake ? "no response to the TLS handshake"
+           : client->connecting       ? "no response to the connection attempt"
+                                      : "";
 }
 
 /* ---- reading and writing ---- */
@@ -459,7 +465,7 @@ static void read_socket(struct vxc_client *client)
         const ssize_t got = recv(client->fd, buffer, VXC_CLIENT_READ_SIZE, 0);
         const struct vxc_slice bytes = vxc_slice(buffer, got < 0 ? 0 : (size_t)got);
         if (got < 0 && (errno == EAGAIN || errno == EINTR)) {
-            client->looked_ms = before_ms;
+            client->seen_open_ms = before_ms;
             return;
         }
         if (got <= 0) {
@@ -467,7 +473,8 @@ static void read_socket(struct vxc_client *client)
                                got == 0 ? "the server closed the connection" : strerror(errno));
             return;
         }
-        if (!(client->tls.stream == NULL ? take(client, bytes) : take_sealed(client, bytes))) {
+        if (!(client->tls.stream == NULL ? handle_input(client, bytes)
+                                         : handle_tls_input(client, bytes))) {
             return;
         }
         if ((size_t)got < VXC_CLIENT_READ_SIZE) {
@@ -537,7 +544,7 @@ short vxc_socket_events(const struct vxc_client *client)
     if (client->fd < 0) {
         return 0;
     }
-    if (client->connecting && !client->tls.shaking) {
+    if (client->connecting && !client->tls.in_handshake) {
         return POLLOUT;
     }
     return vxc_client_tls_has_output(client) ||
@@ -563,22 +570,22 @@ uint64_t vxc_socket_due_ms(const struct vxc_client *client)
 /* ---- a turn ---- */
 
 /* Switches to the node that a probe has found, unless the current one has responded. */
-static void follow_scout(struct vxc_client *client, const struct vxc_endpoint *found)
+static void follow_probe(struct vxc_client *client, const struct vxc_endpoint *found)
 {
     if (vxc_core_state(client->core) > VXC_CORE_HELLO || vxc_core_must_park(client->core)) {
         return;
     }
-    if (!vxc_endpoints_equal(found, vxc_router_place(&client->router))) {
+    if (!vxc_endpoints_equal(found, vxc_router_endpoint(&client->router))) {
         if (client->fd >= 0 || client->looking_up) {
             disconnect_because(client, VXC_ECLOSED, "another node responded first");
         }
         client->addresses_left = 0;
     }
     if (client->fd < 0 && !client->looking_up) {
-        vxc_router_go(&client->router, found);
-        go_on(client);
+        vxc_router_select(&client->router, found);
+        schedule_next_attempt(client);
     }
-    client->scouts.following = true;
+    client->probes.following = true;
 }
 
 void vxc_socket_turn(struct vxc_client *client)
@@ -587,7 +594,7 @@ void vxc_socket_turn(struct vxc_client *client)
     struct vxc_error err = {0};
 
     if (client->fd < 0 || client->connecting) {
-        get_there(client);
+        advance_connect(client);
     }
     if (client->fd >= 0 && !client->connecting) {
         read_socket(client);
@@ -602,7 +609,7 @@ void vxc_socket_turn(struct vxc_client *client)
                            "no response from the server, and it accepts no new connection");
     }
     if (found != NULL) {
-        follow_scout(client, found);
+        follow_probe(client, found);
     }
     if (client->fd >= 0 && !client->connecting && write_socket(client) == VXC_ECLOSED) {
         on_write_error(client, errno);

@@ -12,27 +12,28 @@
 #include <stdlib.h>
 #include <sys/socket.h>
 
-#define FOLDER_VARIABLE "VERTX_CLUSTER_CLIENT_TLS"
-#define NAME_VARIABLE   "VERTX_CLUSTER_TLS_NAME"
+#define DIRECTORY_VARIABLE "VERTX_CLUSTER_CLIENT_TLS"
+#define NAME_VARIABLE      "VERTX_CLUSTER_TLS_NAME"
 
 /* Bytes encrypted at a time. More would not fit the socket and would only use memory. */
-#define SEAL_SIZE (256u * 1024u)
-#define PARTS     16u
+#define ENCRYPT_BYTES_MAX (256u * 1024u)
+#define PARTS_MAX         16u
 
-static const char as_given[] = "address"; /* verify the certificate against the endpoint's host */
+static const char use_endpoint_host[] =
+    "address"; /* verify the certificate against the endpoint's host */
 
 /* ---- the TLS directory ---- */
 
-static const char *variable(const char *name)
+static const char *getenv_nonempty(const char *name)
 {
     const char *text = getenv(name);
 
     return text == NULL || text[0] == '\0' ? NULL : text;
 }
 
-static void forget_folder(struct vxc_client *client)
+static void clear_tls_config(struct vxc_client *client)
 {
-    vxc_kept_close(client);
+    vxc_search_pool_close(client);
     vxc_tls_context_free(client->tls.context);
     vxc_free(client->tls.dir);
     vxc_free(client->tls.name);
@@ -46,14 +47,14 @@ int vxc_client_tls_set(struct vxc_client *client, const char *dir, const char *n
     int rv;
 
     if (dir == NULL || dir[0] == '\0') {
-        forget_folder(client);
+        clear_tls_config(client);
         return 0;
     }
     rv = vxc_tls_context_create(dir, VXC_TLS_CLIENT, &context, &client->error);
     if (rv != 0) {
         return rv;
     }
-    forget_folder(client);
+    clear_tls_config(client);
     client->tls.context = context;
     client->tls.dir = vxc_path_absolute(dir);
     client->tls.name = vxc_strdup(name == NULL || name[0] == '\0' ? VXC_TLS_NODE_NAME : name);
@@ -61,29 +62,30 @@ int vxc_client_tls_set(struct vxc_client *client, const char *dir, const char *n
         client->tls.read_buffer = vxc_malloc(VXC_CLIENT_READ_SIZE);
     }
     if (client->tls.dir == NULL || client->tls.name == NULL || client->tls.read_buffer == NULL) {
-        forget_folder(client);
+        clear_tls_config(client);
         return vxc_error_set(&client->error, VXC_ENOMEM, "%s", vxc_strerror(VXC_ENOMEM));
     }
     return 0;
 }
 
-int vxc_client_tls_set_environment(struct vxc_client *client)
+int vxc_client_tls_set_from_environment(struct vxc_client *client)
 {
-    const int rv = vxc_client_tls_set(client, variable(FOLDER_VARIABLE), variable(NAME_VARIABLE));
+    const int rv = vxc_client_tls_set(client, getenv_nonempty(DIRECTORY_VARIABLE),
+                                      getenv_nonempty(NAME_VARIABLE));
 
-    return rv == 0 ? 0 : vxc_error_prefix(&client->error, FOLDER_VARIABLE);
+    return rv == 0 ? 0 : vxc_error_prefix(&client->error, DIRECTORY_VARIABLE);
 }
 
 void vxc_client_tls_free(struct vxc_client *client)
 {
     vxc_client_tls_close(client);
-    forget_folder(client);
+    clear_tls_config(client);
     vxc_buffer_free(&client->tls.out);
     vxc_free(client->tls.read_buffer);
 }
 
 /* Picks up changed certificate files. While they are invalid, the old ones stay in use. */
-static void look_at_files(struct vxc_client *client)
+static void reload_certificates(struct vxc_client *client)
 {
     struct vxc_tls_context *context = NULL;
 
@@ -101,7 +103,7 @@ bool vxc_client_tls_has_output(const struct vxc_client *client)
 }
 
 /* VXC_EBUSY: the socket is full. VXC_ECLOSED: see errno. */
-static int send_sealed(struct vxc_client *client)
+static int send_encrypted(struct vxc_client *client)
 {
     while (vxc_client_tls_has_output(client)) {
         const ssize_t sent = send(client->fd, client->tls.out.data + client->tls.sent,
@@ -123,9 +125,9 @@ int vxc_client_tls_begin(struct vxc_client *client)
 {
     const char *name = client->tls.name;
 
-    look_at_files(client);
-    if (strcmp(name, as_given) == 0) {
-        name = vxc_router_place(&client->router)->host;
+    reload_certificates(client);
+    if (strcmp(name, use_endpoint_host) == 0) {
+        name = vxc_router_endpoint(&client->router)->host;
     }
     return vxc_tls_stream_create(client->tls.context, name, &client->tls.stream, &client->error);
 }
@@ -146,7 +148,7 @@ int vxc_client_tls_handshake(struct vxc_client *client, struct vxc_slice *rest)
         }
         *rest = vxc_slice(client->tls.read_buffer, got < 0 ? 0 : (size_t)got);
         rv = vxc_tls_handshake(client->tls.stream, rest, &client->tls.out, &client->error);
-        if (send_sealed(client) == VXC_ECLOSED && (rv == 0 || rv == VXC_EBUSY)) {
+        if (send_encrypted(client) == VXC_ECLOSED && (rv == 0 || rv == VXC_EBUSY)) {
             return vxc_error_set(&client->error, VXC_ECLOSED, "%s", strerror(errno));
         }
         if (got < 0) {
@@ -166,34 +168,34 @@ void vxc_client_tls_close(struct vxc_client *client)
 
 /* ---- requests and replies ---- */
 
-int vxc_client_tls_open(struct vxc_client *client, struct vxc_slice *in, struct vxc_slice *opened,
-                        struct vxc_error *err)
+int vxc_client_tls_decrypt(struct vxc_client *client, struct vxc_slice *in,
+                           struct vxc_slice *plaintext, struct vxc_error *err)
 {
     size_t got;
-    const int rv =
-        vxc_tls_open(client->tls.stream, in, client->read_buffer, VXC_CLIENT_READ_SIZE, &got, err);
+    const int rv = vxc_tls_decrypt(client->tls.stream, in, client->read_buffer,
+                                   VXC_CLIENT_READ_SIZE, &got, err);
 
-    *opened = vxc_slice(client->read_buffer, rv == 0 ? got : 0);
+    *plaintext = vxc_slice(client->read_buffer, rv == 0 ? got : 0);
     return rv;
 }
 
 /* Encrypts directly from the core's output, including borrowed values. */
-static int seal_some(struct vxc_client *client)
+static int encrypt_output(struct vxc_client *client)
 {
-    struct vxc_slice parts[PARTS];
-    const size_t count = vxc_core_output(client->core, parts, PARTS);
-    size_t sealed = 0;
+    struct vxc_slice parts[PARTS_MAX];
+    const size_t count = vxc_core_output(client->core, parts, PARTS_MAX);
+    size_t encrypted_bytes = 0;
     int rv = 0;
 
-    for (size_t i = 0; rv == 0 && i < count && sealed < SEAL_SIZE; i++) {
-        if (parts[i].size > SEAL_SIZE - sealed) {
-            parts[i].size = SEAL_SIZE - sealed;
+    for (size_t i = 0; rv == 0 && i < count && encrypted_bytes < ENCRYPT_BYTES_MAX; i++) {
+        if (parts[i].size > ENCRYPT_BYTES_MAX - encrypted_bytes) {
+            parts[i].size = ENCRYPT_BYTES_MAX - encrypted_bytes;
         }
-        rv = vxc_tls_seal(client->tls.stream, parts[i], &client->tls.out, &client->error);
-        sealed += parts[i].size;
+        rv = vxc_tls_encrypt(client->tls.stream, parts[i], &client->tls.out, &client->error);
+        encrypted_bytes += parts[i].size;
     }
     if (rv == 0) {
-        vxc_core_sent(client->core, sealed, vxc_client_now_ms(client));
+        vxc_core_sent(client->core, encrypted_bytes, vxc_client_now_ms(client));
         return 0;
     }
     errno = rv == VXC_ENOMEM ? ENOMEM : EPROTO;
@@ -202,11 +204,11 @@ static int seal_some(struct vxc_client *client)
 
 int vxc_client_tls_write(struct vxc_client *client)
 {
-    int rv = send_sealed(client);
+    int rv = send_encrypted(client);
 
     while (rv == 0 && vxc_core_has_output(client->core)) {
-        rv = seal_some(client);
-        rv = rv != 0 ? rv : send_sealed(client);
+        rv = encrypt_output(client);
+        rv = rv != 0 ? rv : send_encrypted(client);
     }
     return rv;
 }

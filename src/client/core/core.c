@@ -44,8 +44,8 @@ void vxc_core_free(struct vxc_core *core)
     if (core == NULL) {
         return;
     }
-    vxc_core_release(core);
-    vxc_waiters_recall(core, UINT64_MAX);
+    vxc_core_run_held_callbacks(core);
+    vxc_waiters_requeue(core, UINT64_MAX);
     while ((p = TAILQ_FIRST(&core->pending)) != NULL) {
         vxc_core_fail(core, p, VXC_ECANCELED,
                       p->read || !vxc_core_may_have_executed(p)
@@ -73,7 +73,7 @@ uint32_t vxc_core_random(struct vxc_core *core)
     return core->random;
 }
 
-uint32_t vxc_core_next_id(struct vxc_core *core)
+uint32_t vxc_core_next_request_id(struct vxc_core *core)
 {
     core->next_request_id++;
     if (core->next_request_id == 0) { /* 0 marks events */
@@ -82,36 +82,36 @@ uint32_t vxc_core_next_id(struct vxc_core *core)
     return core->next_request_id;
 }
 
-void vxc_core_notice(struct vxc_core *core, int type, uint64_t id, int64_t number, const char *text)
+void vxc_core_notify(struct vxc_core *core, int type, uint64_t id, int64_t number, const char *text)
 {
     const struct vxc_notice notice = {.type = type, .id = id, .number = number, .text = text};
-    vxc_core_tell(core, &notice);
+    vxc_core_deliver_notice(core, &notice);
 }
 
-void vxc_core_tell(struct vxc_core *core, const struct vxc_notice *notice)
+void vxc_core_deliver_notice(struct vxc_core *core, const struct vxc_notice *notice)
 {
     if (vxc_core_hold_notice(core, notice)) {
         return;
     }
-    core->told++;
+    core->callback_count++;
     if (core->options.on_notice != NULL) {
-        vxc_core_leave(core);
+        vxc_core_before_callback(core);
         core->options.on_notice(core->options.data, notice);
-        vxc_core_enter(core);
+        vxc_core_after_callback(core);
     }
 }
 
-void vxc_core_leave(struct vxc_core *core)
+void vxc_core_before_callback(struct vxc_core *core)
 {
-    if (core->options.leave != NULL) {
-        core->options.leave(core->options.data);
+    if (core->options.before_callback != NULL) {
+        core->options.before_callback(core->options.data);
     }
 }
 
-void vxc_core_enter(struct vxc_core *core)
+void vxc_core_after_callback(struct vxc_core *core)
 {
-    if (core->options.enter != NULL) {
-        core->options.enter(core->options.data);
+    if (core->options.after_callback != NULL) {
+        core->options.after_callback(core->options.data);
     }
 }
 
@@ -121,13 +121,13 @@ static void leave_state(struct vxc_core *core, struct pending *p)
 {
     if (p->state == PENDING_SENT) {
         core->sent_count--;
-        vxc_window_remove(&core->window, p);
+        vxc_window_remove_sent(&core->window, p);
     } else if (p->state == PENDING_QUEUED) {
         vxc_waiters_leave(core, p);
     }
 }
 
-void vxc_core_move(struct vxc_core *core, struct pending *p, enum pending_state state)
+void vxc_core_set_request_state(struct vxc_core *core, struct pending *p, enum pending_state state)
 {
     leave_state(core, p);
     p->state = state;
@@ -155,10 +155,10 @@ void vxc_core_finish(struct vxc_core *core, struct pending *p, const struct vxc_
     if (vxc_core_hold_reply(core, p, &final)) {
         return;
     }
-    core->told++;
-    vxc_core_leave(core);
+    core->callback_count++;
+    vxc_core_before_callback(core);
     p->on_reply(p->data, &final);
-    vxc_core_enter(core);
+    vxc_core_after_callback(core);
     vxc_free(p);
 }
 
@@ -172,7 +172,7 @@ void vxc_core_fail_attempt(struct vxc_core *core, struct pending *p, int code, c
 {
     struct vxc_error unknown = {0};
 
-    vxc_core_move(core, p, PENDING_WAITING); /* this attempt has had no effect */
+    vxc_core_set_request_state(core, p, PENDING_WAITING); /* this attempt has had no effect */
     if (code == VXC_EDENIED) {
         core->denied_kind = p->kind;
     }
@@ -190,14 +190,14 @@ void vxc_core_become_ready(struct vxc_core *core, uint64_t now_ms)
 {
     core->state = VXC_CORE_READY;
     core->return_ms = now_ms + VXC_CLIENT_RETURN_MS;
-    core->trouble[0] = '\0';
+    core->disconnect_reason[0] = '\0';
     core->searching = core->searching && !core->server.primary;
     if (core->server.node_id != core->silent_node) {
         core->silent_count = 0;
     }
     vxc_send_waiting(core, now_ms);
-    vxc_core_ask_members(core, now_ms);
-    vxc_core_notice(core, VXC_NOTICE_CONNECTED, core->session.id, 0, "");
+    vxc_core_request_members(core, now_ms);
+    vxc_core_notify(core, VXC_NOTICE_CONNECTED, core->session.id, 0, "");
 }
 
 void vxc_core_note_due(struct vxc_core *core, uint64_t due_ms)
@@ -258,10 +258,10 @@ void vxc_core_add_internal(struct vxc_core *core, struct pending *p)
 }
 
 /* Stale reads fall back to the primary when their node exceeds the limit or changes its epoch. */
-static bool may_return(const struct vxc_core *core, uint64_t now_ms)
+static bool may_return_to_first_endpoint(const struct vxc_core *core, uint64_t now_ms)
 {
-    return (core->max_staleness_ms != 0 || core->was_displaced) && core->options.router != NULL &&
-           now_ms >= core->return_ms &&
+    return (core->max_staleness_ms != 0 || core->stale_read_was_rejected) &&
+           core->options.router != NULL && now_ms >= core->return_ms &&
            vxc_router_is_fallback(core->options.router, core->server.primary) &&
            !vxc_core_needs_primary(core);
 }
@@ -277,8 +277,8 @@ static void reconsider_node(struct vxc_core *core, const struct pending *p, uint
     }
     if (core->provisional && !p->any_node) {
         vxc_core_start_leaving(core, now_ms);
-    } else if (p->stale && may_return(core, now_ms)) {
-        vxc_router_return(core->options.router);
+    } else if (p->stale && may_return_to_first_endpoint(core, now_ms)) {
+        vxc_router_return_to_first(core->options.router);
         vxc_core_start_leaving(core, now_ms);
         vxc_core_note_due(core, now_ms);
     }
@@ -288,7 +288,7 @@ int vxc_core_submit(struct vxc_core *core, const struct vxc_request *request, ui
                     uint64_t deadline_ms, void *data, vxc_reply_cb on_reply, struct vxc_error *err)
 {
     const bool read = vxc_operation_is_read(request->operation);
-    const bool sequenced = !read && !vxc_operation_is_of_members(request->operation) &&
+    const bool sequenced = !read && !vxc_operation_is_membership_change(request->operation) &&
                            core->session.id != 0 && !core->session.lost;
     const bool stale = read && (request->flags & VXC_REQUEST_STALE) != 0;
     struct vxc_buffer payload = {0};
@@ -305,7 +305,7 @@ int vxc_core_submit(struct vxc_core *core, const struct vxc_request *request, ui
         return vxc_error_set(err, VXC_ESESSION, "the session was lost; open a new session (%s)",
                              core->session.lost_reason);
     }
-    rv = vxc_payload_write_around(request, &payload, &lent, &lent_at, err);
+    rv = vxc_payload_write_zero_copy(request, &payload, &lent, &lent_at, err);
     if (rv == 0) {
         p = new_pending((uint16_t)request->operation, vxc_buffer_slice(&payload));
         if (p == NULL) {
@@ -317,8 +317,8 @@ int vxc_core_submit(struct vxc_core *core, const struct vxc_request *request, ui
         return rv;
     }
     p->read = read;
-    p->on_data = p->kind == VXC_KIND_TRANSACTION || p->kind == VXC_KIND_FENCED_WRITE ||
-                 vxc_op_is_on_data(vxc_message_op(p->kind));
+    p->accesses_data = p->kind == VXC_KIND_TRANSACTION || p->kind == VXC_KIND_FENCED_WRITE ||
+                       vxc_op_is_on_data(vxc_message_op(p->kind));
     p->any_node = stale || request->operation == VXC_CALL_STATUS ||
                   request->operation == VXC_CALL_SITE_FAILOVER;
     p->stale = stale;
@@ -368,21 +368,23 @@ void vxc_core_on_connected(struct vxc_core *core, uint64_t now_ms)
     vxc_check(core->state == VXC_CORE_DOWN);
     core->in.size = core->fragments.size = 0;
     vxc_core_output_clear(core);
-    core->ping_open = core->leaving = core->renewing = core->denied = core->waives_grace = false;
+    core->awaits_pong = core->leaving = core->changing_credentials = core->denied =
+        core->waives_grace = false;
     core->hangup_ms = 0;
     core->members_due_ms = UINT64_MAX;
     core->sent_ms = now_ms;
     core->primary_address[0] = '\0';
-    core->session_id = core->members_id = 0;
+    core->session_request_id = core->members_request_id = 0;
     /* A hello creates its namespace and discloses the token, and a learned address may lead to a
      * different cluster. Such an address gets a hello with neither first. */
-    core->probing = core->options.router != NULL && vxc_router_is_learned(core->options.router) &&
-                    (core->namespace_name.size > 0 || core->token.size > 0);
+    core->checks_cluster_id = core->options.router != NULL &&
+                              vxc_router_is_learned(core->options.router) &&
+                              (core->namespace_name.size > 0 || core->token.size > 0);
     vxc_core_send_hello(core);
 }
 
 /* While the session can be saved, no connection attempt may use up much of its lease. */
-static void limit_attempts(struct vxc_core *core)
+static void limit_attempt_timeout(struct vxc_core *core)
 {
     const struct core_session *s = &core->session;
 
@@ -401,15 +403,15 @@ void vxc_core_on_disconnected(struct vxc_core *core, const char *reason)
     char text[VXC_ERROR_TEXT_MAX];
     const bool was_ready = core->state == VXC_CORE_READY;
 
-    (void)snprintf(core->trouble, sizeof core->trouble, "%s", reason);
+    (void)snprintf(core->disconnect_reason, sizeof core->disconnect_reason, "%s", reason);
     core->session.is_attached = false;
-    limit_attempts(core);
+    limit_attempt_timeout(core);
     if (core->state == VXC_CORE_DOWN) {
         return;
     }
     core->state = VXC_CORE_DOWN;
     vxc_core_output_clear(core); /* borrowed bytes need no copy now */
-    vxc_waiters_recall(core, UINT64_MAX);
+    vxc_waiters_requeue(core, UINT64_MAX);
     (void)snprintf(text, sizeof text,
                    "the connection was lost before the response (%s); the outcome is unknown",
                    reason);
@@ -421,20 +423,20 @@ void vxc_core_on_disconnected(struct vxc_core *core, const char *reason)
         /* A frame that was not sent completely cannot have been executed. */
         p->ever_sent = p->ever_sent || p->end_offset <= sent_end;
         if (p->read || vxc_core_is_idempotent(p) || !p->ever_sent) {
-            vxc_core_move(core, p, PENDING_WAITING);
+            vxc_core_set_request_state(core, p, PENDING_WAITING);
         } else {
             vxc_core_fail(core, p, VXC_EUNKNOWN, text);
         }
     }
     vxc_send_restart(core);
     if (was_ready || !core->searching) { /* do not report each step of a search */
-        vxc_core_notice(core, VXC_NOTICE_DISCONNECTED, 0, 0, reason);
+        vxc_core_notify(core, VXC_NOTICE_DISCONNECTED, 0, 0, reason);
     }
 }
 
-void vxc_core_set_others(struct vxc_core *core, bool others)
+void vxc_core_set_has_other_servers(struct vxc_core *core, bool has_other_servers)
 {
-    core->others = others;
+    core->has_other_servers = has_other_servers;
 }
 
 void vxc_core_set_max_staleness(struct vxc_core *core, uint32_t staleness_ms)
@@ -442,9 +444,9 @@ void vxc_core_set_max_staleness(struct vxc_core *core, uint32_t staleness_ms)
     core->max_staleness_ms = staleness_ms;
 }
 
-void vxc_core_set_hello_ms(struct vxc_core *core, uint64_t hello_ms)
+void vxc_core_set_hello_timeout_ms(struct vxc_core *core, uint64_t timeout_ms)
 {
-    core->hello_ms = hello_ms;
+    core->hello_timeout_ms = timeout_ms;
 }
 
 bool vxc_core_needs_primary(const struct vxc_core *core)
@@ -467,7 +469,7 @@ bool vxc_core_may_leave(const struct vxc_core *core)
 
     TAILQ_FOREACH(p, &core->pending, link)
     {
-        if (p->state == PENDING_SENT && !p->read && !vxc_core_is_of_session(p) &&
+        if (p->state == PENDING_SENT && !p->read && !vxc_core_is_session_bound(p) &&
             p->end_offset <= core->sent_bytes) {
             return false;
         }
@@ -504,13 +506,13 @@ bool vxc_core_explain_wait(const struct vxc_core *core, struct vxc_error *err)
            (core->options.router != NULL && vxc_router_is_outdated(core->options.router, err));
 }
 
-int vxc_core_not_primary(const struct vxc_core *core, struct vxc_error *err)
+int vxc_core_error_not_primary(const struct vxc_core *core, struct vxc_error *err)
 {
     if (core->options.router != NULL && core->options.router->returning) {
         return vxc_error_set(err, VXC_ENOTPRIMARY,
                              "returning to the first endpoint for stale reads");
     }
-    if (core->renewing) {
+    if (core->changing_credentials) {
         return vxc_error_set(err, VXC_ENOTPRIMARY, "reconnecting with the changed credentials");
     }
     return vxc_error_set(err, VXC_ENOTPRIMARY, "node %llu is not the primary%s%s",
@@ -525,8 +527,8 @@ int vxc_core_input(struct vxc_core *core, struct vxc_slice bytes, uint64_t now_m
     size_t at = 0;
     int rv = vxc_buffer_append(&core->in, bytes.data, bytes.size);
 
-    vxc_core_doubt_session(core, now_ms); /* before a response can renew the lease */
-    core->heard_ms = now_ms;
+    vxc_core_check_doubt(core, now_ms); /* before a response can renew the lease */
+    core->received_ms = now_ms;
     while (rv == 0 && core->state != VXC_CORE_DOWN) {
         struct vxc_frame frame;
         uint32_t need;
@@ -542,7 +544,7 @@ int vxc_core_input(struct vxc_core *core, struct vxc_slice bytes, uint64_t now_m
         }
         at += frame.size;
         rv = frame.kind == VXC_KIND_FRAGMENT ? vxc_core_on_fragment(core, &frame, now_ms, err)
-                                             : vxc_core_take_frame(core, &frame, now_ms, err);
+                                             : vxc_core_handle_frame(core, &frame, now_ms, err);
     }
     if (at > 0 && at < core->in.size) {
         memmove(core->in.data, core->in.data + at, core->in.size - at);
@@ -553,9 +555,9 @@ int vxc_core_input(struct vxc_core *core, struct vxc_slice bytes, uint64_t now_m
 
 /* ---- inspection ---- */
 
-const char *vxc_core_trouble(const struct vxc_core *core)
+const char *vxc_core_disconnect_reason(const struct vxc_core *core)
 {
-    return core->trouble;
+    return core->disconnect_reason;
 }
 
 enum vxc_core_state vxc_core_state(const struct vxc_core *core)
@@ -563,14 +565,14 @@ enum vxc_core_state vxc_core_state(const struct vxc_core *core)
     return core->state;
 }
 
-uint64_t vxc_core_told(const struct vxc_core *core)
+uint64_t vxc_core_callback_count(const struct vxc_core *core)
 {
-    return core->told;
+    return core->callback_count;
 }
 
-uint64_t vxc_core_heard_ms(const struct vxc_core *core)
+uint64_t vxc_core_last_contact_ms(const struct vxc_core *core)
 {
-    return core->session.id != 0 ? core->life_ms : core->heard_ms;
+    return core->session.id != 0 ? core->lease_start_ms : core->received_ms;
 }
 
 bool vxc_core_is_leaving(const struct vxc_core *core)

@@ -52,17 +52,17 @@ struct vxc_core_options {
     struct vxc_process process; /* its strings must outlive the core */
     void *data;
     void (*on_notice)(void *data, const struct vxc_notice *notice);
-    vxc_reply_cb at_once; /* the callback of blocking calls, which is never held */
+    vxc_reply_cb on_blocking_reply; /* the callback of blocking calls, which is never held */
     /* Optional hooks around every callback, in which the driver releases and reacquires its lock.
      * In between, other threads may only submit requests. */
-    void (*leave)(void *data);
-    void (*enter)(void *data);
+    void (*before_callback)(void *data);
+    void (*after_callback)(void *data);
     /* Receives the member addresses (borrowed), which are requested on each connection and then
      * periodically. Must not call the core. NULL = do not request them. */
     void (*on_members)(void *data, const struct vxc_slice *addresses, size_t count);
     /* Decides which cluster may be used. Borrowed; NULL = any. */
     struct vxc_router *router;
-    bool is_scout; /* only repeats its hello; see vxc_core_take_report() */
+    bool is_probe; /* only repeats its hello; see vxc_core_take_report() */
 };
 
 enum vxc_core_state { VXC_CORE_DOWN, VXC_CORE_HELLO, VXC_CORE_SESSION, VXC_CORE_READY };
@@ -80,7 +80,7 @@ bool vxc_core_must_park(const struct vxc_core *core);
 /* Whether a connection that is dropped with this code can be parked. */
 bool vxc_core_may_park(const struct vxc_core *core, int why);
 /* Whether parked connections must stay open. Otherwise closing them does not affect the session. */
-bool vxc_core_keeps_parked(const struct vxc_core *core);
+bool vxc_core_needs_parked(const struct vxc_core *core);
 /* How often the driver checks whether a parked connection, or a lock holder's, was closed. */
 uint64_t vxc_core_park_check_ms(const struct vxc_core *core);
 /* Reports that a connection that had to be parked was closed, by either side, at closed_ms or
@@ -91,7 +91,7 @@ void vxc_core_on_closed(struct vxc_core *core, uint64_t closed_ms);
 void vxc_core_on_hangup(struct vxc_core *core, uint64_t closed_ms);
 /* Whether the connection has carried only hellos, all answered by a node that is not the primary.
  * The driver may then pool it, and later pass it to vxc_core_on_connected() like a new one. */
-bool vxc_core_may_keep(const struct vxc_core *core);
+bool vxc_core_may_pool(const struct vxc_core *core);
 /* Renewals refer to positions in the stream, so the count must continue on a pooled connection. Set
  * it directly after vxc_core_on_connected(). */
 uint64_t vxc_core_sent_bytes(const struct vxc_core *core);
@@ -102,13 +102,13 @@ bool vxc_core_may_leave(const struct vxc_core *core);
 void vxc_core_on_disconnected(struct vxc_core *core, const char *reason);
 
 /* If other servers are available, a silent connection times out much sooner. */
-void vxc_core_set_others(struct vxc_core *core, bool others);
+void vxc_core_set_has_other_servers(struct vxc_core *core, bool has_other_servers);
 
 /* The staleness limit that the next hello sets; 0 = none. */
 void vxc_core_set_max_staleness(struct vxc_core *core, uint32_t staleness_ms);
 
 /* Sets the timeout for the next hello reply. The general silence timeout caps it. */
-void vxc_core_set_hello_ms(struct vxc_core *core, uint64_t hello_ms);
+void vxc_core_set_hello_timeout_ms(struct vxc_core *core, uint64_t timeout_ms);
 
 /* Processes received bytes. After any error, the driver must drop the connection:
  * - VXC_ENOTPRIMARY: connect to vxc_core_primary_address(), or search for the primary.
@@ -140,7 +140,7 @@ uint64_t vxc_core_due_ms(const struct vxc_core *core);
 int vxc_core_set_token(struct vxc_core *core, struct vxc_slice token);
 struct vxc_slice vxc_core_token(const struct vxc_core *core);
 /* Forgets earlier refusals, and drops an open connection once no needed response is outstanding. */
-void vxc_core_renew(struct vxc_core *core, uint64_t now_ms);
+void vxc_core_on_credentials_changed(struct vxc_core *core, uint64_t now_ms);
 /* Whether the server has confirmed the credential. Earlier releases never do. */
 bool vxc_core_is_authenticated(const struct vxc_core *core);
 /* Whether any response has been VXC_EDENIED since the last call. */
@@ -160,24 +160,24 @@ int vxc_core_submit(struct vxc_core *core, const struct vxc_request *request, ui
                     uint64_t deadline_ms, void *data, vxc_reply_cb on_reply, struct vxc_error *err);
 size_t vxc_core_pending(const struct vxc_core *core); /* requests whose callback has not run */
 /* Moves all request deadlines to now, and fails the wait for a session. */
-void vxc_core_hurry(struct vxc_core *core, uint64_t now_ms);
+void vxc_core_expire_all(struct vxc_core *core, uint64_t now_ms);
 
 /* ---- held callbacks ---- */
 
 /* While `hold` is set, callbacks are deferred, except those of blocking calls and of session setup.
  * If the notices exceed VXC_CLIENT_HELD_BYTES_MAX, one VXC_NOTICE_RESYNC replaces the watch
  * events. */
-void vxc_core_hold(struct vxc_core *core, bool hold);
-bool vxc_core_has_held(const struct vxc_core *core);
-void vxc_core_release(struct vxc_core *core);
+void vxc_core_hold_callbacks(struct vxc_core *core, bool hold);
+bool vxc_core_has_held_callbacks(const struct vxc_core *core);
+void vxc_core_run_held_callbacks(struct vxc_core *core);
 
 /* ---- the session ---- */
 
 /* Opens a session (if `session` is 0) or resumes one. on_done runs once, with the result or a
  * connection error. A caller that times out must call vxc_core_forget_session(). */
-int vxc_core_want_session(struct vxc_core *core, uint64_t session, struct vxc_slice secret,
-                          uint64_t first_sequence, uint32_t timeout_ms, struct vxc_slice name,
-                          void *data, void (*on_done)(void *data, int code, const char *text));
+int vxc_core_establish_session(struct vxc_core *core, uint64_t session, struct vxc_slice secret,
+                               uint64_t first_sequence, uint32_t timeout_ms, struct vxc_slice name,
+                               void *data, void (*on_done)(void *data, int code, const char *text));
 /* Requests that the server close the session. on_reply gets the response. */
 int vxc_core_close_session(struct vxc_core *core, uint64_t now_ms, uint64_t deadline_ms, void *data,
                            vxc_reply_cb on_reply);
@@ -187,17 +187,17 @@ void vxc_core_forget_session(struct vxc_core *core);
 void vxc_core_set_close_grace(struct vxc_core *core, uint32_t grace_ms);
 /* Disables the grace period of the current session, so that another client can resume it within the
  * lease. */
-void vxc_core_keep_session(struct vxc_core *core);
+void vxc_core_keep_full_lease(struct vxc_core *core);
 /* Cancels all pending acquires, because their callers are gone. */
-void vxc_core_give_up_acquires(struct vxc_core *core);
+void vxc_core_cancel_acquires(struct vxc_core *core);
 /* Whether cancels from vxc_core_cancel_acquires() still wait for the send window. */
 bool vxc_core_is_canceling(const struct vxc_core *core);
 /* Whether a change of the grace period awaits the server's confirmation. */
-bool vxc_core_is_telling_grace(const struct vxc_core *core);
+bool vxc_core_is_updating_grace(const struct vxc_core *core);
 uint64_t vxc_core_session(const struct vxc_core *core, struct vxc_slice *secret);
 bool vxc_core_has_locks(const struct vxc_core *core);
 /* Whether the session holds this lock and is not in doubt. */
-bool vxc_core_holds(const struct vxc_core *core, struct vxc_slice name, uint64_t now_ms);
+bool vxc_core_holds_lock(const struct vxc_core *core, struct vxc_slice name, uint64_t now_ms);
 /* Whether the session was lost, and no new one has been requested. */
 bool vxc_core_has_lost_session(const struct vxc_core *core);
 const char *vxc_core_lost_reason(const struct vxc_core *core);
@@ -209,9 +209,9 @@ uint64_t vxc_core_sequence(const struct vxc_core *core); /* the next sequence nu
 /* ---- inspection ---- */
 
 enum vxc_core_state vxc_core_state(const struct vxc_core *core);
-uint64_t vxc_core_told(const struct vxc_core *core);
+uint64_t vxc_core_callback_count(const struct vxc_core *core);
 /* When input last arrived or, with a session, when the lease last started. 0 = never. */
-uint64_t vxc_core_heard_ms(const struct vxc_core *core);
+uint64_t vxc_core_last_contact_ms(const struct vxc_core *core);
 /* Whether the client is about to disconnect to find another node. */
 bool vxc_core_is_leaving(const struct vxc_core *core);
 /* Whether the last response to a hello was an error. */
@@ -223,7 +223,7 @@ const struct vxc_server *vxc_core_server(const struct vxc_core *core);
 const char *vxc_core_primary_address(const struct vxc_core *core);
 /* Why the last connection or attempt failed; "" while a connection is ready, or before any
  * failure. */
-const char *vxc_core_trouble(const struct vxc_core *core);
+const char *vxc_core_disconnect_reason(const struct vxc_core *core);
 /* Sets VXC_ENOTPRIMARY and returns true if a node names a primary that cannot be reached. */
 bool vxc_core_primary_is_unreachable(const struct vxc_core *core, struct vxc_error *err);
 /* Like vxc_core_primary_is_unreachable(), but also true if only nodes in an older epoch respond. */

@@ -14,11 +14,11 @@ struct vxc_slice vxc_core_token(const struct vxc_core *core)
     return vxc_buffer_slice(&core->token);
 }
 
-void vxc_core_renew(struct vxc_core *core, uint64_t now_ms)
+void vxc_core_on_credentials_changed(struct vxc_core *core, uint64_t now_ms)
 {
     core->refused_ms = 0;
     if (core->state == VXC_CORE_READY) {
-        core->renewing = true;
+        core->changing_credentials = true;
         vxc_core_start_leaving(core, now_ms);
     }
 }
@@ -43,7 +43,7 @@ uint16_t vxc_core_denied_kind(const struct vxc_core *core)
 
 /* ---- when a refusal is final ---- */
 
-bool vxc_core_can_appeal(const struct vxc_core *core)
+bool vxc_core_can_retry_at_primary(const struct vxc_core *core)
 {
     return !core->server.primary && core->primary_address[0] != '\0' &&
            (core->options.router == NULL || !core->options.router->fixed);
@@ -61,7 +61,7 @@ int vxc_core_on_refusal(struct vxc_core *core, struct vxc_slice refusal, uint64_
         !core->server.primary &&
         (vxc_core_needs_primary(core) || now_ms - core->refused_ms < VXC_CLIENT_FOLLOWER_LAG_MS);
     if (core->searching) {
-        return vxc_core_not_primary(core, err);
+        return vxc_core_error_not_primary(core, err);
     }
     return vxc_error_set(
         err, VXC_EDENIED, "%.*s",
@@ -91,9 +91,9 @@ void vxc_core_deny(struct vxc_core *core, const char *reason, uint64_t now_ms)
     struct core_session *s = &core->session;
     struct vxc_error expired = {0};
 
-    vxc_waiters_recall(core, UINT64_MAX);
+    vxc_waiters_requeue(core, UINT64_MAX);
     deny_requests(core, reason);
-    vxc_core_give_up_session(core, VXC_EDENIED, reason);
+    vxc_core_fail_session_wait(core, VXC_EDENIED, reason);
     if (s->id == 0) {
         return;
     }

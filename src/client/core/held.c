@@ -16,7 +16,7 @@ struct held_reply {
     uint8_t bytes[];
 };
 
-static size_t size_of(struct vxc_bytes *const *parts, size_t count, const char *text)
+static size_t copy_size(struct vxc_bytes *const *parts, size_t count, const char *text)
 {
     size_t size = strlen(text) + 1;
 
@@ -28,8 +28,8 @@ static size_t size_of(struct vxc_bytes *const *parts, size_t count, const char *
 
 /* Copies the text and the parts into `bytes`, and redirects the parts there. Returns the copied
  * text. */
-static const char *move_into(uint8_t *bytes, struct vxc_bytes *const *parts, size_t count,
-                             const char *text)
+static const char *copy_parts(uint8_t *bytes, struct vxc_bytes *const *parts, size_t count,
+                              const char *text)
 {
     const size_t text_size = strlen(text) + 1;
 
@@ -58,12 +58,12 @@ bool vxc_core_hold_reply(struct vxc_core *core, struct pending *p, const struct 
     const size_t count = sizeof parts / sizeof parts[0];
     struct held_reply *copy;
 
-    if (!core->holding || p->on_reply == core->options.at_once) {
+    if (!core->holding || p->on_reply == core->options.on_blocking_reply) {
         return false;
     }
-    copy = vxc_malloc(sizeof *copy + size_of(parts, count, reply->message));
+    copy = vxc_malloc(sizeof *copy + copy_size(parts, count, reply->message));
     if (copy != NULL) {
-        own.message = move_into(copy->bytes, parts, count, reply->message);
+        own.message = copy_parts(copy->bytes, parts, count, reply->message);
         copy->reply = own;
     }
     p->held =
@@ -75,7 +75,7 @@ bool vxc_core_hold_reply(struct vxc_core *core, struct pending *p, const struct 
     return true;
 }
 
-static bool is_of_connection(int type)
+static bool is_connection_notice(int type)
 {
     return type == VXC_NOTICE_CONNECTED || type == VXC_NOTICE_DISCONNECTED ||
            type == VXC_NOTICE_SESSION_DOUBTFUL;
@@ -83,9 +83,9 @@ static bool is_of_connection(int type)
 
 /* Frees space by dropping watch events, which a resync replaces, and all but the last connection
  * notice. Replies and other notices are kept. */
-static void shed(struct vxc_core *core)
+static void shed_notices(struct vxc_core *core)
 {
-    bool last_of_connection = true;
+    bool keeps_connection_notice = true;
     struct held *held, *before;
 
     for (held = TAILQ_LAST(&core->held, held_list); held != NULL; held = before) {
@@ -95,15 +95,15 @@ static void shed(struct vxc_core *core)
         if (held->request != NULL) {
             continue;
         }
-        if (is_of_connection(n->notice.type) && last_of_connection) {
-            last_of_connection = false;
-        } else if (n->notice.watched != 0 || is_of_connection(n->notice.type)) {
+        if (is_connection_notice(n->notice.type) && keeps_connection_notice) {
+            keeps_connection_notice = false;
+        } else if (n->notice.watched != 0 || is_connection_notice(n->notice.type)) {
             TAILQ_REMOVE(&core->held, held, link);
             core->held_bytes -= held->size;
             vxc_free(held);
         }
     }
-    core->held_missed = true;
+    core->needs_resync = true;
 }
 
 bool vxc_core_hold_notice(struct vxc_core *core, const struct vxc_notice *notice)
@@ -117,16 +117,16 @@ bool vxc_core_hold_notice(struct vxc_core *core, const struct vxc_notice *notice
     if (!core->holding) {
         return false;
     }
-    size = sizeof *copy + size_of(parts, count, notice->text);
+    size = sizeof *copy + copy_size(parts, count, notice->text);
     if (core->held_bytes + size > VXC_CLIENT_HELD_BYTES_MAX) {
-        shed(core);
+        shed_notices(core);
     }
     copy = vxc_malloc(size);
     if (copy == NULL) {
-        core->held_missed = true;
+        core->needs_resync = true;
         return true;
     }
-    own.text = move_into(copy->bytes, parts, count, notice->text);
+    own.text = copy_parts(copy->bytes, parts, count, notice->text);
     copy->notice = own;
     copy->held = (struct held){.size = size};
     TAILQ_INSERT_TAIL(&core->held, &copy->held, link);
@@ -136,17 +136,17 @@ bool vxc_core_hold_notice(struct vxc_core *core, const struct vxc_notice *notice
 
 /* ---- running ---- */
 
-void vxc_core_hold(struct vxc_core *core, bool hold)
+void vxc_core_hold_callbacks(struct vxc_core *core, bool hold)
 {
     core->holding = hold;
 }
 
-bool vxc_core_has_held(const struct vxc_core *core)
+bool vxc_core_has_held_callbacks(const struct vxc_core *core)
 {
-    return core->held_missed || !TAILQ_EMPTY(&core->held);
+    return core->needs_resync || !TAILQ_EMPTY(&core->held);
 }
 
-static void release_reply(struct vxc_core *core, struct pending *p)
+static void run_held_reply(struct vxc_core *core, struct pending *p)
 {
     const struct vxc_reply no_memory = p->held.token != 0
                                            ? (struct vxc_reply){.message = "",
@@ -157,29 +157,29 @@ static void release_reply(struct vxc_core *core, struct pending *p)
     struct held_reply *copy = p->held.reply;
 
     core->held_replies--;
-    core->told++;
-    vxc_core_leave(core);
+    core->callback_count++;
+    vxc_core_before_callback(core);
     p->on_reply(p->data, copy == NULL ? &no_memory : &copy->reply);
-    vxc_core_enter(core);
+    vxc_core_after_callback(core);
     vxc_free(copy);
     vxc_free(p);
 }
 
-void vxc_core_release(struct vxc_core *core)
+void vxc_core_run_held_callbacks(struct vxc_core *core)
 {
     struct held *held;
 
-    if (core->held_missed) {
-        core->held_missed = false;
-        vxc_core_notice(core, VXC_NOTICE_RESYNC, 0, 0, "events were missed");
+    if (core->needs_resync) {
+        core->needs_resync = false;
+        vxc_core_notify(core, VXC_NOTICE_RESYNC, 0, 0, "events were missed");
     }
     while ((held = TAILQ_FIRST(&core->held)) != NULL) {
         TAILQ_REMOVE(&core->held, held, link);
         if (held->request != NULL) {
-            release_reply(core, held->request);
+            run_held_reply(core, held->request);
         } else {
             core->held_bytes -= held->size;
-            vxc_core_tell(core, &((struct held_notice *)(void *)held)->notice);
+            vxc_core_deliver_notice(core, &((struct held_notice *)(void *)held)->notice);
             vxc_free(held);
         }
     }

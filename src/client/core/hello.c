@@ -33,7 +33,7 @@ void vxc_core_send_hello(struct vxc_core *core)
                             FEATURE_ORDER | FEATURE_CLUSTER_ID |
                             (core->session.wanted ? FEATURE_SESSION : 0) |
                             (core->session.id != 0 ? FEATURE_RESUME : 0);
-    if (core->probing) {
+    if (core->checks_cluster_id) {
         hello.hello.features |= FEATURE_PROBE;
     } else {
         hello.hello.namespace_name = vxc_buffer_slice(&core->namespace_name);
@@ -44,9 +44,9 @@ void vxc_core_send_hello(struct vxc_core *core)
     }
     core->hello_redirected = false;
     core->state = VXC_CORE_HELLO;
-    core->hello_id = vxc_core_next_id(core);
+    core->hello_request_id = vxc_core_next_request_id(core);
     /* Without memory for the hello, the connection times out. */
-    (void)vxc_message_frame(&hello, VXC_FRAME_REQUEST, core->hello_id, &core->out);
+    (void)vxc_message_frame(&hello, VXC_FRAME_REQUEST, core->hello_request_id, &core->out);
 }
 
 static struct vxc_server server_of(const struct vxc_msg_hello_reply *h)
@@ -66,7 +66,7 @@ static struct vxc_server server_of(const struct vxc_msg_hello_reply *h)
 static void note_features(struct vxc_core *core, const struct vxc_msg_hello_reply *h)
 {
     core->has_shared_locks = (h->features & FEATURE_SHARED_LOCKS) != 0;
-    core->has_order = (h->features & FEATURE_ORDER) != 0;
+    core->preserves_order = (h->features & FEATURE_ORDER) != 0;
     core->levels = h->levels;
 }
 
@@ -98,7 +98,7 @@ static int accept_node(struct vxc_core *core, const struct vxc_msg_hello_reply *
     return 0;
 }
 
-static bool must_look_further(struct vxc_core *core)
+static bool must_search_further(struct vxc_core *core)
 {
     const bool must = !core->server.primary && vxc_core_needs_primary(core);
 
@@ -109,7 +109,7 @@ static bool must_look_further(struct vxc_core *core)
 int vxc_core_redirect(struct vxc_core *core, struct vxc_error *err)
 {
     core->hello_redirected = true;
-    return vxc_core_not_primary(core, err);
+    return vxc_core_error_not_primary(core, err);
 }
 
 /* A follower that knows no primary may be partitioned, and the client may have no other address.
@@ -123,10 +123,10 @@ static bool needs_members(const struct vxc_core *core)
            core->primary_address[0] == '\0' && !VXC_PLANTED(search_ignores_members);
 }
 
-bool vxc_core_may_keep(const struct vxc_core *core)
+bool vxc_core_may_pool(const struct vxc_core *core)
 {
-    return core->state == VXC_CORE_HELLO && core->hello_redirected && core->session_id == 0 &&
-           core->in.size == 0;
+    return core->state == VXC_CORE_HELLO && core->hello_redirected &&
+           core->session_request_id == 0 && core->in.size == 0;
 }
 
 uint64_t vxc_core_sent_bytes(const struct vxc_core *core)
@@ -141,19 +141,19 @@ void vxc_core_set_sent_bytes(struct vxc_core *core, uint64_t sent_bytes)
 
 /* A node closes an unauthenticated connection, and ignores its reports. So a follower gets the
  * token too, unless the client is about to follow a redirect that it has no reason to doubt. */
-static int on_probe_reply(struct vxc_core *core, uint64_t now_ms, struct vxc_error *err)
+static int on_cluster_check_reply(struct vxc_core *core, uint64_t now_ms, struct vxc_error *err)
 {
-    const bool is_follower = must_look_further(core);
+    const bool is_follower = must_search_further(core);
 
     if (is_follower && (core->provisional || (core->primary_address[0] != '\0' &&
                                               !core->options.router->primary.is_unreachable &&
                                               core->options.router->redirect.failure[0] == '\0'))) {
         return vxc_core_redirect(core, err);
     }
-    if (core->options.is_scout && core->provisional) { /* its endpoint may be a learned one */
+    if (core->options.is_probe && core->provisional) { /* its endpoint may be a learned one */
         return vxc_error_set(err, VXC_EFOREIGN, "the cluster id cannot be verified yet");
     }
-    core->probing = false;
+    core->checks_cluster_id = false;
     vxc_core_send_hello(core);
     /* A new session would be opened in the wrong namespace if that hello failed. */
     return core->session.id != 0 && !is_follower ? vxc_core_request_session(core, now_ms) : 0;
@@ -184,10 +184,10 @@ int vxc_core_on_hello_reply(struct vxc_core *core, const struct vxc_message *m, 
     if (rv != 0) {
         return rv;
     }
-    if (core->probing) {
-        return on_probe_reply(core, now_ms, err);
+    if (core->checks_cluster_id) {
+        return on_cluster_check_reply(core, now_ms, err);
     }
-    if (core->options.is_scout) { /* a probe can use the reply even with a refusal */
+    if (core->options.is_probe) { /* a probe can use the reply even with a refusal */
         core->state = VXC_CORE_READY;
         core->has_report = true;
         return 0;
@@ -197,11 +197,11 @@ int vxc_core_on_hello_reply(struct vxc_core *core, const struct vxc_message *m, 
     }
     core->refused_ms = 0;
     core->authenticated = h->user.size > 0;
-    if (must_look_further(core)) {
+    if (must_search_further(core)) {
         if (!needs_members(core)) {
             return vxc_core_redirect(core, err);
         }
-        vxc_core_ask_members(core, now_ms); /* the response ends this attempt */
+        vxc_core_request_members(core, now_ms); /* the response ends this attempt */
         return 0;
     }
     if (core->session.wanted) {
@@ -222,7 +222,7 @@ int vxc_core_on_hello_event(struct vxc_core *core, const struct vxc_message *m, 
     }
     rv = accept_node(core, &m->hello_reply, err);
     if (rv == 0) {
-        vxc_core_ask_members(core, now_ms);
+        vxc_core_request_members(core, now_ms);
     }
     return rv;
 }

@@ -43,11 +43,11 @@ static struct pending *find_request(struct vxc_core *core, uint32_t request_id)
 }
 
 /* Retries a refused request, which had no effect, at the primary. */
-static void ask_elsewhere(struct vxc_core *core, struct pending *p, struct vxc_slice named,
-                          uint64_t now_ms)
+static void retry_at_primary(struct vxc_core *core, struct pending *p, struct vxc_slice named,
+                             uint64_t now_ms)
 {
     vxc_send_retry(core, p, now_ms);
-    core->was_displaced = core->was_displaced || p->stale;
+    core->stale_read_was_rejected = core->stale_read_was_rejected || p->stale;
     p->too_stale = p->stale && core->max_staleness_ms != 0;
     vxc_core_note_primary(core, named);
     vxc_core_start_leaving(core, now_ms);
@@ -61,24 +61,24 @@ static struct vxc_slice named_primary(const struct vxc_message *m)
 
 /* Whether the server lost track of the write when it was deposed. The new primary knows whether its
  * sequence number was applied. */
-static bool is_known_elsewhere(const struct vxc_core *core, const struct pending *p,
-                               const struct vxc_reply *reply)
+static bool can_retry_unknown_outcome(const struct vxc_core *core, const struct pending *p,
+                                      const struct vxc_reply *reply)
 {
     return reply->code == VXC_EUNKNOWN && vxc_core_is_idempotent(p) && core->session.id != 0;
 }
 
 /* "Busy" is also the result of a membership change, and of destroying a lock that is in use. A
  * session caches that result, so it is final if the retry at the front of the list gets it too. */
-static bool is_refused(const struct vxc_core *core, const struct pending *p, int code)
+static bool is_retryable_busy(const struct vxc_core *core, const struct pending *p, int code)
 {
-    return code == VXC_EBUSY && !vxc_operation_is_of_members(p->kind) &&
+    return code == VXC_EBUSY && !vxc_operation_is_membership_change(p->kind) &&
            !(p->kind == VXC_KIND_LOCK_DESTROY && p->sequence != 0 && p->backoffs > 0 &&
              p == TAILQ_FIRST(&core->pending));
 }
 
 /* Whether this stale read has overtaken a write. A deposed primary does not answer the writes whose
  * outcome it cannot know, but it still answers the stale reads behind them. */
-static bool passes_write(const struct vxc_core *core, const struct pending *read)
+static bool has_overtaken_write(const struct vxc_core *core, const struct pending *read)
 {
     if (!read->stale || VXC_PLANTED(stale_read_passes_write)) {
         return false;
@@ -96,7 +96,8 @@ static bool passes_write(const struct vxc_core *core, const struct pending *read
  * number would block all later requests meanwhile, and it is idempotent without one. */
 static bool is_rejected_cancel(const struct pending *p, int code)
 {
-    return p->internal && (vxc_is_lack(code) || (code == VXC_ECONFLICT && p->sequence != 0));
+    return p->internal &&
+           (vxc_is_resource_error(code) || (code == VXC_ECONFLICT && p->sequence != 0));
 }
 
 /* True for the results that all attempts of a write share, because the state machine or the
@@ -123,15 +124,15 @@ static bool is_result_of_all_attempts(int code)
 
 /* A grant that arrives while the session is in doubt may have passed to another session already.
  * The response to a retry either renews the lease or reports the expiry. */
-static void complete(struct vxc_core *core, struct pending *p, const struct vxc_reply *reply,
-                     uint64_t now_ms)
+static void complete_request(struct vxc_core *core, struct pending *p,
+                             const struct vxc_reply *reply, uint64_t now_ms)
 {
     if (p->lock != NULL && reply->code == 0 && reply->found && vxc_core_is_in_doubt(core, now_ms)) {
         p->ever_sent = true;
         vxc_send_retry(core, p, now_ms);
         return;
     }
-    vxc_core_move(core, p, PENDING_WAITING); /* no attempt is in flight */
+    vxc_core_set_request_state(core, p, PENDING_WAITING); /* no attempt is in flight */
     vxc_core_finish(core, p, reply);
 }
 
@@ -146,7 +147,7 @@ static bool is_queued(const struct pending *p, const struct vxc_frame *frame,
 
 /* A reply proves that all earlier events have arrived. A write shares its index with the other
  * commands of its entry, whose events may follow the reply. A read is answered between entries. */
-static void note_seen(struct core_session *s, const struct pending *p, uint64_t index)
+static void advance_seen_index(struct core_session *s, const struct pending *p, uint64_t index)
 {
     uint64_t seen_index = p->sequence != 0 && index > 0 ? index - 1 : index;
 
@@ -179,56 +180,56 @@ static void on_reply(struct vxc_core *core, const struct vxc_frame *frame,
         /* A retry after the wait expired gets the same result as the timeout event. */
         reply = (struct vxc_reply){.message = "timed out waiting for the lock"};
     }
-    vxc_core_note_life(core, p->end_offset,
-                       reply.code == 0 && !p->any_node &&
-                           !vxc_message_has(p->kind, VXC_TRAIT_LOCAL) && !core->leaving,
-                       now_ms);
+    vxc_core_note_response(core, p->end_offset,
+                           reply.code == 0 && !p->any_node &&
+                               !vxc_message_has_trait(p->kind, VXC_TRAIT_LOCAL) && !core->leaving,
+                           now_ms);
     if (reply.code == 0) {
         vxc_window_on_response(&core->window, p, frame->size, now_ms);
         if (core->silent_count > 0) {
-            vxc_core_note_prompt(core, p, now_ms);
+            vxc_core_note_latency(core, p, now_ms);
         }
         if (core->send.is_stopped) {
             vxc_send_fail_overtaken(core, p);
         }
-        note_seen(&core->session, p, reply.index);
+        advance_seen_index(&core->session, p, reply.index);
         /* this node serves stale reads */
         core->searching = core->searching && (core->leaving || !p->stale);
     }
-    if (is_refused(core, p, reply.code)) {
+    if (is_retryable_busy(core, p, reply.code)) {
         if (!core->send.is_stopped) { /* the first refusal has the cause */
             (void)snprintf(core->busy_text, sizeof core->busy_text, "%s", reply.message);
         }
         vxc_send_retry(core, p, now_ms);
     } else if (p->read && reply.code != VXC_ENOTPRIMARY &&
-               (core->send.discards_reads || passes_write(core, p))) {
+               (core->send.discards_reads || has_overtaken_write(core, p))) {
         vxc_send_retry(core, p, now_ms);
     } else if (is_rejected_cancel(p, reply.code)) {
         p->sequence = 0;
         vxc_send_retry(core, p, now_ms);
-    } else if (is_known_elsewhere(core, p, &reply)) {
+    } else if (can_retry_unknown_outcome(core, p, &reply)) {
         p->ever_sent = true;
         vxc_send_retry(core, p, now_ms);
-    } else if (reply.code == VXC_EDENIED && !p->any_node && vxc_core_can_appeal(core)) {
+    } else if (reply.code == VXC_EDENIED && !p->any_node && vxc_core_can_retry_at_primary(core)) {
         vxc_send_retry(core, p, now_ms);
         vxc_core_start_leaving(core, now_ms);
     } else if (reply.code == VXC_ENOTPRIMARY && p->kind != VXC_KIND_SITE_FAILOVER) {
-        ask_elsewhere(core, p, named_primary(m), now_ms);
+        retry_at_primary(core, p, named_primary(m), now_ms);
     } else if (reply.code == VXC_ESESSION && p->kind == VXC_KIND_SESSION_CLOSE) {
-        complete(core, p, &(struct vxc_reply){.message = ""}, now_ms);
+        complete_request(core, p, &(struct vxc_reply){.message = ""}, now_ms);
     } else if (reply.code == VXC_ESESSION && p->sequence != 0 && core->session.id != 0) {
         if (!p->ever_sent) { /* otherwise an earlier attempt may have been applied */
             vxc_core_fail_attempt(core, p, reply.code, reply.message);
         }
         vxc_core_lose_session(core, reply.message);
     } else if (is_queued(p, frame, m)) {
-        vxc_core_move(core, p, PENDING_QUEUED);
-        vxc_core_notice(core, VXC_NOTICE_LOCK_QUEUED, p->sequence, reply.number, "");
+        vxc_core_set_request_state(core, p, PENDING_QUEUED);
+        vxc_core_notify(core, VXC_NOTICE_LOCK_QUEUED, p->sequence, reply.number, "");
     } else if (reply.code == VXC_EDENIED ||
                (p->ever_sent && !is_result_of_all_attempts(reply.code))) {
         vxc_core_fail_attempt(core, p, reply.code, reply.message);
     } else {
-        complete(core, p, &reply, now_ms);
+        complete_request(core, p, &reply, now_ms);
     }
 }
 
@@ -256,42 +257,42 @@ static void on_lock_outcome(struct vxc_core *core, const struct vxc_msg_event_lo
         reply.message = "the lock request was canceled";
         break;
     }
-    complete(core, p, &reply, now_ms);
+    complete_request(core, p, &reply, now_ms);
 }
 
 /* The position of a watch event in a session's delivery order: by index, then ordinal, then
  * watch. */
-struct event_place {
+struct event_position {
     uint64_t index, ordinal, watch;
 };
 
-static struct event_place place_of(const struct vxc_message *m)
+static struct event_position event_position_of(const struct vxc_message *m)
 {
     switch (m->kind) {
     case VXC_KIND_EVENT_MEMBERS:
-        return (struct event_place){m->event_members.index, m->event_members.ordinal,
-                                    m->event_members.watch};
+        return (struct event_position){m->event_members.index, m->event_members.ordinal,
+                                       m->event_members.watch};
     case VXC_KIND_EVENT_REGISTRATIONS:
-        return (struct event_place){m->event_registrations.index, m->event_registrations.ordinal,
-                                    m->event_registrations.watch};
+        return (struct event_position){m->event_registrations.index, m->event_registrations.ordinal,
+                                       m->event_registrations.watch};
     default:
-        return (struct event_place){m->event_data.index, m->event_data.ordinal,
-                                    m->event_data.watch};
+        return (struct event_position){m->event_data.index, m->event_data.ordinal,
+                                       m->event_data.watch};
     }
 }
 
 /* Whether a resumed session repeats an event that was delivered already. Counting the events per
  * index would fail, because those of a removed watch are not repeated. */
-static bool is_repeated(struct core_session *s, struct event_place place)
+static bool is_duplicate_event(struct core_session *s, struct event_position position)
 {
-    bool later = place.index != s->event_index       ? place.index > s->event_index
-                 : place.ordinal != s->event_ordinal ? place.ordinal > s->event_ordinal
-                                                     : place.watch > s->event_watch;
+    bool later = position.index != s->event_index       ? position.index > s->event_index
+                 : position.ordinal != s->event_ordinal ? position.ordinal > s->event_ordinal
+                                                        : position.watch > s->event_watch;
 
     if (later) {
-        s->event_index = place.index;
-        s->event_ordinal = place.ordinal;
-        s->event_watch = place.watch;
+        s->event_index = position.index;
+        s->event_ordinal = position.ordinal;
+        s->event_watch = position.watch;
     }
     return !VXC_PLANTED(event_told_twice) && !later;
 }
@@ -346,7 +347,7 @@ static int on_event(struct vxc_core *core, const struct vxc_message *m, uint64_t
     if (vxc_payload_read_notice(m, &notice) != 0) {
         return 0; /* an event of a later version */
     }
-    if (notice.watched != 0 && is_repeated(&core->session, place_of(m))) {
+    if (notice.watched != 0 && is_duplicate_event(&core->session, event_position_of(m))) {
         return 0;
     }
     if (notice.type == VXC_NOTICE_SESSION_EXPIRED && notice.id == core->session.id) {
@@ -358,14 +359,14 @@ static int on_event(struct vxc_core *core, const struct vxc_message *m, uint64_t
         vxc_core_lose_session(core, "the session was closed by another connection");
         return 0;
     }
-    vxc_core_tell(core, &notice);
+    vxc_core_deliver_notice(core, &notice);
     return 0;
 }
 
 /* ---- dispatch ---- */
 
-int vxc_core_take_frame(struct vxc_core *core, const struct vxc_frame *frame, uint64_t now_ms,
-                        struct vxc_error *err)
+int vxc_core_handle_frame(struct vxc_core *core, const struct vxc_frame *frame, uint64_t now_ms,
+                          struct vxc_error *err)
 {
     struct vxc_message m;
     int rv;
@@ -390,24 +391,25 @@ int vxc_core_take_frame(struct vxc_core *core, const struct vxc_frame *frame, ui
                                               : on_event(core, &m, now_ms);
     }
     core->denied |= m.kind == VXC_KIND_ERROR_REPLY && m.error_reply.code == VXC_EDENIED;
-    if (frame->request_id == core->hello_id && core->state == VXC_CORE_HELLO) {
+    if (frame->request_id == core->hello_request_id && core->state == VXC_CORE_HELLO) {
         return vxc_core_on_hello_reply(core, &m, now_ms, err);
     }
-    if (frame->request_id == core->session_id && core->state == VXC_CORE_SESSION) {
+    if (frame->request_id == core->session_request_id && core->state == VXC_CORE_SESSION) {
         return vxc_core_on_session_reply(core, &m, now_ms, err);
     }
-    if (frame->request_id == core->members_id && core->members_id != 0) {
-        vxc_core_note_life(core, core->members_end, false, now_ms);
-        core->members_id = 0;
+    if (frame->request_id == core->members_request_id && core->members_request_id != 0) {
+        vxc_core_note_response(core, core->members_end, false, now_ms);
+        core->members_request_id = 0;
         on_members(core, &m);
         return core->state == VXC_CORE_HELLO ? vxc_core_redirect(core, err) : 0;
     }
-    if (frame->request_id == core->session.grace_id && core->session.grace_id != 0) {
+    if (frame->request_id == core->session.grace_request_id &&
+        core->session.grace_request_id != 0) {
         vxc_core_on_grace_reply(core, &m);
         return 0;
     }
     on_reply(core, frame, &m, now_ms);
     /* Leave after the first refusal, but only once the writes that cannot be retried are
      * answered. */
-    return core->leaving && vxc_core_may_leave(core) ? vxc_core_not_primary(core, err) : 0;
+    return core->leaving && vxc_core_may_leave(core) ? vxc_core_error_not_primary(core, err) : 0;
 }

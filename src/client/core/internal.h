@@ -39,12 +39,12 @@ TAILQ_HEAD(held_list, held);
 
 struct pending {
     TAILQ_ENTRY(pending) link;
-    LIST_ENTRY(pending) of_bucket; /* valid if was_queued */
-    uint64_t order;                /* submission order */
+    LIST_ENTRY(pending) bucket_link; /* valid if was_queued */
+    uint64_t order;                  /* submission order */
     uint16_t kind;
     enum pending_state state;
     bool read;
-    bool on_data;          /* accesses a map, set, multimap or counter, or is a transaction */
+    bool accesses_data;    /* accesses a map, set, multimap or counter, or is a transaction */
     bool any_node;         /* a follower can answer it too */
     bool stale;            /* a read with VXC_REQUEST_STALE */
     bool too_stale;        /* a node has rejected it because of the staleness limit */
@@ -93,7 +93,7 @@ static inline bool vxc_core_is_idempotent(const struct pending *p)
 }
 
 /* Whether the request must not be sent in any other session than the current one. */
-static inline bool vxc_core_is_of_session(const struct pending *p)
+static inline bool vxc_core_is_session_bound(const struct pending *p)
 {
     return p->sequence != 0 || p->internal;
 }
@@ -101,10 +101,10 @@ static inline bool vxc_core_is_of_session(const struct pending *p)
 /* Borrowed bytes in the output, which are sent directly from the caller's memory. */
 struct loan {
     TAILQ_ENTRY(loan) link;
-    struct pending *owner; /* NULL: the request has completed, and the bytes were copied */
-    uint64_t own_at;       /* insertion offset among the connection's own bytes */
-    struct vxc_slice rest; /* not sent yet */
-    uint8_t *copy;         /* owned; NULL while the bytes are borrowed */
+    struct pending *owner;  /* NULL: the request has completed, and the bytes were copied */
+    uint64_t insert_offset; /* insertion offset among the connection's own bytes */
+    struct vxc_slice rest;  /* not sent yet */
+    uint8_t *copy;          /* owned; NULL while the bytes are borrowed */
 };
 
 TAILQ_HEAD(loan_list, loan);
@@ -131,14 +131,14 @@ struct core_session {
     uint8_t secret[SECRET_SIZE_MAX];
     size_t secret_size;
     uint32_t timeout_ms;
-    bool kept;          /* no grace period applies after a disconnect */
-    bool is_attached;   /* the current connection has opened or resumed it */
-    uint64_t closed_ms; /* earliest start of the grace period; 0 = not started */
-    uint64_t denied_ms; /* since when authentication has failed; 0 = it has not */
+    bool keeps_full_lease; /* no grace period applies after a disconnect */
+    bool is_attached;      /* the current connection has opened or resumed it */
+    uint64_t closed_ms;    /* earliest start of the grace period; 0 = not started */
+    uint64_t denied_ms;    /* since when authentication has failed; 0 = it has not */
     /* shortest grace period that the server may apply; 0 = the full lease */
-    uint32_t least_grace_ms;
-    uint32_t told_grace_ms; /* the grace period last sent to the server */
-    uint32_t grace_id;      /* id of the unanswered grace period update; 0 = none */
+    uint32_t grace_ms_min;
+    uint32_t sent_grace_ms;    /* the grace period last sent to the server */
+    uint32_t grace_request_id; /* id of the unanswered grace period update; 0 = none */
     uint64_t next_sequence;
     uint64_t floor; /* in the latest sequenced request */
     struct vxc_buffer name;
@@ -177,9 +177,9 @@ struct load {
 };
 
 struct core_window {
-    struct load listed, sent;           /* all requests except queued acquires; those in flight */
+    struct load pending, sent;          /* all requests except queued acquires; those in flight */
     uint64_t read_bytes, write_bytes;   /* the expected size of a response */
-    size_t more_reads;                  /* reads allowed in flight beyond the minimum */
+    size_t extra_reads;                 /* reads allowed in flight beyond the minimum */
     size_t writes_since_floor;          /* sent since the floor was last allowed to advance */
     uint64_t bytes_max;                 /* limit for requests in flight and their responses */
     uint64_t latency_ms, round_trip_ms; /* of the latest response; without queuing delay */
@@ -210,27 +210,27 @@ struct vxc_core {
     struct vxc_buffer client_name;
     struct vxc_buffer token;
     uint32_t max_staleness_ms;
-    bool was_displaced;   /* a node has rejected a stale read */
-    uint64_t return_ms;   /* earliest time for a stale read to leave a fallback node */
+    bool stale_read_was_rejected; /* a node has rejected a stale read */
+    uint64_t return_ms;           /* earliest time for a stale read to leave a fallback node */
     uint64_t refused_ms;  /* since when followers have refused the credential; 0 = they have not */
     bool authenticated;   /* the hello reply named the user */
     bool denied;          /* see vxc_core_take_denied() */
     uint16_t denied_kind; /* see vxc_core_denied_kind() */
-    bool renewing;        /* the client is reconnecting with a new credential */
+    bool changing_credentials; /* the client is reconnecting with a new credential */
 
     enum vxc_core_state state;
-    bool probing;     /* the hello in flight has neither namespace nor token */
+    bool checks_cluster_id; /* the hello in flight has neither namespace nor token */
     bool provisional; /* the node had no cluster id yet; a new hello must precede use as primary */
     struct core_session session;
     struct vxc_server server;
     uint64_t reported_epoch; /* from the hello reply; 0 = a release without sites */
     bool has_shared_locks;   /* the server lets the floor pass a queued acquire */
-    uint8_t levels;  /* the user's permissions in the namespace, from the last hello reply */
-    bool has_order;  /* the server keeps the session's writes in order */
-    bool has_report; /* see vxc_core_take_report() */
+    uint8_t levels;       /* the user's permissions in the namespace, from the last hello reply */
+    bool preserves_order; /* the server keeps the session's writes in order */
+    bool has_report;      /* see vxc_core_take_report() */
     char primary_address[ADDRESS_SIZE_MAX];
-    char busy_text[VXC_ERROR_TEXT_MAX]; /* the reason in the latest "busy" response */
-    char trouble[VXC_ERROR_TEXT_MAX];   /* why the last connection or attempt failed */
+    char busy_text[VXC_ERROR_TEXT_MAX];         /* the reason in the latest "busy" response */
+    char disconnect_reason[VXC_ERROR_TEXT_MAX]; /* why the last connection or attempt failed */
 
     struct core_waiters waiters;
     struct pending_list pending; /* all requests except the waiters, in order */
@@ -246,24 +246,24 @@ struct vxc_core {
     struct loan_list loans; /* borrowed bytes to insert into `out`, in order */
     uint64_t lent_bytes;    /* total borrowed bytes on this connection */
     uint64_t sent_bytes;    /* on this connection, own and borrowed */
-    bool out_torn;          /* copying borrowed bytes failed, so the connection must be dropped */
+    bool out_is_broken;     /* copying borrowed bytes failed, so the connection must be dropped */
     uint64_t next_due_ms;   /* lower bound on all request deadlines */
     uint64_t sent_ms;       /* time of the last output */
-    uint64_t heard_ms;
-    uint64_t life_ms;  /* send time of the request that last renewed the lease */
-    uint64_t mark_ms;  /* when the output up to mark_end was written */
-    uint64_t mark_end; /* stream offset that awaits a response to renew the lease; 0 = none */
-    uint64_t asked_ms; /* since when requests have been in flight continuously */
-    bool ping_open;
+    uint64_t received_ms;
+    uint64_t lease_start_ms; /* send time of the request that last renewed the lease */
+    uint64_t mark_ms;        /* when the output up to mark_end was written */
+    uint64_t mark_end;       /* stream offset that awaits a response to renew the lease; 0 = none */
+    uint64_t in_flight_since_ms; /* since when requests have been in flight continuously */
+    bool awaits_pong;
     uint64_t ping_end; /* stream offset of the end of the ping */
     uint64_t ping_ms;  /* when the ping was written; 0 = not yet */
     uint32_t next_request_id;
-    uint32_t hello_id;
+    uint32_t hello_request_id;
     bool hello_rejected;
-    bool hello_redirected; /* the last hello was answered, but the primary is needed */
-    uint32_t session_id;   /* the unanswered open or resume on this connection; 0 = none */
-    uint32_t members_id;   /* the unanswered member list request; 0 = none */
-    uint64_t members_end;  /* stream offset of the end of that request */
+    bool hello_redirected;       /* the last hello was answered, but the primary is needed */
+    uint32_t session_request_id; /* the unanswered open or resume on this connection; 0 = none */
+    uint32_t members_request_id; /* the unanswered member list request; 0 = none */
+    uint64_t members_end;        /* stream offset of the end of that request */
     uint64_t members_due_ms;
 
     /* reset for each connection */
@@ -273,20 +273,20 @@ struct vxc_core {
     uint64_t hangup_ms;          /* see vxc_core_on_hangup(); 0 = none */
 
     /* choice of server */
-    bool others;
-    uint64_t hello_ms; /* 0 = use the general silence timeout */
-    bool searching;    /* the last server was not the primary */
+    bool has_other_servers;
+    uint64_t hello_timeout_ms; /* 0 = use the general silence timeout */
+    bool searching;            /* the last server was not the primary */
     bool leaving;      /* send nothing more, and disconnect once the outstanding responses arrive */
     uint64_t leave_ms; /* deadline for leaving */
     /* the last node that timed out; silent_count counts its consecutive timeouts */
     uint64_t silent_node;
     unsigned silent_count;
     uint32_t random;
-    uint64_t told; /* callbacks run so far */
+    uint64_t callback_count; /* callbacks run so far */
 
     /* callbacks deferred while the keepalive thread drives */
     bool holding;
-    bool held_missed; /* notices were dropped, so a resync must be reported */
+    bool needs_resync; /* notices were dropped, so a resync must be reported */
     struct held_list held;
     size_t held_replies, held_bytes; /* held_bytes counts only notices */
 };
@@ -299,7 +299,7 @@ static inline bool vxc_core_may_write(const struct vxc_core *core)
 
 /* core.c */
 uint32_t vxc_core_random(struct vxc_core *core);
-uint32_t vxc_core_next_id(struct vxc_core *core);
+uint32_t vxc_core_next_request_id(struct vxc_core *core);
 void vxc_core_finish(struct vxc_core *core, struct pending *p, const struct vxc_reply *reply);
 void vxc_core_fail(struct vxc_core *core, struct pending *p, int code, const char *text);
 /* Fails a request because its latest attempt was rejected or could not be made. The result is
@@ -312,18 +312,18 @@ struct pending *vxc_core_new_internal(const struct vxc_request *request);
 void vxc_core_add_internal(struct vxc_core *core, struct pending *p);
 void vxc_core_become_ready(struct vxc_core *core, uint64_t now_ms);
 /* All state changes of a request go through this function. */
-void vxc_core_move(struct vxc_core *core, struct pending *p, enum pending_state state);
-int vxc_core_not_primary(const struct vxc_core *core, struct vxc_error *err);
+void vxc_core_set_request_state(struct vxc_core *core, struct pending *p, enum pending_state state);
+int vxc_core_error_not_primary(const struct vxc_core *core, struct vxc_error *err);
 /* Stops sending to this server, and drops the connection once no needed response is outstanding. */
 void vxc_core_start_leaving(struct vxc_core *core, uint64_t now_ms);
 /* Makes sure that request deadlines are checked by due_ms. */
 void vxc_core_note_due(struct vxc_core *core, uint64_t due_ms);
-void vxc_core_tell(struct vxc_core *core, const struct vxc_notice *notice);
-void vxc_core_notice(struct vxc_core *core, int type, uint64_t id, int64_t number,
+void vxc_core_deliver_notice(struct vxc_core *core, const struct vxc_notice *notice);
+void vxc_core_notify(struct vxc_core *core, int type, uint64_t id, int64_t number,
                      const char *text);
 /* Called around every callback, so that the driver can release its lock. */
-void vxc_core_leave(struct vxc_core *core);
-void vxc_core_enter(struct vxc_core *core);
+void vxc_core_before_callback(struct vxc_core *core);
+void vxc_core_after_callback(struct vxc_core *core);
 
 /* hello.c */
 void vxc_core_send_hello(struct vxc_core *core);
@@ -344,7 +344,7 @@ int vxc_core_on_refusal(struct vxc_core *core, struct vxc_slice refusal, uint64_
                         struct vxc_error *err);
 /* Whether the server is a follower, which may lack a new token or grant, and names a primary to
  * retry at. */
-bool vxc_core_can_appeal(const struct vxc_core *core);
+bool vxc_core_can_retry_at_primary(const struct vxc_core *core);
 
 /* held.c. These return true if the callback was deferred. */
 bool vxc_core_hold_reply(struct vxc_core *core, struct pending *p, const struct vxc_reply *reply);
@@ -361,9 +361,9 @@ void vxc_core_output_release(struct vxc_core *core, struct pending *p);
 /* Fails a request that has reached its deadline, or that is shed from the send queue. */
 void vxc_core_fail_overdue(struct vxc_core *core, struct pending *p);
 /* Resets the silence timeout if this request succeeded quickly. */
-void vxc_core_note_prompt(struct vxc_core *core, const struct pending *p, uint64_t now_ms);
+void vxc_core_note_latency(struct vxc_core *core, const struct pending *p, uint64_t now_ms);
 void vxc_core_on_pong(struct vxc_core *core, uint64_t now_ms);
-void vxc_core_ask_members(struct vxc_core *core, uint64_t now_ms);
+void vxc_core_request_members(struct vxc_core *core, uint64_t now_ms);
 
 /* session.c */
 /* Sends the open or resume request. */
@@ -374,18 +374,18 @@ int vxc_core_on_session_reply(struct vxc_core *core, const struct vxc_message *m
                               struct vxc_error *err);
 void vxc_core_lose_session(struct vxc_core *core, const char *text);
 /* Fails the caller that waits for a session to be opened or resumed, if there is one. */
-void vxc_core_give_up_session(struct vxc_core *core, int code, const char *text);
+void vxc_core_fail_session_wait(struct vxc_core *core, int code, const char *text);
 void vxc_core_on_grace_reply(struct vxc_core *core, const struct vxc_message *m);
 
 /* lease.c */
 /* Renews the lease: a quorum has confirmed a request that was sent at sent_ms or later. */
 void vxc_core_renew_lease(struct vxc_core *core, uint64_t sent_ms, uint64_t now_ms);
 /* Notes the response to a request whose frame ended at this offset of the connection. */
-void vxc_core_note_life(struct vxc_core *core, uint64_t end_offset, bool by_quorum,
-                        uint64_t now_ms);
+void vxc_core_note_response(struct vxc_core *core, uint64_t end_offset, bool by_quorum,
+                            uint64_t now_ms);
 bool vxc_core_is_in_doubt(const struct vxc_core *core, uint64_t now_ms);
 /* Raises VXC_NOTICE_SESSION_DOUBTFUL, once, when the lease may have expired. */
-void vxc_core_doubt_session(struct vxc_core *core, uint64_t now_ms);
+void vxc_core_check_doubt(struct vxc_core *core, uint64_t now_ms);
 uint64_t vxc_core_doubt_ms(const struct vxc_core *core); /* when doubt begins; UINT64_MAX = never */
 
 /* renewal.c. An error drops the connection. */
@@ -416,11 +416,11 @@ void vxc_send_restart(struct vxc_core *core);
 /* window.c */
 void vxc_window_init(struct core_window *window);
 /* A request joins or leaves the list of pending requests. */
-void vxc_window_list(struct core_window *window, const struct pending *p);
-void vxc_window_unlist(struct core_window *window, const struct pending *p);
+void vxc_window_add_pending(struct core_window *window, const struct pending *p);
+void vxc_window_remove_pending(struct core_window *window, const struct pending *p);
 /* A request enters or leaves PENDING_SENT. */
-void vxc_window_add(struct core_window *window, struct pending *p, uint64_t now_ms);
-void vxc_window_remove(struct core_window *window, const struct pending *p);
+void vxc_window_add_sent(struct core_window *window, struct pending *p, uint64_t now_ms);
+void vxc_window_remove_sent(struct core_window *window, const struct pending *p);
 /* The bytes in flight, including the expected responses. */
 uint64_t vxc_window_bytes(const struct core_window *window);
 /* Whether this request, the next one, must wait for a response. */
@@ -434,7 +434,7 @@ void vxc_window_on_timeout(struct core_window *window, const struct pending *p, 
 /* A response has arrived for a request that is no longer pending. */
 void vxc_window_on_late_response(struct core_window *window);
 /* Whether the request, which is about to be sent, should fail instead. */
-bool vxc_window_sheds(struct core_window *window, const struct pending *p, uint64_t now_ms);
+bool vxc_window_should_shed(struct core_window *window, const struct pending *p, uint64_t now_ms);
 
 /* waiter.c */
 /* A request enters or leaves PENDING_QUEUED, or completes. */
@@ -442,7 +442,7 @@ void vxc_waiters_enter(struct vxc_core *core, struct pending *p);
 void vxc_waiters_leave(struct vxc_core *core, struct pending *p);
 void vxc_waiters_forget(struct vxc_core *core, struct pending *p);
 /* Moves the waiters whose deadline is at most deadline_ms_max to PENDING_WAITING. */
-void vxc_waiters_recall(struct vxc_core *core, uint64_t deadline_ms_max);
+void vxc_waiters_requeue(struct vxc_core *core, uint64_t deadline_ms_max);
 /* Returns NULL if the acquire has completed. */
 struct pending *vxc_core_find_acquire(const struct vxc_core *core, uint64_t sequence);
 
@@ -461,7 +461,7 @@ void vxc_core_forget_locks(struct vxc_core *core);
 /* input.c */
 /* Notes the primary's address if the server's text is one, or ends in "at HOST:PORT". */
 void vxc_core_note_primary(struct vxc_core *core, struct vxc_slice text);
-int vxc_core_take_frame(struct vxc_core *core, const struct vxc_frame *frame, uint64_t now_ms,
-                        struct vxc_error *err);
+int vxc_core_handle_frame(struct vxc_core *core, const struct vxc_frame *frame, uint64_t now_ms,
+                          struct vxc_error *err);
 
 #endif

@@ -71,10 +71,10 @@ static void check_send_queue(const struct vxc_core *core)
     TAILQ_FOREACH(p, &core->pending, link)
     {
         has_reached_next |= p == core->send.next;
-        vxc_window_list(&all, p);
+        vxc_window_add_pending(&all, p);
         if (p->state == PENDING_SENT) {
             vxc_check(p->end_offset <= core->out_offset + core->out.size + core->lent_bytes);
-            vxc_window_list(&sent, p);
+            vxc_window_add_pending(&sent, p);
             sent_count++;
         } else {
             /* Only a retry returns to a skipped request. A waiter is recalled to time out. */
@@ -83,8 +83,8 @@ static void check_send_queue(const struct vxc_core *core)
     }
     vxc_check(has_reached_next || core->send.next == NULL);
     vxc_check(sent_count == core->sent_count);
-    vxc_check(is_same_load(&all.listed, &core->window.listed));
-    vxc_check(is_same_load(&sent.listed, &core->window.sent));
+    vxc_check(is_same_load(&all.pending, &core->window.pending));
+    vxc_check(is_same_load(&sent.pending, &core->window.sent));
 }
 
 static void check_limits(const struct vxc_core *core)
@@ -111,15 +111,15 @@ static void check_output(const struct vxc_core *core)
 
     TAILQ_FOREACH(loan, &core->loans, link)
     {
-        vxc_check(own_at <= loan->own_at);
+        vxc_check(own_at <= loan->insert_offset);
         /* The caller's memory is valid only until its request completes. */
         vxc_check(loan->owner != NULL ? loan->owner->loan == loan
-                                      : loan->copy != NULL || core->out_torn);
-        own_at = loan->own_at;
+                                      : loan->copy != NULL || core->out_is_broken);
+        own_at = loan->insert_offset;
         unsent += loan->rest.size;
     }
     vxc_check(own_at <= own_end);
-    vxc_check(core->sent_bytes + unsent == own_end + core->lent_bytes || core->out_torn);
+    vxc_check(core->sent_bytes + unsent == own_end + core->lent_bytes || core->out_is_broken);
 }
 
 static void check_held(const struct vxc_core *core)

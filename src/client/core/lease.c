@@ -14,9 +14,9 @@
 
 enum { PARK_CHECK_MS_MIN = 10, PARK_CHECK_MS_MAX = 250 };
 
-static uint64_t sure_ms(uint64_t whole_ms)
+static uint64_t safe_duration_ms(uint64_t duration_ms)
 {
-    return whole_ms - whole_ms / 10;
+    return duration_ms - duration_ms / 10;
 }
 
 /* ---- renewal ---- */
@@ -25,13 +25,14 @@ void vxc_core_renew_lease(struct vxc_core *core, uint64_t sent_ms, uint64_t now_
 {
     struct core_session *s = &core->session;
 
-    if (s->id != 0 && s->closed_ms == 0 && sent_ms >= core->life_ms) {
-        core->life_ms = sent_ms;
-        s->doubtful = s->doubtful && now_ms >= sent_ms + sure_ms(s->timeout_ms);
+    if (s->id != 0 && s->closed_ms == 0 && sent_ms >= core->lease_start_ms) {
+        core->lease_start_ms = sent_ms;
+        s->doubtful = s->doubtful && now_ms >= sent_ms + safe_duration_ms(s->timeout_ms);
     }
 }
 
-void vxc_core_note_life(struct vxc_core *core, uint64_t end_offset, bool by_quorum, uint64_t now_ms)
+void vxc_core_note_response(struct vxc_core *core, uint64_t end_offset, bool by_quorum,
+                            uint64_t now_ms)
 {
     if (core->mark_end == 0 || end_offset < core->mark_end) {
         return;
@@ -48,8 +49,8 @@ bool vxc_core_must_park(const struct vxc_core *core)
 {
     const struct core_session *s = &core->session;
 
-    return s->id != 0 && s->least_grace_ms != 0 && core->state != VXC_CORE_DOWN &&
-           !core->waives_grace && (s->is_attached || core->session_id != 0);
+    return s->id != 0 && s->grace_ms_min != 0 && core->state != VXC_CORE_DOWN &&
+           !core->waives_grace && (s->is_attached || core->session_request_id != 0);
 }
 
 bool vxc_core_may_park(const struct vxc_core *core, int why)
@@ -58,14 +59,14 @@ bool vxc_core_may_park(const struct vxc_core *core, int why)
            !VXC_PLANTED(lease_silent_connection_closed);
 }
 
-bool vxc_core_keeps_parked(const struct vxc_core *core)
+bool vxc_core_needs_parked(const struct vxc_core *core)
 {
     return core->session.id != 0 && !core->session.is_attached;
 }
 
 uint64_t vxc_core_park_check_ms(const struct vxc_core *core)
 {
-    return vxc_min_u64(vxc_max_u64(core->session.least_grace_ms / 20, PARK_CHECK_MS_MIN),
+    return vxc_min_u64(vxc_max_u64(core->session.grace_ms_min / 20, PARK_CHECK_MS_MIN),
                        PARK_CHECK_MS_MAX);
 }
 
@@ -94,23 +95,23 @@ bool vxc_core_is_in_doubt(const struct vxc_core *core, uint64_t now_ms)
 {
     return core->session.doubtful || now_ms >= vxc_core_doubt_ms(core) ||
            (core->hangup_ms != 0 && vxc_core_must_park(core) &&
-            now_ms >= core->hangup_ms + sure_ms(core->session.least_grace_ms));
+            now_ms >= core->hangup_ms + safe_duration_ms(core->session.grace_ms_min));
 }
 
 uint64_t vxc_core_doubt_ms(const struct vxc_core *core)
 {
     const struct core_session *s = &core->session;
-    const uint64_t silent_ms = core->life_ms + sure_ms(s->timeout_ms);
-    const uint64_t closed_ms = s->closed_ms + sure_ms(s->least_grace_ms);
+    const uint64_t silent_ms = core->lease_start_ms + safe_duration_ms(s->timeout_ms);
+    const uint64_t closed_ms = s->closed_ms + safe_duration_ms(s->grace_ms_min);
 
-    if (s->id == 0 || s->doubtful || core->life_ms == 0) {
+    if (s->id == 0 || s->doubtful || core->lease_start_ms == 0) {
         return UINT64_MAX;
     }
     if (vxc_core_is_superseded(core, s->epoch)) {
         return 0;
     }
-    return s->closed_ms != 0 && s->least_grace_ms != 0 && closed_ms < silent_ms ? closed_ms
-                                                                                : silent_ms;
+    return s->closed_ms != 0 && s->grace_ms_min != 0 && closed_ms < silent_ms ? closed_ms
+                                                                              : silent_ms;
 }
 
 static const char *doubt_reason(const struct vxc_core *core)
@@ -124,10 +125,10 @@ static const char *doubt_reason(const struct vxc_core *core)
                : "the server is not responding; the session may have expired";
 }
 
-void vxc_core_doubt_session(struct vxc_core *core, uint64_t now_ms)
+void vxc_core_check_doubt(struct vxc_core *core, uint64_t now_ms)
 {
     if (now_ms >= vxc_core_doubt_ms(core)) {
         core->session.doubtful = true;
-        vxc_core_notice(core, VXC_NOTICE_SESSION_DOUBTFUL, core->session.id, 0, doubt_reason(core));
+        vxc_core_notify(core, VXC_NOTICE_SESSION_DOUBTFUL, core->session.id, 0, doubt_reason(core));
     }
 }

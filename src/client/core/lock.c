@@ -47,7 +47,7 @@ static void cancel_acquire(struct vxc_core *core, struct pending *p)
     }
 }
 
-void vxc_core_give_up_acquires(struct vxc_core *core)
+void vxc_core_cancel_acquires(struct vxc_core *core)
 {
     struct pending *p;
 
@@ -79,7 +79,7 @@ static bool decode_release(const struct pending *p, struct vxc_message *m)
            vxc_message_decode(p->kind, vxc_slice(p->payload, p->payload_size), m) == 0;
 }
 
-static bool releases(const struct vxc_message *m, const struct held_lock *lock)
+static bool releases_lock(const struct vxc_message *m, const struct held_lock *lock)
 {
     if (m->kind == VXC_KIND_LOCK_CANCEL) {
         return m->lock_cancel.acquire_sequence == lock->sequence &&
@@ -89,7 +89,7 @@ static bool releases(const struct vxc_message *m, const struct held_lock *lock)
            has_name(lock, m->lock_release.lock);
 }
 
-static bool is_exact(const struct vxc_message *m)
+static bool identifies_grant(const struct vxc_message *m)
 {
     return m->kind == VXC_KIND_LOCK_CANCEL || m->lock_release.token != 0;
 }
@@ -102,7 +102,7 @@ static bool has_early_release(const struct vxc_core *core, const struct held_loc
 
     TAILQ_FOREACH(p, &core->pending, link)
     {
-        if (p->released_sequence == 0 && decode_release(p, &m) && releases(&m, lock)) {
+        if (p->released_sequence == 0 && decode_release(p, &m) && releases_lock(&m, lock)) {
             return true;
         }
     }
@@ -126,8 +126,8 @@ void vxc_core_note_release(struct vxc_core *core, struct pending *p)
     }
     TAILQ_FOREACH(lock, &core->session.locks, link)
     {
-        if (releases(&m, lock) && !lock->releasing &&
-            (is_exact(&m) || !has_early_release(core, lock))) {
+        if (releases_lock(&m, lock) && !lock->releasing &&
+            (identifies_grant(&m) || !has_early_release(core, lock))) {
             lock->releasing = true;
             p->released_sequence = lock->sequence;
             return;
@@ -137,8 +137,8 @@ void vxc_core_note_release(struct vxc_core *core, struct pending *p)
 
 /* Marks the held locks that a completed release may have affected, and returns the oldest, or NULL.
  * If its lock was not known at submission, a release without a token can have hit any grant. */
-static struct held_lock *mark_held(struct vxc_core *core, const struct pending *p,
-                                   const struct vxc_message *m)
+static struct held_lock *mark_held_releasing(struct vxc_core *core, const struct pending *p,
+                                             const struct vxc_message *m)
 {
     struct held_lock *lock, *oldest = NULL;
 
@@ -147,7 +147,7 @@ static struct held_lock *mark_held(struct vxc_core *core, const struct pending *
         if (lock->sequence == p->released_sequence) {
             return lock;
         }
-        if (p->released_sequence == 0 && releases(m, lock)) {
+        if (p->released_sequence == 0 && releases_lock(m, lock)) {
             lock->releasing = true;
             oldest = lock;
         }
@@ -157,8 +157,8 @@ static struct held_lock *mark_held(struct vxc_core *core, const struct pending *
 
 /* Marks the undelivered grants that a completed release may have affected. The retry of an acquire
  * returns the stored grant, even if the lock has been released since. */
-static void mark_pending(struct pending_list *list, const struct pending *p,
-                         const struct vxc_message *m, const struct vxc_reply *reply)
+static void mark_pending_releasing(struct pending_list *list, const struct pending *p,
+                                   const struct vxc_message *m, const struct vxc_reply *reply)
 {
     struct pending *acquire;
 
@@ -170,7 +170,7 @@ static void mark_pending(struct pending_list *list, const struct pending *p,
         if (acquire->order > p->order && !p->was_refused) {
             return; /* the remaining acquires were applied after the release */
         }
-        if (acquire->lock != NULL && releases(m, acquire->lock)) {
+        if (acquire->lock != NULL && releases_lock(m, acquire->lock)) {
             acquire->lock->releasing = true;
         }
     }
@@ -189,12 +189,12 @@ void vxc_core_note_lock(struct vxc_core *core, struct pending *p, const struct v
     struct vxc_message m;
 
     if (decode_release(p, &m)) {
-        struct held_lock *released = mark_held(core, p, &m);
+        struct held_lock *released = mark_held_releasing(core, p, &m);
 
-        mark_pending(&core->pending, p, &m, reply);
+        mark_pending_releasing(&core->pending, p, &m, reply);
         if (reply->code != 0) {
             /* a failed release may still be applied after the waiters' grants */
-            mark_pending(&core->waiters.list, p, &m, reply);
+            mark_pending_releasing(&core->waiters.list, p, &m, reply);
         }
         if (released != NULL && reply->code == 0) {
             forget_lock(core, released);
@@ -228,7 +228,7 @@ void vxc_core_lose_locks(struct vxc_core *core, const char *text)
                                           .name = vxc_bytes(lock->name, lock->name_size),
                                           .text = text};
         TAILQ_REMOVE(&core->session.locks, lock, link);
-        vxc_core_tell(core, &notice);
+        vxc_core_deliver_notice(core, &notice);
         vxc_free(lock);
     }
 }
@@ -238,7 +238,7 @@ bool vxc_core_has_locks(const struct vxc_core *core)
     return !TAILQ_EMPTY(&core->session.locks);
 }
 
-bool vxc_core_holds(const struct vxc_core *core, struct vxc_slice name, uint64_t now_ms)
+bool vxc_core_holds_lock(const struct vxc_core *core, struct vxc_slice name, uint64_t now_ms)
 {
     const struct held_lock *lock;
 

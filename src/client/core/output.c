@@ -10,7 +10,7 @@
 #include "client/core/internal.h"
 
 /* The buffer is compacted once it starts with more sent bytes than this. */
-#define SENT_KEPT_MAX VXC_MIB
+#define COMPACT_THRESHOLD_BYTES VXC_MIB
 
 static void drop_loan(struct vxc_core *core, struct loan *loan)
 {
@@ -31,7 +31,7 @@ void vxc_core_output_clear(struct vxc_core *core)
     }
     core->out.size = core->out_sent = 0;
     core->out_offset = core->lent_bytes = core->sent_bytes = core->mark_end = 0;
-    core->out_torn = false;
+    core->out_is_broken = false;
     core->renewals = (struct core_renewals){0};
 }
 
@@ -56,7 +56,7 @@ static int add_payload(struct vxc_core *core, struct pending *p, size_t offset)
         return VXC_ENOMEM;
     }
     *loan = (struct loan){
-        .owner = p, .own_at = core->out_offset + payload_at + p->lent_at, .rest = p->lent};
+        .owner = p, .insert_offset = core->out_offset + payload_at + p->lent_at, .rest = p->lent};
     rv = vxc_frame_finish_around(&core->out, offset, p->lent, payload_at + p->lent_at);
     if (rv != 0) {
         vxc_free(loan);
@@ -99,7 +99,7 @@ void vxc_core_output_release(struct vxc_core *core, struct pending *p)
     loan->owner = NULL;
     loan->copy = vxc_malloc(loan->rest.size);
     if (loan->copy == NULL) {
-        core->out_torn = true; /* stops the output; the next tick drops the connection */
+        core->out_is_broken = true; /* stops the output; the next tick drops the connection */
         loan->rest = vxc_slice(NULL, 0);
         return;
     }
@@ -111,7 +111,7 @@ void vxc_core_output_release(struct vxc_core *core, struct pending *p)
 
 bool vxc_core_has_output(const struct vxc_core *core)
 {
-    return core->state != VXC_CORE_DOWN && !core->out_torn &&
+    return core->state != VXC_CORE_DOWN && !core->out_is_broken &&
            (core->out_sent < core->out.size || !TAILQ_EMPTY(&core->loans));
 }
 
@@ -125,15 +125,15 @@ size_t vxc_core_output(const struct vxc_core *core, struct vxc_slice *parts, siz
     }
     TAILQ_FOREACH(loan, &core->loans, link)
     {
-        const size_t own_at = (size_t)(loan->own_at - core->out_offset);
-        if (own < own_at && count < parts_max) {
-            parts[count++] = vxc_slice(core->out.data + own, own_at - own);
+        const size_t insert_offset = (size_t)(loan->insert_offset - core->out_offset);
+        if (own < insert_offset && count < parts_max) {
+            parts[count++] = vxc_slice(core->out.data + own, insert_offset - own);
         }
         if (count == parts_max) {
             return count;
         }
         parts[count++] = loan->rest;
-        own = own_at;
+        own = insert_offset;
     }
     if (own < core->out.size && count < parts_max) {
         parts[count++] = vxc_slice(core->out.data + own, core->out.size - own);
@@ -146,10 +146,10 @@ static size_t own_before_loan(const struct vxc_core *core)
 {
     const struct loan *loan = TAILQ_FIRST(&core->loans);
     return loan == NULL ? core->out.size - core->out_sent
-                        : (size_t)(loan->own_at - core->out_offset) - core->out_sent;
+                        : (size_t)(loan->insert_offset - core->out_offset) - core->out_sent;
 }
 
-static void take_sent(struct vxc_core *core, size_t size)
+static void consume_sent(struct vxc_core *core, size_t size)
 {
     while (size > 0) {
         struct loan *loan = TAILQ_FIRST(&core->loans);
@@ -172,21 +172,21 @@ static void take_sent(struct vxc_core *core, size_t size)
 
 void vxc_core_sent(struct vxc_core *core, size_t size, uint64_t now_ms)
 {
-    take_sent(core, size);
+    consume_sent(core, size);
     vxc_core_note_send_time(core, now_ms);
     core->sent_bytes += size;
     if (core->mark_end == 0) {
         core->mark_end = core->sent_bytes;
         core->mark_ms = now_ms;
     }
-    if (core->ping_open && core->ping_ms == 0 && core->ping_end <= core->sent_bytes) {
+    if (core->awaits_pong && core->ping_ms == 0 && core->ping_end <= core->sent_bytes) {
         core->ping_ms = now_ms;
     }
     core->sent_ms = now_ms;
     if (core->out_sent == core->out.size) {
         core->out_offset += core->out.size;
         core->out.size = core->out_sent = 0;
-    } else if (core->out_sent > SENT_KEPT_MAX) {
+    } else if (core->out_sent > COMPACT_THRESHOLD_BYTES) {
         memmove(core->out.data, core->out.data + core->out_sent, core->out.size - core->out_sent);
         core->out_offset += core->out_sent;
         core->out.size -= core->out_sent;

@@ -36,7 +36,7 @@ static uint64_t send_time_ms(const struct core_renewals *r, uint64_t size)
 }
 
 /* A lower bound on the client's clock when the server's showed `server_ms`; 0 = unknown. */
-static uint64_t translate(struct clock_pair pair, uint64_t server_ms)
+static uint64_t to_client_time_ms(struct clock_pair pair, uint64_t server_ms)
 {
     const uint64_t elapsed_ms = server_ms - pair.received_ms;
 
@@ -56,7 +56,7 @@ int vxc_core_on_renewal(struct vxc_core *core, const struct vxc_msg_event_renewa
         core->state == VXC_CORE_HELLO || m->received_bytes > core->sent_bytes) {
         return 0;
     }
-    if (translate(pair, m->contact_ms) > translate(r->best, m->contact_ms)) {
+    if (to_client_time_ms(pair, m->contact_ms) > to_client_time_ms(r->best, m->contact_ms)) {
         r->best = pair;
     }
     /* The response to a resume may still wait behind the replayed events. */
@@ -65,9 +65,9 @@ int vxc_core_on_renewal(struct vxc_core *core, const struct vxc_msg_event_renewa
     vxc_core_renew_lease(core,
                          VXC_PLANTED(renewal_counts_from_arrival)
                              ? now_ms
-                             : vxc_min_u64(translate(r->best, m->contact_ms), now_ms),
+                             : vxc_min_u64(to_client_time_ms(r->best, m->contact_ms), now_ms),
                          now_ms);
-    if (m->paused && core->life_ms + s->timeout_ms / 2 < now_ms) {
+    if (m->paused && core->lease_start_ms + s->timeout_ms / 2 < now_ms) {
         return vxc_error_set(err, VXC_ETIMEOUT,
                              "the server has paused the connection for too long; reconnecting to "
                              "renew the session");
@@ -96,5 +96,5 @@ int vxc_core_on_fragment(struct vxc_core *core, const struct vxc_frame *fragment
         return vxc_error_set(err, VXC_EPROTO, "the server sent fragments of an invalid frame");
     }
     joined->size = 0;
-    return vxc_core_take_frame(core, &frame, now_ms, err);
+    return vxc_core_handle_frame(core, &frame, now_ms, err);
 }

@@ -20,7 +20,7 @@
 
 /* ---- one request ---- */
 
-static uint64_t floor_now(const struct vxc_core *core)
+static uint64_t current_floor(const struct vxc_core *core)
 {
     const struct pending *p = TAILQ_FIRST(&core->waiters.list);
     const uint64_t oldest =
@@ -45,23 +45,23 @@ static int send_next(struct vxc_core *core, uint64_t now_ms)
     int rv;
 
     if (core->sent_count == 0) {
-        core->asked_ms = now_ms;
+        core->in_flight_since_ms = now_ms;
     }
     if (!p->read && vxc_window_may_raise_floor(core)) {
-        core->session.floor = floor_now(core);
+        core->session.floor = current_floor(core);
         window->writes_since_floor = window->sent.writes;
     }
     /* A release without sites would ignore the staleness limit, so it gets a linearizable read. */
     p->flags = p->stale && (core->max_staleness_ms == 0 || core->reported_epoch != 0)
                    ? VXC_FRAME_REQUEST | VXC_FRAME_STALE
                    : VXC_FRAME_REQUEST;
-    p->request_id = vxc_core_next_id(core);
+    p->request_id = vxc_core_next_request_id(core);
     rv = vxc_core_output_add(core, p, core->session.floor);
     if (rv != 0) {
         return rv;
     }
-    vxc_core_move(core, p, PENDING_SENT);
-    vxc_window_add(window, p, now_ms);
+    vxc_core_set_request_state(core, p, PENDING_SENT);
+    vxc_window_add_sent(window, p, now_ms);
     core->send.next = TAILQ_NEXT(p, link);
     return 0;
 }
@@ -87,7 +87,7 @@ static uint64_t restart_ms(const struct vxc_core *core)
 void vxc_send_append(struct vxc_core *core, struct pending *p, uint64_t now_ms)
 {
     TAILQ_INSERT_TAIL(&core->pending, p, link);
-    vxc_window_list(&core->window, p);
+    vxc_window_add_pending(&core->window, p);
     if (core->send.next != NULL) {
         return;
     }
@@ -104,7 +104,7 @@ void vxc_send_unlink(struct vxc_core *core, struct pending *p)
         core->send.next = TAILQ_NEXT(p, link);
     }
     TAILQ_REMOVE(&core->pending, p, link);
-    vxc_window_unlist(&core->window, p);
+    vxc_window_remove_pending(&core->window, p);
 }
 
 static void send_or_fail_next(struct vxc_core *core, uint64_t now_ms)
@@ -130,7 +130,7 @@ void vxc_send_waiting(struct vxc_core *core, uint64_t now_ms)
 
         if (p->state != PENDING_WAITING) {
             core->send.next = TAILQ_NEXT(p, link);
-        } else if (p->deadline_ms <= now_ms || vxc_window_sheds(&core->window, p, now_ms)) {
+        } else if (p->deadline_ms <= now_ms || vxc_window_should_shed(&core->window, p, now_ms)) {
             vxc_core_fail_overdue(core, p);
         } else {
             send_or_fail_next(core, now_ms);
@@ -182,7 +182,7 @@ void vxc_send_retry(struct vxc_core *core, struct pending *p, uint64_t now_ms)
 {
     struct core_send *send = &core->send;
 
-    vxc_core_move(core, p, PENDING_WAITING);
+    vxc_core_set_request_state(core, p, PENDING_WAITING);
     p->was_refused = true;
     if (stops_queue(p)) {
         send->is_stopped = true;
@@ -203,7 +203,7 @@ void vxc_send_fail_overtaken(struct vxc_core *core, const struct pending *write)
 {
     struct pending *next;
 
-    if (core->has_order || write->sequence == 0) {
+    if (core->preserves_order || write->sequence == 0) {
         return;
     }
     for (struct pending *p = TAILQ_FIRST(&core->pending); p != write; p = next) {

@@ -10,17 +10,17 @@ static void session_done(struct vxc_core *core, int code, const char *text)
     void *const data = core->session.data;
 
     core->session.on_done = NULL;
-    core->told++;
+    core->callback_count++;
     if (on_done != NULL) {
-        vxc_core_leave(core);
+        vxc_core_before_callback(core);
         on_done(data, code, text);
-        vxc_core_enter(core);
+        vxc_core_after_callback(core);
     }
 }
 
-int vxc_core_want_session(struct vxc_core *core, uint64_t session, struct vxc_slice secret,
-                          uint64_t first_sequence, uint32_t timeout_ms, struct vxc_slice name,
-                          void *data, void (*on_done)(void *data, int code, const char *text))
+int vxc_core_establish_session(struct vxc_core *core, uint64_t session, struct vxc_slice secret,
+                               uint64_t first_sequence, uint32_t timeout_ms, struct vxc_slice name,
+                               void *data, void (*on_done)(void *data, int code, const char *text))
 {
     struct core_session *s = &core->session;
 
@@ -44,7 +44,7 @@ int vxc_core_want_session(struct vxc_core *core, uint64_t session, struct vxc_sl
                                .data = data,
                                .on_done = on_done};
     TAILQ_INIT(&s->locks);
-    core->life_ms = 0; /* earlier responses did not renew this session */
+    core->lease_start_ms = 0; /* earlier responses did not renew this session */
     if (secret.size > 0) {
         memcpy(s->secret, secret.data, secret.size);
     }
@@ -67,15 +67,15 @@ static uint64_t resume_index(const struct core_session *s)
 
 static uint32_t close_grace_ms(const struct vxc_core *core)
 {
-    return core->session.kept ? 0 : core->options.close_grace_ms;
+    return core->session.keeps_full_lease ? 0 : core->options.close_grace_ms;
 }
 
 /* Until the server responds, it may apply either the old or the new grace period. */
-static void note_told_grace(struct core_session *s, uint32_t grace_ms)
+static void note_sent_grace(struct core_session *s, uint32_t grace_ms)
 {
-    s->told_grace_ms = grace_ms;
-    if (grace_ms != 0 && (s->least_grace_ms == 0 || grace_ms < s->least_grace_ms)) {
-        s->least_grace_ms = grace_ms;
+    s->sent_grace_ms = grace_ms;
+    if (grace_ms != 0 && (s->grace_ms_min == 0 || grace_ms < s->grace_ms_min)) {
+        s->grace_ms_min = grace_ms;
     }
 }
 
@@ -84,55 +84,55 @@ static struct vxc_message resume_message(struct vxc_core *core)
     struct core_session *s = &core->session;
     struct vxc_message m = {.kind = VXC_KIND_SESSION_RESUME};
 
-    note_told_grace(s, close_grace_ms(core));
+    note_sent_grace(s, close_grace_ms(core));
     m.session_resume =
         (struct vxc_msg_session_resume){.session = s->id,
                                         .secret = vxc_slice(s->secret, s->secret_size),
                                         .last_event_index = resume_index(s),
-                                        .close_grace_ms = s->told_grace_ms};
+                                        .close_grace_ms = s->sent_grace_ms};
     return m;
 }
 
 /* Sends a changed grace period as a resume, which has no other effect on the same connection. */
-static void tell_grace(struct vxc_core *core)
+static void send_grace_update(struct vxc_core *core)
 {
     struct core_session *s = &core->session;
 
     if (core->state != VXC_CORE_READY || core->leaving || s->id == 0 || s->closing ||
-        s->told_grace_ms == close_grace_ms(core)) {
+        s->sent_grace_ms == close_grace_ms(core)) {
         return; /* unchanged, or left to the next connection */
     }
     const struct vxc_message m = resume_message(core);
-    s->grace_id = vxc_core_next_id(core);
+    s->grace_request_id = vxc_core_next_request_id(core);
     /* Without memory, the next connection sends the change. */
-    if (vxc_message_frame(&m, VXC_FRAME_REQUEST, s->grace_id, &core->out) != 0) {
-        s->grace_id = 0;
+    if (vxc_message_frame(&m, VXC_FRAME_REQUEST, s->grace_request_id, &core->out) != 0) {
+        s->grace_request_id = 0;
     }
 }
 
 void vxc_core_set_close_grace(struct vxc_core *core, uint32_t grace_ms)
 {
     core->options.close_grace_ms = grace_ms;
-    tell_grace(core);
+    send_grace_update(core);
 }
 
-void vxc_core_keep_session(struct vxc_core *core)
+void vxc_core_keep_full_lease(struct vxc_core *core)
 {
-    core->session.kept = core->session.id != 0;
-    tell_grace(core);
+    core->session.keeps_full_lease = core->session.id != 0;
+    send_grace_update(core);
 }
 
 void vxc_core_on_grace_reply(struct vxc_core *core, const struct vxc_message *m)
 {
-    core->session.grace_id = 0; /* if refused, the next connection sends the change */
+    core->session.grace_request_id = 0; /* if refused, the next connection sends the change */
     if (m->kind == VXC_KIND_SESSION_REPLY) {
-        core->session.least_grace_ms = core->session.told_grace_ms;
+        core->session.grace_ms_min = core->session.sent_grace_ms;
     }
 }
 
-bool vxc_core_is_telling_grace(const struct vxc_core *core)
+bool vxc_core_is_updating_grace(const struct vxc_core *core)
 {
-    return core->state == VXC_CORE_READY && core->session.grace_id != 0;
+    return core->state == VXC_CORE_READY && core->session.grace_request_id != 0;
 }
 
 int vxc_core_request_session(struct vxc_core *core, uint64_t now_ms)
@@ -142,17 +142,17 @@ int vxc_core_request_session(struct vxc_core *core, uint64_t now_ms)
     int rv;
 
     if (s->id == 0) {
-        note_told_grace(s, close_grace_ms(core));
+        note_sent_grace(s, close_grace_ms(core));
         m.session_open = (struct vxc_msg_session_open){.timeout_ms = s->timeout_ms,
                                                        .name = vxc_buffer_slice(&s->name),
-                                                       .close_grace_ms = s->told_grace_ms};
+                                                       .close_grace_ms = s->sent_grace_ms};
     } else {
         m = resume_message(core);
     }
-    s->grace_id = 0;    /* drops a request from an earlier connection */
-    core->mark_end = 0; /* the lease starts with this request, not an earlier one */
-    core->session_id = vxc_core_next_id(core);
-    rv = vxc_message_frame(&m, VXC_FRAME_REQUEST, core->session_id, &core->out);
+    s->grace_request_id = 0; /* drops a request from an earlier connection */
+    core->mark_end = 0;      /* the lease starts with this request, not an earlier one */
+    core->session_request_id = vxc_core_next_request_id(core);
+    rv = vxc_message_frame(&m, VXC_FRAME_REQUEST, core->session_request_id, &core->out);
     /* Pipeline only on a new connection, which cannot have another session, and only for a session
      * that this client already had. */
     if (rv == 0 && core->state == VXC_CORE_HELLO && s->id != 0 && s->on_done == NULL) {
@@ -163,21 +163,21 @@ int vxc_core_request_session(struct vxc_core *core, uint64_t now_ms)
 
 int vxc_core_begin_session(struct vxc_core *core, uint64_t now_ms)
 {
-    const int rv = core->session_id == 0 ? vxc_core_request_session(core, now_ms) : 0;
+    const int rv = core->session_request_id == 0 ? vxc_core_request_session(core, now_ms) : 0;
 
     core->state = VXC_CORE_SESSION;
     return rv;
 }
 
 /* The server rejects the requests behind a failed resume, so this attempt does not count. */
-static void recall_pipelined(struct vxc_core *core)
+static void requeue_pipelined(struct vxc_core *core)
 {
     struct pending *p;
 
     TAILQ_FOREACH(p, &core->pending, link)
     {
         if (p->state == PENDING_SENT && p->sequence != 0) {
-            vxc_core_move(core, p, PENDING_WAITING);
+            vxc_core_set_request_state(core, p, PENDING_WAITING);
         }
     }
     vxc_send_restart(core);
@@ -213,10 +213,10 @@ void vxc_core_lose_session(struct vxc_core *core, const char *text)
     core->session.wanted = false;
     core->session.lost = true;
     core->session.id = 0;
-    vxc_waiters_recall(core, UINT64_MAX);
+    vxc_waiters_requeue(core, UINT64_MAX);
     for (p = TAILQ_FIRST(&core->pending); p != NULL; p = next) {
         next = TAILQ_NEXT(p, link);
-        if (!vxc_core_is_of_session(p)) {
+        if (!vxc_core_is_session_bound(p)) {
             continue;
         }
         if (vxc_core_may_have_executed(p)) {
@@ -232,10 +232,10 @@ void vxc_core_lose_session(struct vxc_core *core, const char *text)
         return;
     }
     vxc_core_lose_locks(core, text);
-    vxc_core_notice(core, VXC_NOTICE_SESSION_EXPIRED, id, 0, text);
+    vxc_core_notify(core, VXC_NOTICE_SESSION_EXPIRED, id, 0, text);
 }
 
-void vxc_core_give_up_session(struct vxc_core *core, int code, const char *text)
+void vxc_core_fail_session_wait(struct vxc_core *core, int code, const char *text)
 {
     if (core->session.on_done != NULL) {
         core->session.wanted = false;
@@ -245,7 +245,7 @@ void vxc_core_give_up_session(struct vxc_core *core, int code, const char *text)
 }
 
 /* Whether the error is temporary, so that the session request is retried. */
-static bool is_for_a_while(const struct vxc_core *core, int code)
+static bool is_temporary_error(const struct vxc_core *core, int code)
 {
     switch (code) {
     case VXC_EBUSY:
@@ -273,18 +273,18 @@ static int on_session_refused(struct vxc_core *core, const struct vxc_message *m
             "the server responded to a session request with unexpected message kind %u", m->kind);
     }
     if (core->session.on_done == NULL) {
-        recall_pipelined(core);
+        requeue_pipelined(core);
     }
     if (reply.code == VXC_ENOTPRIMARY) {
         vxc_core_note_primary(core, m->kind == VXC_KIND_ERROR_REPLY
                                         ? m->error_reply.message
                                         : m->leader_redirect.leader_address.bytes);
         core->searching = true;
-        return vxc_core_not_primary(core, err);
+        return vxc_core_error_not_primary(core, err);
     }
-    if (reply.code == VXC_EDENIED && vxc_core_can_appeal(core)) {
+    if (reply.code == VXC_EDENIED && vxc_core_can_retry_at_primary(core)) {
         core->searching = true;
-        return vxc_core_not_primary(core, err);
+        return vxc_core_error_not_primary(core, err);
     }
     if (reply.code == VXC_EDENIED && core->session.id != 0 && core->session.on_done == NULL) {
         /* Earlier releases report failed authentication only here. The session itself may be
@@ -292,7 +292,7 @@ static int on_session_refused(struct vxc_core *core, const struct vxc_message *m
         core->searching = false;
         return vxc_error_set(err, VXC_EDENIED, "%s", reply.message);
     }
-    if (is_for_a_while(core, reply.code)) {
+    if (is_temporary_error(core, reply.code)) {
         return vxc_error_set(err, reply.code, "cannot establish the session yet: %s",
                              reply.message);
     }
@@ -313,7 +313,7 @@ int vxc_core_on_session_reply(struct vxc_core *core, const struct vxc_message *m
     const struct vxc_msg_session_reply *r = &m->session_reply;
     struct core_session *s = &core->session;
 
-    core->session_id = 0;
+    core->session_request_id = 0;
     if (m->kind != VXC_KIND_SESSION_REPLY) {
         return on_session_refused(core, m, now_ms, err);
     }
@@ -330,10 +330,10 @@ int vxc_core_on_session_reply(struct vxc_core *core, const struct vxc_message *m
     s->epoch = vxc_core_epoch(core);
     core->server.primary = true; /* only the primary grants sessions */
     s->timeout_ms = r->timeout_ms;
-    s->least_grace_ms = s->told_grace_ms;
+    s->grace_ms_min = s->sent_grace_ms;
     s->is_attached = true;
     s->closed_ms = s->denied_ms = 0;
-    vxc_core_note_life(core, core->sent_bytes, true, now_ms);
+    vxc_core_note_response(core, core->sent_bytes, true, now_ms);
     if (r->secret.size > 0) {
         memcpy(s->secret, r->secret.data, r->secret.size);
         s->secret_size = r->secret.size;
@@ -344,10 +344,10 @@ int vxc_core_on_session_reply(struct vxc_core *core, const struct vxc_message *m
         s->event_index = r->index;
         s->event_ordinal = s->event_watch = UINT64_MAX;
         s->seen_index = r->index > s->seen_index ? r->index : s->seen_index;
-        vxc_core_notice(core, VXC_NOTICE_RESYNC, 0, 0, "events were missed");
+        vxc_core_notify(core, VXC_NOTICE_RESYNC, 0, 0, "events were missed");
     }
     vxc_core_become_ready(core, now_ms);
-    tell_grace(core); /* the grace period may have changed meanwhile */
+    send_grace_update(core); /* the grace period may have changed meanwhile */
     session_done(core, 0, "");
     return 0;
 }
@@ -358,10 +358,10 @@ static void abandon_sequenced(struct vxc_core *core)
 {
     struct pending *p;
 
-    vxc_waiters_recall(core, UINT64_MAX);
+    vxc_waiters_requeue(core, UINT64_MAX);
     TAILQ_FOREACH(p, &core->pending, link)
     {
-        if (vxc_core_is_of_session(p)) {
+        if (vxc_core_is_session_bound(p)) {
             vxc_core_unprepare_lock(p);
             p->deadline_ms = 0;
             vxc_core_note_due(core, 0);
@@ -373,7 +373,7 @@ void vxc_core_forget_session(struct vxc_core *core)
 {
     struct vxc_buffer name = core->session.name;
     const bool close_failed = core->session.closing && core->session.is_attached;
-    const bool is_resuming = core->state != VXC_CORE_DOWN && core->session_id != 0;
+    const bool is_resuming = core->state != VXC_CORE_DOWN && core->session_request_id != 0;
 
     abandon_sequenced(core);
     if (core->session.id != 0 && (close_failed || is_resuming)) {
@@ -383,7 +383,7 @@ void vxc_core_forget_session(struct vxc_core *core)
     vxc_core_forget_locks(core);
     core->session = (struct core_session){.name = name};
     TAILQ_INIT(&core->session.locks);
-    core->session_id = 0;
+    core->session_request_id = 0;
     if (core->state == VXC_CORE_SESSION) {
         core->state = VXC_CORE_READY; /* a late response is ignored */
     }
@@ -410,9 +410,9 @@ const char *vxc_core_lost_reason(const struct vxc_core *core)
 uint32_t vxc_core_lease_ms(const struct vxc_core *core)
 {
     const struct core_session *s = &core->session;
-    const bool is_left = s->kept && core->state == VXC_CORE_DOWN;
+    const bool is_handed_off = s->keeps_full_lease && core->state == VXC_CORE_DOWN;
 
-    return (s->wanted || s->id != 0) && !is_left ? s->timeout_ms : 0;
+    return (s->wanted || s->id != 0) && !is_handed_off ? s->timeout_ms : 0;
 }
 
 uint64_t vxc_core_sequence(const struct vxc_core *core)

@@ -22,7 +22,7 @@ void vxc_waiters_enter(struct vxc_core *core, struct pending *p)
     if (!p->was_queued) {
         p->was_queued = true;
         w->count++;
-        LIST_INSERT_HEAD(&w->buckets[p->sequence % WAITER_BUCKETS], p, of_bucket);
+        LIST_INSERT_HEAD(&w->buckets[p->sequence % WAITER_BUCKETS], p, bucket_link);
     }
     w->due_ms = vxc_min_u64(w->due_ms, p->deadline_ms);
 }
@@ -35,7 +35,7 @@ void vxc_waiters_leave(struct vxc_core *core, struct pending *p)
         after = TAILQ_NEXT(after, link);
     }
     TAILQ_REMOVE(&core->waiters.list, p, link);
-    vxc_window_list(&core->window, p);
+    vxc_window_add_pending(&core->window, p);
     if (after != NULL) {
         TAILQ_INSERT_BEFORE(after, p, link);
     } else {
@@ -47,12 +47,12 @@ void vxc_waiters_forget(struct vxc_core *core, struct pending *p)
 {
     if (p->was_queued) {
         core->waiters.count--;
-        LIST_REMOVE(p, of_bucket);
+        LIST_REMOVE(p, bucket_link);
     }
 }
 
 /* Goes from newest to oldest, so that each is inserted near the front of the pending list. */
-void vxc_waiters_recall(struct vxc_core *core, uint64_t deadline_ms_max)
+void vxc_waiters_requeue(struct vxc_core *core, uint64_t deadline_ms_max)
 {
     struct core_waiters *w = &core->waiters;
     struct pending *before;
@@ -65,7 +65,7 @@ void vxc_waiters_recall(struct vxc_core *core, uint64_t deadline_ms_max)
         before = TAILQ_PREV(p, pending_list, link);
         if (p->deadline_ms <= deadline_ms_max) {
             p->ever_sent = true;
-            vxc_core_move(core, p, PENDING_WAITING);
+            vxc_core_set_request_state(core, p, PENDING_WAITING);
         } else {
             w->due_ms = vxc_min_u64(w->due_ms, p->deadline_ms);
         }
@@ -76,7 +76,7 @@ struct pending *vxc_core_find_acquire(const struct vxc_core *core, uint64_t sequ
 {
     struct pending *p;
 
-    LIST_FOREACH(p, &core->waiters.buckets[sequence % WAITER_BUCKETS], of_bucket)
+    LIST_FOREACH(p, &core->waiters.buckets[sequence % WAITER_BUCKETS], bucket_link)
     {
         if (p->sequence == sequence) {
             return p;

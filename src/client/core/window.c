@@ -21,33 +21,33 @@ enum { RESPONSE_OVERHEAD = 32 };
 
 /* ---- accounting ---- */
 
-static uint64_t size_of(const struct pending *p)
+static uint64_t frame_size_of(const struct pending *p)
 {
     return VXC_FRAME_HEADER_SIZE + p->payload_size + p->lent.size;
 }
 
-static void add(struct load *load, const struct pending *p)
+static void load_add(struct load *load, const struct pending *p)
 {
-    load->bytes += size_of(p);
-    load->data_reads += p->read && p->on_data;
+    load->bytes += frame_size_of(p);
+    load->data_reads += p->read && p->accesses_data;
     load->writes += !p->read;
 }
 
-static void subtract(struct load *load, const struct pending *p)
+static void load_subtract(struct load *load, const struct pending *p)
 {
-    load->bytes -= size_of(p);
-    load->data_reads -= p->read && p->on_data;
+    load->bytes -= frame_size_of(p);
+    load->data_reads -= p->read && p->accesses_data;
     load->writes -= !p->read;
 }
 
-static uint64_t weight_of(const struct core_window *w, const struct load *load)
+static uint64_t bytes_with_responses(const struct core_window *w, const struct load *load)
 {
     return load->bytes + load->data_reads * w->read_bytes + load->writes * w->write_bytes;
 }
 
-static uint64_t weight_of_one(const struct core_window *w, const struct pending *p)
+static uint64_t request_bytes_with_response(const struct core_window *w, const struct pending *p)
 {
-    return size_of(p) + (p->read ? w->read_bytes : w->write_bytes);
+    return frame_size_of(p) + (p->read ? w->read_bytes : w->write_bytes);
 }
 
 void vxc_window_init(struct core_window *w)
@@ -55,36 +55,36 @@ void vxc_window_init(struct core_window *w)
     *w = (struct core_window){.bytes_max = VXC_CLIENT_WINDOW_BYTES_FIRST};
 }
 
-void vxc_window_list(struct core_window *w, const struct pending *p)
+void vxc_window_add_pending(struct core_window *w, const struct pending *p)
 {
-    add(&w->listed, p);
+    load_add(&w->pending, p);
     if (w->late_since_ms != 0) {
-        add(&w->submitted, p);
+        load_add(&w->submitted, p);
     }
 }
 
-void vxc_window_unlist(struct core_window *w, const struct pending *p)
+void vxc_window_remove_pending(struct core_window *w, const struct pending *p)
 {
-    subtract(&w->listed, p);
+    load_subtract(&w->pending, p);
 }
 
-void vxc_window_add(struct core_window *w, struct pending *p, uint64_t now_ms)
+void vxc_window_add_sent(struct core_window *w, struct pending *p, uint64_t now_ms)
 {
     p->earlier_reads = w->sent.data_reads;
-    add(&w->sent, p);
+    load_add(&w->sent, p);
     w->writes_since_floor += !p->read;
     p->window_bytes = vxc_window_bytes(w);
     p->written_ms = now_ms;
 }
 
-void vxc_window_remove(struct core_window *w, const struct pending *p)
+void vxc_window_remove_sent(struct core_window *w, const struct pending *p)
 {
-    subtract(&w->sent, p);
+    load_subtract(&w->sent, p);
 }
 
 uint64_t vxc_window_bytes(const struct core_window *w)
 {
-    return weight_of(w, &w->sent) + w->overdue_bytes;
+    return bytes_with_responses(w, &w->sent) + w->overdue_bytes;
 }
 
 /* ---- the limits ---- */
@@ -93,10 +93,11 @@ uint64_t vxc_window_bytes(const struct core_window *w)
  * has refused an earlier one. With equal floors, a full cache refuses all that follow. */
 bool vxc_window_may_raise_floor(const struct vxc_core *core)
 {
-    return core->has_order || core->window.sent.writes == 0 || VXC_PLANTED(floor_raised_in_flight);
+    return core->preserves_order || core->window.sent.writes == 0 ||
+           VXC_PLANTED(floor_raised_in_flight);
 }
 
-static bool fills_cache(const struct vxc_core *core)
+static bool fills_response_cache(const struct vxc_core *core)
 {
     const struct core_window *w = &core->window;
     const uint64_t count =
@@ -109,7 +110,7 @@ static bool fills_cache(const struct vxc_core *core)
 /* A burst of reads can have much larger responses than the reads before it. */
 static bool awaits_read_sizes(const struct core_window *w)
 {
-    return w->sent.data_reads >= VXC_CLIENT_WINDOW_READS_MIN + w->more_reads &&
+    return w->sent.data_reads >= VXC_CLIENT_WINDOW_READS_MIN + w->extra_reads &&
            !VXC_PLANTED(reads_are_sent_at_once);
 }
 
@@ -133,8 +134,8 @@ bool vxc_window_is_full(const struct vxc_core *core, const struct pending *p)
     }
     return !VXC_PLANTED(window_unlimited) &&
            (vxc_window_bytes(&core->window) >= bytes_max_now(&core->window) ||
-            (p->sequence != 0 && fills_cache(core)) ||
-            (p->read && p->on_data && awaits_read_sizes(&core->window)));
+            (p->sequence != 0 && fills_response_cache(core)) ||
+            (p->read && p->accesses_data && awaits_read_sizes(&core->window)));
 }
 
 /* ---- measuring ---- */
@@ -144,7 +145,7 @@ static uint64_t latency_of(const struct pending *p, uint64_t now_ms)
     return now_ms > p->written_ms ? now_ms - p->written_ms : 1;
 }
 
-static uint64_t target_of(uint64_t round_trip_ms)
+static uint64_t target_latency_ms(uint64_t round_trip_ms)
 {
     return VXC_CLIENT_WINDOW_QUEUE_MS + 2 * round_trip_ms;
 }
@@ -154,13 +155,13 @@ static uint64_t target_of(uint64_t round_trip_ms)
 static uint64_t bytes_in_target(const struct core_window *w, const struct pending *p,
                                 uint64_t latency_ms)
 {
-    const uint64_t target_ms = vxc_min_u64(target_of(w->round_trip_ms), p->timeout_ms / 2);
+    const uint64_t target_ms = vxc_min_u64(target_latency_ms(w->round_trip_ms), p->timeout_ms / 2);
 
     return p->window_bytes * target_ms / latency_ms;
 }
 
 /* Follows an increase faster than a decrease, because an underestimate causes refusals. */
-static void estimate(uint64_t *expected, uint64_t size)
+static void update_size_estimate(uint64_t *expected, uint64_t size)
 {
     *expected = *expected == 0      ? size
                 : size >= *expected ? (*expected + size + 1) / 2
@@ -169,9 +170,9 @@ static void estimate(uint64_t *expected, uint64_t size)
 
 /* Whether the latest latency is a round trip without a queue. A window that has shrunk needlessly
  * gets such a sample, and grows again. */
-static bool shows_round_trip(const struct core_window *w, const struct pending *p)
+static bool is_round_trip_sample(const struct core_window *w, const struct pending *p)
 {
-    const uint64_t light_bytes = weight_of_one(w, p) + VXC_CLIENT_WINDOW_BYTES_MIN;
+    const uint64_t light_bytes = request_bytes_with_response(w, p) + VXC_CLIENT_WINDOW_BYTES_MIN;
 
     if (p->window_bytes >= light_bytes) {
         return false;
@@ -181,7 +182,7 @@ static bool shows_round_trip(const struct core_window *w, const struct pending *
     }
     /* Later requests may have shared this one's commit. A sharp rise still counts until it is
      * measured again, because a burst would time out while a minimal window grows. */
-    return w->raised_ms == 0 && w->latency_ms > 2 * target_of(w->round_trip_ms) &&
+    return w->raised_ms == 0 && w->latency_ms > 2 * target_latency_ms(w->round_trip_ms) &&
            !VXC_PLANTED(slow_commit_closes_window);
 }
 
@@ -191,9 +192,9 @@ static void measure_round_trip(struct core_window *w, const struct pending *p, u
         w->raised_ms = now_ms;
     } else if (w->raised_ms != 0 && p->written_ms >= w->raised_ms) {
         w->raised_ms = 0;
-        w->bytes_max =
-            vxc_max_u64(w->bytes_max * target_of(w->latency_ms) / target_of(w->round_trip_ms),
-                        VXC_CLIENT_WINDOW_BYTES_MIN);
+        w->bytes_max = vxc_max_u64(w->bytes_max * target_latency_ms(w->latency_ms) /
+                                       target_latency_ms(w->round_trip_ms),
+                                   VXC_CLIENT_WINDOW_BYTES_MIN);
     }
     w->round_trip_ms = w->latency_ms;
 }
@@ -202,13 +203,13 @@ void vxc_window_on_response(struct core_window *w, const struct pending *p, uint
                             uint64_t now_ms)
 {
     if (w->late_since_ms != 0) {
-        add(&w->answered, p);
+        load_add(&w->answered, p);
     }
-    if (!p->on_data) { /* other operations can be slow regardless of load */
+    if (!p->accesses_data) { /* other operations can be slow regardless of load */
         return;
     }
     w->latency_ms = latency_of(p, now_ms);
-    if (shows_round_trip(w, p)) {
+    if (is_round_trip_sample(w, p)) {
         measure_round_trip(w, p, now_ms);
     }
     w->round_trip_ms = vxc_min_u64(w->round_trip_ms, w->latency_ms);
@@ -218,17 +219,17 @@ void vxc_window_on_response(struct core_window *w, const struct pending *p, uint
     w->bytes_max =
         vxc_max_u64(bytes, bytes < p->window_bytes ? VXC_CLIENT_WINDOW_BYTES_MIN : w->bytes_max);
     if (p->read) {
-        w->more_reads = (size_t)vxc_max_u64(VXC_CLIENT_WINDOW_READS_GROWTH * p->earlier_reads,
-                                            w->more_reads * 7 / 8);
+        w->extra_reads = (size_t)vxc_max_u64(VXC_CLIENT_WINDOW_READS_GROWTH * p->earlier_reads,
+                                             w->extra_reads * 7 / 8);
     }
     if (!VXC_PLANTED(window_ignores_responses)) {
-        estimate(p->read ? &w->read_bytes : &w->write_bytes, size + RESPONSE_OVERHEAD);
+        update_size_estimate(p->read ? &w->read_bytes : &w->write_bytes, size + RESPONSE_OVERHEAD);
     }
 }
 
 void vxc_window_on_timeout(struct core_window *w, const struct pending *p, uint64_t now_ms)
 {
-    if (p->state != PENDING_SENT || !p->on_data) {
+    if (p->state != PENDING_SENT || !p->accesses_data) {
         return;
     }
     const uint64_t bytes = bytes_in_target(w, p, latency_of(p, now_ms));
@@ -240,7 +241,7 @@ void vxc_window_on_timeout(struct core_window *w, const struct pending *p, uint6
      * be sent at the offered rate, and later requests would time out behind it. */
     if (!VXC_PLANTED(window_freed_by_timeout)) {
         w->overdue_count++;
-        w->overdue_bytes += weight_of_one(w, p);
+        w->overdue_bytes += request_bytes_with_response(w, p);
     }
 }
 
@@ -255,12 +256,12 @@ void vxc_window_on_late_response(struct core_window *w)
 
 /* ---- overload ---- */
 
-bool vxc_window_sheds(struct core_window *w, const struct pending *p, uint64_t now_ms)
+bool vxc_window_should_shed(struct core_window *w, const struct pending *p, uint64_t now_ms)
 {
     const uint64_t margin_ms = p->timeout_ms / VXC_CLIENT_WINDOWS_PER_TIMEOUT;
     const uint64_t half_ms = p->timeout_ms / 2;
 
-    if (!p->on_data || (p->ever_sent && !p->read) || VXC_PLANTED(late_writes_are_sent) ||
+    if (!p->accesses_data || (p->ever_sent && !p->read) || VXC_PLANTED(late_writes_are_sent) ||
         now_ms + vxc_min_u64(w->latency_ms, half_ms) + margin_ms <= p->deadline_ms) {
         return false;
     }
@@ -271,11 +272,13 @@ bool vxc_window_sheds(struct core_window *w, const struct pending *p, uint64_t n
     /* The throughput is measured from now on, because a fault may have caused the backlog. */
     const uint64_t measured_ms = now_ms - w->late_since_ms;
     /* The latest latency may be that of a stall. */
-    const uint64_t usual_ms = vxc_min_u64(w->latency_ms, 2 * target_of(w->round_trip_ms));
-    const uint64_t waiting = weight_of(w, &w->listed) - weight_of(w, &w->sent);
-    const uint64_t answered = weight_of(w, &w->answered);
+    const uint64_t usual_ms = vxc_min_u64(w->latency_ms, 2 * target_latency_ms(w->round_trip_ms));
+    const uint64_t waiting =
+        bytes_with_responses(w, &w->pending) - bytes_with_responses(w, &w->sent);
+    const uint64_t answered = bytes_with_responses(w, &w->answered);
     const bool is_overloaded =
-        (weight_of(w, &w->submitted) > answered || VXC_PLANTED(shrinking_queue_is_shed)) &&
+        (bytes_with_responses(w, &w->submitted) > answered ||
+         VXC_PLANTED(shrinking_queue_is_shed)) &&
         (double)waiting * (double)measured_ms > (double)answered * (double)half_ms;
 
     return VXC_PLANTED(late_burst_is_shed) ||

@@ -18,14 +18,14 @@ int vxc_payload_write(const struct vxc_request *request, struct vxc_buffer *out,
 
 /* Like vxc_payload_write(), but does not copy a large value with VXC_REQUEST_BORROW. *lent is that
  * value, or empty, and *lent_at its offset in `out`. */
-int vxc_payload_write_around(const struct vxc_request *request, struct vxc_buffer *out,
-                             struct vxc_slice *lent, size_t *lent_at, struct vxc_error *err);
+int vxc_payload_write_zero_copy(const struct vxc_request *request, struct vxc_buffer *out,
+                                struct vxc_slice *lent, size_t *lent_at, struct vxc_error *err);
 
 /* Whether the operation changes nothing, so that it is safe to repeat. */
 bool vxc_operation_is_read(int operation);
 /* Membership changes are not sequenced, and VXC_EBUSY is their result rather than a reason to
  * retry. */
-bool vxc_operation_is_of_members(int operation);
+bool vxc_operation_is_membership_change(int operation);
 
 /* For a reply from a release before 0.4.0, which reports a condition on a lock as invalid: changes
  * that error to VXC_EUNSUPPORTED. `kind` and `payload` are those of the request. */

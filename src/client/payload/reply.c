@@ -15,7 +15,7 @@ static struct vxc_list list_of(const struct vxc_rows *rows)
     return (struct vxc_list){.count = rows->count, .raw = vxc_slice_of(rows->rest)};
 }
 
-static void keep_rest(struct vxc_rows *rows, struct vxc_list list)
+static void advance_rows(struct vxc_rows *rows, struct vxc_list list)
 {
     rows->count = list.count;
     rows->rest = vxc_bytes_of(list.raw);
@@ -33,7 +33,7 @@ bool vxc_rows_next(struct vxc_rows *rows, struct vxc_bytes *first, struct vxc_by
         more = vxc_list_next_pair(&list, &a, &b);
     }
     if (more) {
-        keep_rest(rows, list);
+        advance_rows(rows, list);
         *first = vxc_bytes_of(a);
         *second = vxc_bytes_of(b);
     }
@@ -49,12 +49,12 @@ bool vxc_reply_next(struct vxc_rows *replies, struct vxc_reply *reply)
     if (replies->shape != ROWS_MESSAGES || !vxc_list_next_message(&list, &kind, &payload)) {
         return false;
     }
-    keep_rest(replies, list);
+    advance_rows(replies, list);
     vxc_payload_read_reply(kind, payload, reply, NULL);
     return true;
 }
 
-static void optional(struct vxc_opt_bytes bytes, struct vxc_bytes *to)
+static void read_optional(struct vxc_opt_bytes bytes, struct vxc_bytes *to)
 {
     /* A present but empty value needs a non-NULL pointer, because NULL means absent. */
     *to = vxc_bytes(NULL, 0);
@@ -104,7 +104,7 @@ void vxc_payload_reply_of(const struct vxc_message *m, struct vxc_reply *reply,
     case VXC_KIND_VALUE_REPLY:
         reply->index = m->value_reply.index;
         reply->found = m->value_reply.value.present;
-        optional(m->value_reply.value, &reply->value);
+        read_optional(m->value_reply.value, &reply->value);
         return;
     case VXC_KIND_NUMBER_REPLY:
         reply->index = m->number_reply.index;
@@ -118,14 +118,14 @@ void vxc_payload_reply_of(const struct vxc_message *m, struct vxc_reply *reply,
     case VXC_KIND_PAGE_REPLY:
         reply->index = m->page_reply.index;
         reply->found = true;
-        optional(m->page_reply.next, &reply->next);
+        read_optional(m->page_reply.next, &reply->next);
         reply->rows = rows_of(m->page_reply.rows, ROWS_PAIRS);
         return;
     case VXC_KIND_PRUNE_REPLY:
         reply->index = m->prune_reply.index;
         reply->found = true;
         reply->number = m->prune_reply.number;
-        optional(m->prune_reply.next, &reply->next);
+        read_optional(m->prune_reply.next, &reply->next);
         return;
     case VXC_KIND_ITEMS_REPLY:
         reply->index = m->items_reply.index;
@@ -183,8 +183,8 @@ int vxc_payload_read_notice(const struct vxc_message *m, struct vxc_notice *noti
         notice->token = m->event_data.token;
         notice->number = m->event_data.number;
         notice->name = vxc_bytes_of(m->event_data.name);
-        optional(m->event_data.key, &notice->key);
-        optional(m->event_data.value, &notice->value);
+        read_optional(m->event_data.key, &notice->key);
+        read_optional(m->event_data.value, &notice->value);
         return 0;
     case VXC_KIND_EVENT_MEMBERS:
         notice->type = m->event_members.type;

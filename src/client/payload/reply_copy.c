@@ -21,7 +21,7 @@ void vxc_reply_fail(struct vxc_reply *reply, int code, const char *text)
 }
 
 /* Appends a NUL, so that a text value can be used as a C string. */
-static void *take_copy(uint8_t **at, const void *data, size_t size)
+static void *copy_with_nul(uint8_t **at, const void *data, size_t size)
 {
     uint8_t *copy = *at;
 
@@ -70,7 +70,7 @@ bool vxc_reply_copy(struct vxc_reply *to, const struct vxc_reply *from)
     }
     for (size_t i = 0; i < count; i++) {
         if (parts[i]->data != NULL) {
-            parts[i]->data = take_copy(&at, parts[i]->data, parts[i]->size);
+            parts[i]->data = copy_with_nul(&at, parts[i]->data, parts[i]->size);
         }
     }
     if (message.data != NULL) {

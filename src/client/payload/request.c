@@ -22,15 +22,15 @@ static_assert((int)VXC_SITE_DRY_RUN == (int)VXC_FAILOVER_DRY_RUN &&
 bool vxc_operation_is_read(int operation)
 {
     return vxc_message_is_read((uint16_t)operation) ||
-           vxc_message_has((uint16_t)operation, VXC_TRAIT_REPEATABLE);
+           vxc_message_has_trait((uint16_t)operation, VXC_TRAIT_REPEATABLE);
 }
 
-bool vxc_operation_is_of_members(int operation)
+bool vxc_operation_is_membership_change(int operation)
 {
-    return vxc_message_has((uint16_t)operation, VXC_TRAIT_MEMBERSHIP);
+    return vxc_message_has_trait((uint16_t)operation, VXC_TRAIT_MEMBERSHIP);
 }
 
-static struct vxc_opt_bytes optional(struct vxc_bytes bytes)
+static struct vxc_opt_bytes to_optional(struct vxc_bytes bytes)
 {
     return (struct vxc_opt_bytes){.present = bytes.data != NULL, .bytes = vxc_slice_of(bytes)};
 }
@@ -47,10 +47,10 @@ static struct vxc_slice prefix_of(const struct vxc_request *r)
 #define GET_value(r)        vxc_slice_of((r)->value)
 #define GET_expected(r)     vxc_slice_of((r)->expected)
 #define GET_element(r)      vxc_slice_of((r)->value)
-#define GET_cursor(r)       optional((r)->cursor)
-#define GET_value_cursor(r) optional((r)->cursor)
-#define GET_optional_key(r) optional((r)->key)
-#define GET_map_to_clear(r) optional((r)->expected)
+#define GET_cursor(r)       to_optional((r)->cursor)
+#define GET_value_cursor(r) to_optional((r)->cursor)
+#define GET_optional_key(r) to_optional((r)->key)
+#define GET_map_to_clear(r) to_optional((r)->expected)
 #define GET_want_old(r)     (((r)->flags & VXC_REQUEST_WANT_OLD) != 0)
 #define GET_stream(r)       (((r)->flags & VXC_REQUEST_STREAM) != 0)
 #define GET_ttl(r)          ((r)->ttl_ms)
@@ -126,7 +126,7 @@ static int check_sizes(const struct vxc_request *r, struct vxc_error *err)
 }
 
 /* Converts any request but a transaction to a message that borrows from it. */
-static int fill(const struct vxc_request *r, struct vxc_message *m, struct vxc_error *err)
+static int fill_message(const struct vxc_request *r, struct vxc_message *m, struct vxc_error *err)
 {
     const int rv = check_sizes(r, err);
     if (rv != 0) {
@@ -178,7 +178,7 @@ static int write_calls(const struct vxc_request *calls, size_t count, struct vxc
 {
     for (size_t i = 0; i < count; i++) {
         struct vxc_message m;
-        int rv = fill(&calls[i], &m, err);
+        int rv = fill_message(&calls[i], &m, err);
         if (rv == 0) {
             rv = append_message(&m, raw);
         }
@@ -234,7 +234,7 @@ static int write_one(const struct vxc_request *request, struct vxc_buffer *out,
                      struct vxc_slice *lent, size_t *lent_at, struct vxc_error *err)
 {
     struct vxc_message m;
-    int rv = fill(request, &m, err);
+    int rv = fill_message(request, &m, err);
 
     if (rv == 0 && lent != NULL && is_lent(request)) {
         *lent = vxc_slice_of(request->value);
@@ -248,8 +248,8 @@ static int write_one(const struct vxc_request *request, struct vxc_buffer *out,
     return rv == 0 ? vxc_message_encode(&m, out) : rv;
 }
 
-int vxc_payload_write_around(const struct vxc_request *request, struct vxc_buffer *out,
-                             struct vxc_slice *lent, size_t *lent_at, struct vxc_error *err)
+int vxc_payload_write_zero_copy(const struct vxc_request *request, struct vxc_buffer *out,
+                                struct vxc_slice *lent, size_t *lent_at, struct vxc_error *err)
 {
     const size_t before = out->size;
     size_t size;
@@ -280,7 +280,7 @@ int vxc_payload_write_around(const struct vxc_request *request, struct vxc_buffe
 int vxc_payload_write(const struct vxc_request *request, struct vxc_buffer *out,
                       struct vxc_error *err)
 {
-    return vxc_payload_write_around(request, out, NULL, NULL, err);
+    return vxc_payload_write_zero_copy(request, out, NULL, NULL, err);
 }
 
 void vxc_payload_explain_old_server(uint16_t kind, struct vxc_slice payload,

@@ -7,14 +7,15 @@
 #include <string.h>
 
 static struct vxc_slice secret_of(const struct vxc_discovery_channel *channel,
-                                  enum vxc_secret_of which)
+                                  enum vxc_secret_slot which)
 {
-    const struct vxc_slice bytes = vxc_buffer_slice(&channel->secrets->of[which].bytes);
+    const struct vxc_slice bytes = vxc_buffer_slice(&channel->secrets->slots[which].bytes);
 
     return bytes.size == 0 ? bytes : vxc_secret_trim(bytes);
 }
 
-static int begin(struct vxc_discovery_channel *channel, bool outgoing, struct vxc_error *err)
+static int begin_exchange(struct vxc_discovery_channel *channel, bool outgoing,
+                          struct vxc_error *err)
 {
     const struct vxc_tls_stream *tls = vxc_conn_tls(channel->conn);
 
@@ -29,7 +30,7 @@ static int begin(struct vxc_discovery_channel *channel, bool outgoing, struct vx
 }
 
 /* Signs and sends `m`. `proof` points to its proof field. */
-static int send_proved(struct vxc_discovery_channel *channel, enum vxc_prover prover,
+static int send_signed(struct vxc_discovery_channel *channel, enum vxc_prover prover,
                        struct vxc_message *m, struct vxc_slice *proof, struct vxc_error *err)
 {
     uint8_t bytes[VXC_PROOF_SIZE];
@@ -78,7 +79,7 @@ int vxc_discovery_send_request(struct vxc_discovery_channel *channel, const stru
 {
     struct vxc_message m = {.kind = VXC_KIND_PEER_DISCOVER};
     uint8_t nonce[NONCE_SIZE];
-    const int rv = begin(channel, true, err);
+    const int rv = begin_exchange(channel, true, err);
 
     clock->random(clock->data, nonce, sizeof nonce);
     m.peer_discover.nonce = vxc_slice(nonce, sizeof nonce);
@@ -87,7 +88,7 @@ int vxc_discovery_send_request(struct vxc_discovery_channel *channel, const stru
     m.peer_discover.cluster_id = id_slice(request->has_cluster_id, request->cluster_id);
     m.peer_discover.address = vxc_slice_of_string(request->address);
     return rv != 0 ? rv
-                   : send_proved(channel, VXC_PROVER_REQUESTER, &m, &m.peer_discover.proof, err);
+                   : send_signed(channel, VXC_PROVER_REQUESTER, &m, &m.peer_discover.proof, err);
 }
 
 int vxc_discovery_read_request(struct vxc_discovery_channel *channel, const struct vxc_frame *frame,
@@ -95,7 +96,7 @@ int vxc_discovery_read_request(struct vxc_discovery_channel *channel, const stru
 {
     struct vxc_message m;
     const struct vxc_msg_peer_discover *r = &m.peer_discover;
-    const int rv = begin(channel, false, err);
+    const int rv = begin_exchange(channel, false, err);
 
     if (rv != 0) {
         return rv;
@@ -123,7 +124,7 @@ int vxc_discovery_send_response(struct vxc_discovery_channel *channel,
     int rv = vxc_founders_encode(&response->promised, &founders);
 
     r->incarnation = response->incarnation;
-    r->life = response->life;
+    r->life = response->run_id;
     r->node_id = response->node_id;
     r->expect = response->expect;
     r->attempt = response->attempt;
@@ -137,7 +138,7 @@ int vxc_discovery_send_response(struct vxc_discovery_channel *channel,
     r->site = vxc_slice_of_string(response->site);
     r->choice = response->choice;
     rv = rv != 0 ? vxc_error_set(err, rv, "out of memory")
-                 : send_proved(channel, VXC_PROVER_RESPONDER, &m, &r->proof, err);
+                 : send_signed(channel, VXC_PROVER_RESPONDER, &m, &r->proof, err);
     vxc_buffer_free(&founders);
     return rv;
 }
@@ -165,7 +166,7 @@ int vxc_discovery_read_response(struct vxc_discovery_channel *channel,
                              "unexpected response: it may run a release without --discover");
     }
     response->incarnation = r->incarnation;
-    response->life = r->life;
+    response->run_id = r->life;
     response->node_id = r->node_id;
     response->expect = r->expect;
     response->attempt = r->attempt;

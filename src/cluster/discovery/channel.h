@@ -16,8 +16,8 @@ struct vxc_discovery_channel {
     struct vxc_conn *conn;
     const struct vxc_secrets *secrets;
     bool refuses_anonymous;
-    bool is_anonymous;         /* of the other side; set when the exchange begins */
-    enum vxc_secret_of secret; /* the secret that both sides have */
+    bool is_anonymous;           /* of the other side; set when the exchange begins */
+    enum vxc_secret_slot secret; /* the secret that both sides have */
     struct vxc_transcript transcript;
 };
 

@@ -51,11 +51,11 @@ struct vxc_discovery {
 /* Errors and changes are ignored here, because vxc_cluster_reload_secrets() logs them. */
 static void reload_secrets(struct vxc_discovery *d)
 {
-    for (enum vxc_secret_of i = 0; i < VXC_SECRET_COUNT; i++) {
+    for (enum vxc_secret_slot i = 0; i < VXC_SECRET_COUNT; i++) {
         struct vxc_error err;
         bool changed;
 
-        (void)vxc_secrets_look(&d->secrets, i, &changed, &err);
+        (void)vxc_secrets_reload(&d->secrets, i, &changed, &err);
     }
 }
 
@@ -64,7 +64,7 @@ static void reload_secrets(struct vxc_discovery *d)
 void vxc_discovery_accept(struct vxc_discovery *d, struct vxc_conn *conn,
                           const struct vxc_frame *frame)
 {
-    static const struct vxc_conn_hooks none = {
+    static const struct vxc_conn_hooks no_hooks = {
         0}; /* never called for a cut connection without user data */
     struct vxc_discovery_channel channel = {
         .conn = conn, .secrets = &d->secrets, .refuses_anonymous = d->options.refuses_anonymous};
@@ -73,7 +73,7 @@ void vxc_discovery_accept(struct vxc_discovery *d, struct vxc_conn *conn,
     struct vxc_error err = {0};
     int rv;
 
-    vxc_conn_hand_over(conn, &none, NULL);
+    vxc_conn_set_owner(conn, &no_hooks, NULL);
     reload_secrets(d);
     rv = vxc_discovery_read_request(&channel, frame, &request, &err);
     if (rv == 0) {
@@ -84,12 +84,12 @@ void vxc_discovery_accept(struct vxc_discovery *d, struct vxc_conn *conn,
         vxc_peer_send_error(conn, 0, rv, err.text);
     }
     vxc_buffer_free(&channel.transcript.bytes);
-    vxc_conn_cut(conn, VXC_ECLOSED, "the discovery request is answered", true);
+    vxc_conn_disconnect(conn, VXC_ECLOSED, "the discovery request is answered", true);
 }
 
 /* ---- querying one address ---- */
 
-static void complete(struct probe *probe)
+static void complete_probe(struct probe *probe)
 {
     probe->discovery->probes[probe->index] = NULL;
     probe->discovery = NULL;
@@ -97,8 +97,9 @@ static void complete(struct probe *probe)
 
 static void complete_and_close(struct probe *probe)
 {
-    complete(probe);
-    vxc_conn_cut(probe->channel.conn, VXC_ECANCELED, "the discovery exchange is over", false);
+    complete_probe(probe);
+    vxc_conn_disconnect(probe->channel.conn, VXC_ECANCELED, "the discovery exchange is over",
+                        false);
 }
 
 static void *on_open(void *data, struct vxc_conn *conn)
@@ -142,7 +143,7 @@ static void on_close(void *data, struct vxc_conn *conn, int code, const char *re
     if (probe->discovery != NULL) {
         (void)vxc_error_set(&probe->discovery->answers[probe->index].error,
                             code != 0 ? code : VXC_ECLOSED, "%s", reason);
-        complete(probe);
+        complete_probe(probe);
     }
     vxc_buffer_free(&probe->channel.transcript.bytes);
     vxc_free(probe);
@@ -152,7 +153,7 @@ static void dial(struct vxc_discovery *d, struct vxc_discovery_answer *answer)
 {
     struct probe *probe;
 
-    if (d->secrets.of[VXC_SECRET_OWN].bytes.size == 0 &&
+    if (d->secrets.slots[VXC_SECRET_OWN].bytes.size == 0 &&
         !vxc_address_is_loopback(answer->address)) {
         (void)vxc_error_set(&answer->error, VXC_ESECRET,
                             "not on loopback: give all nodes the same --secret-file");
@@ -181,20 +182,20 @@ static void dial(struct vxc_discovery *d, struct vxc_discovery_answer *answer)
     d->probes[probe->index] = probe;
 }
 
-static void ask(struct vxc_discovery *d, struct vxc_discovery_answer *answer)
+static void query_address(struct vxc_discovery *d, struct vxc_discovery_answer *answer)
 {
     for (size_t i = 0; d->options.is_current != NULL && i < d->previous_count; i++) {
         const struct vxc_discovery_answer *previous = &d->previous[i];
 
         if (strcmp(previous->address, answer->address) == 0 &&
             d->options.is_current(d->options.data, previous)) {
-            answer->asked_ms = previous->asked_ms;
+            answer->queried_ms = previous->queried_ms;
             answer->error = previous->error;
             answer->response = previous->response;
             return;
         }
     }
-    answer->asked_ms = vxc_clock_ms(d->options.clock);
+    answer->queried_ms = vxc_clock_ms(d->options.clock);
     dial(d, answer);
 }
 
@@ -242,8 +243,8 @@ static void fail_name(struct vxc_discovery *d, const struct name *name, const st
 static bool is_loopback(const union vxc_address *address)
 {
     return address->any.sa_family == AF_INET6
-               ? IN6_IS_ADDR_LOOPBACK(&address->six.sin6_addr)
-               : ntohl(address->four.sin_addr.s_addr) >> IN_CLASSA_NSHIFT == IN_LOOPBACKNET;
+               ? IN6_IS_ADDR_LOOPBACK(&address->ipv6.sin6_addr)
+               : ntohl(address->ipv4.sin_addr.s_addr) >> IN_CLASSA_NSHIFT == IN_LOOPBACKNET;
 }
 
 /* Prefers non-loopback addresses, because /etc/hosts often maps a host's own name to loopback, and
@@ -270,19 +271,19 @@ static void keep_best(const struct vxc_discovery *d, struct vxc_addresses *found
     found->count = count;
 }
 
-static void ask_addresses(struct vxc_discovery *d, const struct name *name,
-                          struct vxc_addresses *found)
+static void query_addresses(struct vxc_discovery *d, const struct name *name,
+                            struct vxc_addresses *found)
 {
     keep_best(d, found);
     for (size_t i = 0; i < found->count; i++) {
-        const socklen_t size = vxc_address_complete(&found->list[i], name->endpoint.port);
-        char number[INET6_ADDRSTRLEN + 16] = ""; /* with space for an IPv6 scope */
-        const char *host = number;
+        const socklen_t size = vxc_address_set_port(&found->list[i], name->endpoint.port);
+        char ip_address[INET6_ADDRSTRLEN + 16] = ""; /* with space for an IPv6 scope */
+        const char *host = ip_address;
         char address[VXC_ADDRESS_TEXT_MAX];
         struct vxc_discovery_answer *answer;
 
         /* On failure the host stays empty, and the dial fails. */
-        (void)getnameinfo(&found->list[i].any, size, number, sizeof number, NULL, 0,
+        (void)getnameinfo(&found->list[i].any, size, ip_address, sizeof ip_address, NULL, 0,
                           NI_NUMERICHOST);
         if (d->options.network_host != NULL && is_loopback(&found->list[i]) &&
             !vxc_host_is_loopback(name->endpoint.host)) {
@@ -296,7 +297,7 @@ static void ask_addresses(struct vxc_discovery *d, const struct name *name,
             /* A single --discover name stands for all nodes, even while it has only one address. */
             (void)snprintf(answer->name, sizeof answer->name, "%s",
                            found->count == 1 && d->given_count > 1 ? name->text : address);
-            ask(d, answer);
+            query_address(d, answer);
         }
     }
 }
@@ -308,7 +309,7 @@ static void end_lookup(struct vxc_discovery *d, struct name *name)
 
     name->is_pending = false;
     if (vxc_lookup_end(&name->lookup, &found, &err) == 0) {
-        ask_addresses(d, name, &found);
+        query_addresses(d, name, &found);
     } else {
         fail_name(d, name, &err);
     }
@@ -319,7 +320,7 @@ static void begin_round(struct vxc_discovery *d, uint64_t now_ms)
     struct vxc_discovery_answer *unused = d->previous;
     struct vxc_cluster_spec extra = {0};
 
-    d->options.also_ask(d->options.data, &extra);
+    d->options.add_addresses(d->options.data, &extra);
     d->name_count = d->given_count + 1;
     for (uint32_t i = 0; i < extra.count; i++) {
         memcpy(d->names[d->name_count++].text, extra.members[i].address, VXC_ADDRESS_TEXT_MAX);
@@ -346,14 +347,15 @@ static void begin_round(struct vxc_discovery *d, uint64_t now_ms)
 
 static void abandon_round(struct vxc_discovery *d)
 {
-    static const struct vxc_error slow = {.code = VXC_ETIMEOUT, .text = "the DNS lookup timed out"};
+    static const struct vxc_error timeout_error = {.code = VXC_ETIMEOUT,
+                                                   .text = "the DNS lookup timed out"};
 
     for (struct name *name = d->names; name < d->names + d->name_count; name++) {
         if (name->is_pending) {
             name->is_pending = false;
             (void)vxc_lookup_end(&name->lookup, NULL,
                                  NULL); /* a late result serves the next round */
-            fail_name(d, name, &slow);
+            fail_name(d, name, &timeout_error);
         }
     }
     for (size_t i = 0; i < d->count; i++) {
@@ -411,7 +413,7 @@ static void end_round(struct vxc_discovery *d, uint64_t now_ms)
 uint64_t vxc_discovery_turn(struct vxc_discovery *d)
 {
     bool is_resolving = false;
-    bool is_asking = false;
+    bool is_querying = false;
     uint64_t now_ms;
 
     if (d->given_count == 0) {
@@ -425,15 +427,15 @@ uint64_t vxc_discovery_turn(struct vxc_discovery *d)
         begin_round(d, now_ms);
     }
     for (struct name *name = d->names; name < d->names + d->name_count; name++) {
-        if (name->is_pending && vxc_lookup_is_over(&name->lookup)) {
+        if (name->is_pending && vxc_lookup_is_done(&name->lookup)) {
             end_lookup(d, name);
         }
         is_resolving = is_resolving || name->is_pending;
     }
     for (size_t i = 0; i < d->count; i++) {
-        is_asking = is_asking || d->probes[i] != NULL;
+        is_querying = is_querying || d->probes[i] != NULL;
     }
-    if (now_ms >= d->due_ms || !(is_resolving || is_asking)) {
+    if (now_ms >= d->due_ms || !(is_resolving || is_querying)) {
         end_round(d, now_ms);
         return 0; /* the owner may have proposed or decided something */
     }
@@ -453,7 +455,7 @@ int vxc_discovery_create(const struct vxc_discovery_options *options, struct vxc
         d->previous = vxc_calloc(VXC_DISCOVERY_ADDRESSES_MAX, sizeof *d->previous);
     }
     if (d == NULL || (count > 0 && (d->answers == NULL || d->previous == NULL)) ||
-        vxc_buffer_append(&d->secrets.of[VXC_SECRET_OWN].bytes, options->secret.data,
+        vxc_buffer_append(&d->secrets.slots[VXC_SECRET_OWN].bytes, options->secret.data,
                           options->secret.size) != 0) {
         vxc_discovery_free(d);
         return vxc_error_set(err, VXC_ENOMEM, "out of memory");

@@ -34,7 +34,7 @@ struct vxc_discovery_options {
     void (*respond)(void *data, const struct vxc_discovery_request *request,
                     struct vxc_discovery_response *response);
     /* Adds extra addresses to the round that is starting. */
-    void (*also_ask)(void *data, struct vxc_cluster_spec *extra);
+    void (*add_addresses)(void *data, struct vxc_cluster_spec *extra);
     /* Whether an answer of the previous round can be reused. NULL = never. */
     bool (*is_current)(void *data, const struct vxc_discovery_answer *answer);
     /* The answers are borrowed. Returns the ms until the next round, to which jitter is added. */

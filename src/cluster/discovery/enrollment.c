@@ -9,36 +9,36 @@
 
 /* The run id in a candidate's row is first the term that wrote the row, modulo this value, and then
  * this value once it is added. A real run id is always higher. */
-#define LIFE_ADDED UINT32_MAX
+#define RUN_ID_ADDED UINT32_MAX
 
 /* The membership, as it concerns the sender of one request. */
-struct survey {
+struct membership_scan {
     const struct vxc_discovery_request *request;
     struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
     uint32_t count;
     uint32_t voters;
     uint64_t highest_id; /* ever used in this cluster */
     uint64_t id;         /* from the row with the sender's incarnation; 0 = none */
-    uint64_t life;       /* from the row of `id` */
+    uint64_t run_id;     /* from the row of `id` */
     const struct vxc_replica_member *member; /* the member with `id`; NULL = none */
 };
 
-static void survey_row(void *data, const struct vxc_member_view *row)
+static void scan_row(void *data, const struct vxc_member_view *row)
 {
-    struct survey *s = data;
+    struct membership_scan *s = data;
 
     s->highest_id = vxc_max_u64(s->highest_id, row->id);
-    if (!row->gone && row->incarnation == s->request->incarnation) {
+    if (!row->is_removed && row->incarnation == s->request->incarnation) {
         s->id = row->id;
-        s->life = row->life;
+        s->run_id = row->life;
     }
 }
 
-static void survey(const struct vxc_enrollment *e, struct survey *s)
+static void membership_scan(const struct vxc_enrollment *e, struct membership_scan *s)
 {
     /* A founder that never started has no row, and leaves no trace once it is removed. */
     s->highest_id = VXC_PLANTED(discovery_reuses_founder_id) ? 0 : e->expect;
-    vxc_fsm_each_member(e->fsm, survey_row, s);
+    vxc_fsm_each_member(e->fsm, scan_row, s);
     s->count = vxc_replica_members(e->replica, s->members);
     for (uint32_t i = 0; i < s->count; i++) {
         s->highest_id = vxc_max_u64(s->highest_id, s->members[i].id);
@@ -61,11 +61,11 @@ static bool has_address(const struct vxc_enrollment *e, uint64_t id, const char 
 }
 
 /* Returns 0 if the candidate can be added, or the reason why it must wait. */
-static int check_vacancy(const struct vxc_enrollment *e, const struct survey *s,
+static int check_vacancy(const struct vxc_enrollment *e, const struct membership_scan *s,
                          struct vxc_error *err)
 {
     const char *wanted = s->request->address;
-    const bool is_complete = s->voters >= vxc_replica_intended(e->replica)->voters;
+    const bool is_complete = s->voters >= vxc_replica_intended_topology(e->replica)->voters;
 
     if (wanted[0] == '\0') {
         return vxc_error_set(err, VXC_EADDRESS,
@@ -76,7 +76,7 @@ static int check_vacancy(const struct vxc_enrollment *e, const struct survey *s,
         const struct vxc_replica_member *m = &s->members[i];
         const bool is_same = has_address(e, m->id, wanted);
         const char *address = is_same ? wanted : e->address_of(e->data, m->id);
-        const bool is_up = m->id == e->node_id || m->heard_ms <= e->silence_ms;
+        const bool is_up = m->id == e->node_id || m->since_contact_ms <= e->silence_ms;
 
         if (is_same && is_up) {
             return vxc_error_set(err, VXC_EEXISTS,
@@ -101,7 +101,8 @@ static int check_vacancy(const struct vxc_enrollment *e, const struct survey *s,
     return 0;
 }
 
-static int propose_row(const struct vxc_enrollment *e, const struct survey *s, uint64_t life)
+static int propose_row(const struct vxc_enrollment *e, const struct membership_scan *s,
+                       uint64_t run_id)
 {
     uint8_t bytes[8];
     const struct vxc_command set = {.op = VXC_OP_MEMBER_SET,
@@ -110,14 +111,14 @@ static int propose_row(const struct vxc_enrollment *e, const struct survey *s, u
                                     .name = vxc_slice_of_string(s->request->address),
                                     .value = vxc_slice(bytes, sizeof bytes)};
 
-    vxc_store_u64(bytes, life);
+    vxc_store_u64(bytes, run_id);
     return vxc_replica_propose(e->replica, &set, NULL);
 }
 
 /* A row that is not in the configuration may be about to be marked as removed: by a new primary, or
  * after vxc member remove. So a row is added only in the term that wrote it, and only once. */
-static int add(const struct vxc_enrollment *e, const struct survey *s, uint64_t term,
-               struct vxc_error *err)
+static int add_candidate(const struct vxc_enrollment *e, const struct membership_scan *s,
+                         uint64_t term, struct vxc_error *err)
 {
     int rv = vxc_replica_is_changing_members(e->replica)
                  ? vxc_error_set(err, VXC_EBUSY, "another membership change is in progress")
@@ -127,7 +128,7 @@ static int add(const struct vxc_enrollment *e, const struct survey *s, uint64_t 
         return rv;
     }
     if (s->id == 0 ||
-        (s->life != term && !(VXC_PLANTED(discovery_adds_old_row) && s->life < term))) {
+        (s->run_id != term && !(VXC_PLANTED(discovery_adds_old_row) && s->run_id < term))) {
         rv = propose_row(e, s, term);
         return rv == 0 ? 0
                        : vxc_error_set(err, rv, "the primary cannot add it: %s", vxc_strerror(rv));
@@ -137,14 +138,14 @@ static int add(const struct vxc_enrollment *e, const struct survey *s, uint64_t 
         return rv;
     }
     if (!VXC_PLANTED(discovery_adds_removed_member)) {
-        (void)propose_row(e, s, LIFE_ADDED); /* at worst, a removal has to be repeated */
+        (void)propose_row(e, s, RUN_ID_ADDED); /* at worst, a removal has to be repeated */
     }
     vxc_logger_event(e->logger, VXC_LOGGED_MEMBER_DISCOVERED,
                      "member=%" PRIu64 " role=standby address=%s", s->id, s->request->address);
     return 0;
 }
 
-static void promote(const struct vxc_enrollment *e, const struct survey *s)
+static void promote(const struct vxc_enrollment *e, const struct membership_scan *s)
 {
     /* If this fails, the standby's next request retries it. */
     if (e->expect != 0 && vxc_replica_has_vacancy(e->replica, s->id) &&
@@ -158,7 +159,7 @@ static void promote(const struct vxc_enrollment *e, const struct survey *s)
 void vxc_enroll(const struct vxc_enrollment *e, const struct vxc_discovery_request *request,
                 struct vxc_discovery_response *response)
 {
-    struct survey s = {.request = request};
+    struct membership_scan s = {.request = request};
     struct vxc_replica_status status;
     struct vxc_error err = {0};
 
@@ -175,12 +176,12 @@ void vxc_enroll(const struct vxc_enrollment *e, const struct vxc_discovery_reque
         memcmp(request->cluster_id, vxc_fsm_cluster_id(e->fsm), VXC_CLUSTER_ID_SIZE) != 0) {
         return;
     }
-    survey(e, &s);
+    membership_scan(e, &s);
     if (request->node_id != 0) {
         promote(e, &s);
     } else if (s.member != NULL) {
         /* A member that has started once may have voted, and must not start empty again. */
-        if (s.life > LIFE_ADDED) {
+        if (s.run_id > RUN_ID_ADDED) {
             (void)vxc_error_set(&err, VXC_EFOREIGN,
                                 "this directory is an early copy of that of member %" PRIu64
                                 ": restart this node with an empty directory",
@@ -195,7 +196,7 @@ void vxc_enroll(const struct vxc_enrollment *e, const struct vxc_discovery_reque
                             "--discover and --expect on all members, or use vxc member add and "
                             "--join");
     } else {
-        (void)add(e, &s, status.term % LIFE_ADDED, &err); /* the sender gets err.text */
+        (void)add_candidate(e, &s, status.term % RUN_ID_ADDED, &err); /* the sender gets err.text */
     }
     (void)snprintf(response->reason, sizeof response->reason, "%s", err.text);
 }

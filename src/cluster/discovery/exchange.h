@@ -29,7 +29,7 @@ struct vxc_founders {
 
 struct vxc_discovery_response {
     uint64_t incarnation;
-    uint64_t life;    /* differs between processes, even on copies of one directory */
+    uint64_t run_id;  /* differs between processes, even on copies of one directory */
     uint64_t node_id; /* 0 = a candidate */
 
     /* Set by a candidate: */
@@ -55,7 +55,7 @@ struct vxc_discovery_answer {
     char name[VXC_ADDRESS_TEXT_MAX];    /* the name if it denotes only this node, else `address` */
     uint32_t position;                  /* the name's index in --discover */
     bool is_referral;       /* not in --discover: a named primary, or an extra address */
-    uint64_t asked_ms;      /* in an earlier round if the answer was reused */
+    uint64_t queried_ms;    /* in an earlier round if the answer was reused */
     struct vxc_error error; /* code 0 = there is a response */
     struct vxc_discovery_response response;
 };

@@ -44,7 +44,7 @@ void vxc_formation_respond(const struct vxc_formation *f, struct vxc_discovery_r
 {
     *response =
         (struct vxc_discovery_response){.incarnation = f->record.incarnation,
-                                        .life = f->life,
+                                        .run_id = f->run_id,
                                         .expect = f->expect,
                                         .attempt = f->record.attempt,
                                         .promised = f->record.promised,
@@ -67,7 +67,7 @@ static bool is_same_id(const uint8_t *a, const uint8_t *b)
     return memcmp(a, b, VXC_CLUSTER_ID_SIZE) == 0;
 }
 
-void vxc_formation_hear(struct vxc_formation *f, const struct vxc_discovery_request *request)
+void vxc_formation_on_request(struct vxc_formation *f, const struct vxc_discovery_request *request)
 {
     const bool is_wanted = f->pinned_id == NULL || !request->has_cluster_id ||
                            is_same_id(f->pinned_id, request->cluster_id);
@@ -100,13 +100,14 @@ static bool has_copies(struct vxc_formation *f, struct round round)
 {
     for (size_t i = 0; i < round.count; i++) {
         const struct vxc_discovery_response *a = response_at(round, i);
-        bool is_copy = a != NULL && a->incarnation == f->record.incarnation && a->life != f->life;
+        bool is_copy =
+            a != NULL && a->incarnation == f->record.incarnation && a->run_id != f->run_id;
 
         for (size_t j = 0; a != NULL && a->node_id == 0 && j < i; j++) {
             const struct vxc_discovery_response *b = response_at(round, j);
 
-            is_copy =
-                is_copy || (b != NULL && b->incarnation == a->incarnation && b->life != a->life);
+            is_copy = is_copy ||
+                      (b != NULL && b->incarnation == a->incarnation && b->run_id != a->run_id);
         }
         if (is_copy) {
             (void)wait_for(f,
@@ -178,7 +179,7 @@ static const struct vxc_discovery_answer *find_member(const struct vxc_formation
 }
 
 static enum vxc_formation_step join(struct vxc_formation *f,
-                                    const struct vxc_discovery_answer *member, bool has_asked)
+                                    const struct vxc_discovery_answer *member, bool has_requested)
 {
     const struct vxc_discovery_response *r = &member->response;
     char id[VXC_CLUSTER_ID_TEXT_SIZE];
@@ -194,7 +195,7 @@ static enum vxc_formation_step join(struct vxc_formation *f,
     vxc_cluster_id_text(r->cluster_id, id);
     if (r->is_primary) {
         return wait_for(f, "joining cluster %s: %.400s", id,
-                        has_asked && r->reason[0] != '\0' ? r->reason : "requesting a node id");
+                        has_requested && r->reason[0] != '\0' ? r->reason : "requesting a node id");
     }
     if (r->primary[0] != '\0') {
         return wait_for(f, "joining cluster %s: waiting for its primary at %.100s to respond", id,
@@ -282,7 +283,7 @@ static int by_address(const void *a, const void *b)
                       : (x->incarnation > y->incarnation) - (x->incarnation < y->incarnation);
 }
 
-static void gather(struct round round, struct view *view)
+static void collect_candidates(struct round round, struct view *view)
 {
     view->count = 0;
     for (size_t i = 0; i < round.count; i++) {
@@ -453,7 +454,7 @@ static enum vxc_formation_step consider_founding(struct vxc_formation *f, struct
     struct view view;
     bool others_differ = false;
 
-    gather(round, &view);
+    collect_candidates(round, &view);
     if (!is_complete(f, round, &view) || !choose_founders(f, round, &view) ||
         !has_addresses(f, round, &view)) {
         return VXC_FORMATION_WAIT;
@@ -512,7 +513,7 @@ enum vxc_formation_step vxc_formation_decide(struct vxc_formation *f,
     const struct round round = {answers, count};
     const struct vxc_discovery_answer *other;
     const struct vxc_discovery_answer *member = find_member(f, round, &other);
-    const bool has_asked = f->wants_cluster;
+    const bool has_requested = f->wants_cluster;
     char id[VXC_CLUSTER_ID_TEXT_SIZE];
 
     f->wants_cluster = false;
@@ -526,7 +527,7 @@ enum vxc_formation_step vxc_formation_decide(struct vxc_formation *f,
         f->has_seen_cluster = true;
         memcpy(f->seen_id, member->response.cluster_id, sizeof f->seen_id);
         if (other == NULL || f->pinned_id != NULL) {
-            return join(f, member, has_asked);
+            return join(f, member, has_requested);
         }
         return wait_for(
             f,

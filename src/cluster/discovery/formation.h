@@ -39,7 +39,7 @@ struct vxc_formation_record {
 /* Zero-initialize, and set the fields before `reason`. */
 struct vxc_formation {
     uint32_t expect;
-    uint64_t life;                      /* random for each process; never 0 */
+    uint64_t run_id;                    /* random for each process; never 0 */
     const uint8_t *pinned_id;           /* --cluster-id; NULL = none; borrowed */
     char address[VXC_ADDRESS_TEXT_MAX]; /* of this node; "" = not known; may change */
     char site[VXC_SITE_TEXT_SIZE];      /* "" = none */
@@ -67,8 +67,8 @@ enum vxc_formation_step {
 void vxc_formation_request(const struct vxc_formation *formation,
                            struct vxc_discovery_request *request);
 /* Records a request that this candidate has received. */
-void vxc_formation_hear(struct vxc_formation *formation,
-                        const struct vxc_discovery_request *request);
+void vxc_formation_on_request(struct vxc_formation *formation,
+                              const struct vxc_discovery_request *request);
 void vxc_formation_respond(const struct vxc_formation *formation,
                            struct vxc_discovery_response *response);
 /* `answers` has one element for each address that was queried and each name that did not

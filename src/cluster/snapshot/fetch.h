@@ -30,16 +30,16 @@ struct vxc_fetch;
 
 enum vxc_fetch_state {
     VXC_FETCH_NONE,
-    VXC_FETCH_ASKING,   /* waiting for a snapshot id from the peer */
-    VXC_FETCH_FETCHING, /* receiving pieces */
-    VXC_FETCH_CHECKING, /* all received; the thread finishes unpacking and verifies the state */
+    VXC_FETCH_REQUESTING, /* waiting for a snapshot id from the peer */
+    VXC_FETCH_RECEIVING,  /* receiving pieces */
+    VXC_FETCH_VERIFYING,  /* all received; the thread finishes unpacking and verifies the state */
     VXC_FETCH_READY,
     VXC_FETCH_FAILED,
 };
 
 struct vxc_fetch_options {
     /* DATA/incoming: created on demand and removed afterward; copied */
-    const char *folder;
+    const char *directory;
     const struct vxc_clock *clock;
     const struct vxc_logger *logger;
     void *data;
@@ -82,7 +82,7 @@ uint64_t vxc_fetch_state_bytes(const struct vxc_fetch *fetch);
 /* A number that changes while the fetch makes progress, for members that wait for it. */
 uint64_t vxc_fetch_activity(const struct vxc_fetch *fetch);
 /* The snapshot's metadata; only in state READY. */
-const struct vxc_snapshot_metadata *vxc_fetch_info(const struct vxc_fetch *fetch);
+const struct vxc_snapshot_metadata *vxc_fetch_metadata(const struct vxc_fetch *fetch);
 /* The reason for state FAILED. */
 const struct vxc_error *vxc_fetch_error(const struct vxc_fetch *fetch);
 /* Returns to state NONE, and removes the files unless they were installed. */

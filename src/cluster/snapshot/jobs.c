@@ -32,20 +32,20 @@ enum state {
     DROPPED, /* freed once its thread has exited */
 };
 
-struct snapshot {
-    struct snapshot *next;
-    struct vxc_snapshot_jobs *all;
-    struct vxc_snapshot_request request; /* its `path` points to `target` */
+struct job {
+    struct job *next;
+    struct vxc_snapshot_jobs *jobs;
+    struct vxc_snapshot_job_request request; /* its `path` points to `target` */
     char *target;
     uint64_t id;
     enum state state;
     uint64_t index; /* the snapshot must include this entry */
     uint64_t began_ms, ready_ms;
-    uint64_t asked_ms, read_ms; /* the owner's last request, and its last read */
-    uint64_t behind_ms;         /* total time that the writer has been ahead of the reader */
-    uint64_t first_headroom;    /* disk headroom when the writer started */
-    bool yields_space;          /* a save that was canceled to free disk space */
-    struct vxc_error err;       /* valid in state FAILED */
+    uint64_t requested_ms, read_ms; /* the owner's last request, and its last read */
+    uint64_t behind_ms;             /* total time that the writer has been ahead of the reader */
+    uint64_t first_headroom;        /* disk headroom when the writer started */
+    bool yields_space;              /* a save that was canceled to free disk space */
+    struct vxc_error err;           /* valid in state FAILED */
 
     /* Shared with the thread. The thread frees the spool once the loop has closed it. */
     pthread_t thread;
@@ -54,7 +54,7 @@ struct snapshot {
     atomic_bool is_canceled, is_written, has_exited;
     atomic_uint step;
     _Atomic uint64_t done, total;
-    struct vxc_snapshot_throttle pace;
+    struct vxc_snapshot_throttle throttle;
     struct vxc_snapshot_write_options write;
     struct vxc_snapshot_metadata info;
     struct vxc_error write_err; /* valid once is_written */
@@ -62,26 +62,26 @@ struct snapshot {
 
 struct vxc_snapshot_jobs {
     struct vxc_snapshot_jobs_options options;
-    char *folder;
+    char *directory;
     struct vxc_replica *replica; /* replica, fsm and store are all set or all NULL */
     struct vxc_fsm *fsm;
     struct vxc_store *store;
     uint64_t last_id;
-    struct snapshot *first; /* list in request order */
+    struct job *first; /* list in request order */
 };
 
-static uint64_t now_ms(const struct vxc_snapshot_jobs *all)
+static uint64_t now_ms(const struct vxc_snapshot_jobs *jobs)
 {
-    return vxc_clock_ms(all->options.clock);
+    return vxc_clock_ms(jobs->options.clock);
 }
 
-static void log_event(const struct snapshot *s, enum vxc_logged event)
+static void log_event(const struct job *s, enum vxc_logged event)
 {
     const bool is_ready = s->state == READY;
 
-    vxc_logger_event(s->all->options.logger, event,
+    vxc_logger_event(s->jobs->options.logger, event,
                      "id=%" PRIu64 " index=%" PRIu64 " ms=%" PRIu64 " bytes=%" PRIu64, s->id,
-                     is_ready ? s->info.applied_index : s->index, now_ms(s->all) - s->began_ms,
+                     is_ready ? s->info.applied_index : s->index, now_ms(s->jobs) - s->began_ms,
                      is_ready ? s->info.file_bytes : 0);
 }
 
@@ -89,40 +89,41 @@ static void log_event(const struct snapshot *s, enum vxc_logged event)
 
 static bool on_progress(void *data, enum vxc_snapshot_step step, uint64_t done, uint64_t total)
 {
-    struct snapshot *s = data;
+    struct job *s = data;
 
     atomic_store(&s->done, 0); /* so that it never exceeds the total */
     atomic_store(&s->total, total);
     atomic_store(&s->step, (unsigned)step);
     atomic_store(&s->done, done);
-    vxc_snapshot_throttle_pause(&s->pace);
+    vxc_snapshot_throttle_pause(&s->throttle);
     return !atomic_load(&s->is_canceled);
 }
 
-static int put(void *spool, const void *bytes, size_t size, struct vxc_error *err)
+static int write_to_spool(void *spool, const void *bytes, size_t size, struct vxc_error *err)
 {
     return vxc_spool_put(spool, bytes, size, err);
 }
 
 /* Writes the snapshot, then waits to free the spool: freeing a spilled gigabyte takes a third of a
  * second, too long for the loop. */
-static void *run(void *data)
+static void *run_writer(void *data)
 {
-    struct snapshot *s = data;
+    struct job *s = data;
     const struct vxc_snapshot_progress progress = {.data = s, .on_progress = on_progress};
-    struct vxc_store *store = s->all->store;
+    struct vxc_store *store = s->jobs->store;
     struct vxc_error *err = &s->write_err;
 
     (void)pthread_setname_np(pthread_self(), "vxc-snapshot");
     vxc_thread_lower_priority();
-    err->code = s->spool == NULL
-                    ? vxc_snapshot_write(store, s->target, &s->write, &progress, &s->info, err)
-                    : vxc_snapshot_stream(store, (struct vxc_snapshot_sink){s->spool, put},
-                                          &s->write, &progress, &s->info, err);
+    err->code =
+        s->spool == NULL
+            ? vxc_snapshot_write(store, s->target, &s->write, &progress, &s->info, err)
+            : vxc_snapshot_stream(store, (struct vxc_snapshot_sink){s->spool, write_to_spool},
+                                  &s->write, &progress, &s->info, err);
     atomic_store(&s->is_written, true);
     if (s->spool != NULL) {
         (void)vxc_spool_await(s->spool, UINT64_MAX);
-        vxc_spool_free(s->spool, &s->pace.pauses);
+        vxc_spool_free(s->spool, &s->throttle.pauses);
     }
     atomic_store(&s->has_exited, true);
     return NULL;
@@ -130,10 +131,10 @@ static void *run(void *data)
 
 /* ---- completion and teardown ---- */
 
-static void stop(struct snapshot *s, enum state state)
+static void stop(struct job *s, enum state state)
 {
     if (s->state == WRITING) {
-        vxc_snapshot_throttle_end(&s->pace);
+        vxc_snapshot_throttle_end(&s->throttle);
     }
     if (!atomic_exchange(&s->is_canceled, true) && s->spool != NULL) {
         vxc_spool_close(s->spool);
@@ -141,26 +142,26 @@ static void stop(struct snapshot *s, enum state state)
     s->state = state;
 }
 
-static void join(struct snapshot *s)
+static void join_writer(struct job *s)
 {
     if (s->has_thread) {
-        vxc_snapshot_throttle_end(&s->pace);
+        vxc_snapshot_throttle_end(&s->throttle);
         (void)pthread_join(s->thread, NULL); /* cannot fail for our own thread */
         s->has_thread = false;
     }
 }
 
 /* Logs and reports the outcome in s->err. */
-static void finish(struct snapshot *s)
+static void finish(struct job *s)
 {
     if (s->err.code != 0) {
-        vxc_logger_event(s->all->options.logger, VXC_LOGGED_SNAPSHOT_FAILED,
+        vxc_logger_event(s->jobs->options.logger, VXC_LOGGED_SNAPSHOT_FAILED,
                          "id=%" PRIu64 " why=\"%s\"", s->id, s->err.text);
         stop(s, FAILED);
     } else {
         s->state = READY;
-        s->read_ms = s->ready_ms = now_ms(s->all);
-        vxc_snapshot_throttle_note_written(&s->pace);
+        s->read_ms = s->ready_ms = now_ms(s->jobs);
+        vxc_snapshot_throttle_note_written(&s->throttle);
         log_event(s, s->target != NULL ? VXC_LOGGED_SNAPSHOT_SAVED : VXC_LOGGED_SNAPSHOT_READY);
     }
     if (s->target != NULL) {
@@ -169,15 +170,15 @@ static void finish(struct snapshot *s)
     }
 }
 
-static void fail(struct snapshot *s, int code, const char *text)
+static void fail(struct job *s, int code, const char *text)
 {
     (void)vxc_error_set(&s->err, code, "%s", text);
     finish(s);
 }
 
-static void collect(struct snapshot *s)
+static void collect_result(struct job *s)
 {
-    const struct vxc_snapshot_jobs_options *options = &s->all->options;
+    const struct vxc_snapshot_jobs_options *options = &s->jobs->options;
 
     if (s->state == WRITING && atomic_load(&s->is_written)) {
         s->err = s->write_err;
@@ -191,13 +192,13 @@ static void collect(struct snapshot *s)
     }
 }
 
-static void free_dropped(struct vxc_snapshot_jobs *all, bool waits)
+static void free_dropped(struct vxc_snapshot_jobs *jobs, bool waits)
 {
-    for (struct snapshot **link = &all->first; *link != NULL;) {
-        struct snapshot *s = *link;
+    for (struct job **link = &jobs->first; *link != NULL;) {
+        struct job *s = *link;
 
         if (s->has_thread && (waits || atomic_load(&s->has_exited))) {
-            join(s);
+            join_writer(s);
         }
         if (s->state == DROPPED && !s->has_thread) {
             *link = s->next;
@@ -209,83 +210,83 @@ static void free_dropped(struct vxc_snapshot_jobs *all, bool waits)
     }
 }
 
-void vxc_snapshot_jobs_cancel(struct vxc_snapshot_jobs *all)
+void vxc_snapshot_jobs_cancel_save(struct vxc_snapshot_jobs *jobs)
 {
-    struct snapshot *s = all == NULL ? NULL : all->first;
+    struct job *s = jobs == NULL ? NULL : jobs->first;
 
     while (s != NULL && (s->target == NULL || s->state == DROPPED)) {
         s = s->next;
     }
     if (s != NULL && s->state == WRITING) {
         atomic_store(&s->is_canceled, true);
-        join(s); /* it may have completed the file */
-        collect(s);
+        join_writer(s); /* it may have completed the file */
+        collect_result(s);
     } else if (s != NULL) {
         fail(s, VXC_ECANCELED, "the node is shutting down");
     }
 }
 
-void vxc_snapshot_jobs_attach(struct vxc_snapshot_jobs *all, struct vxc_replica *replica,
+void vxc_snapshot_jobs_attach(struct vxc_snapshot_jobs *jobs, struct vxc_replica *replica,
                               struct vxc_fsm *fsm, struct vxc_store *store)
 {
-    vxc_snapshot_jobs_cancel(all);
-    for (struct snapshot *s = all->first; s != NULL; s = s->next) {
+    vxc_snapshot_jobs_cancel_save(jobs);
+    for (struct job *s = jobs->first; s != NULL; s = s->next) {
         stop(s, DROPPED);
     }
-    free_dropped(all, true);
-    all->replica = replica;
-    all->fsm = fsm;
-    all->store = store;
+    free_dropped(jobs, true);
+    jobs->replica = replica;
+    jobs->fsm = fsm;
+    jobs->store = store;
 }
 
 int vxc_snapshot_jobs_create(const struct vxc_snapshot_jobs_options *options,
                              struct vxc_snapshot_jobs **out, struct vxc_error *err)
 {
-    struct vxc_snapshot_jobs *all = vxc_calloc(1, sizeof *all);
-    char *folder = vxc_strdup(options->folder);
+    struct vxc_snapshot_jobs *jobs = vxc_calloc(1, sizeof *jobs);
+    char *directory = vxc_strdup(options->directory);
 
-    if (all == NULL || folder == NULL) {
-        vxc_free(all);
-        vxc_free(folder);
+    if (jobs == NULL || directory == NULL) {
+        vxc_free(jobs);
+        vxc_free(directory);
         return vxc_error_set(err, VXC_ENOMEM, "out of memory");
     }
-    *all = (struct vxc_snapshot_jobs){.options = *options, .folder = folder};
-    vxc_snapshot_remove_directory(folder);
-    *out = all;
+    *jobs = (struct vxc_snapshot_jobs){.options = *options, .directory = directory};
+    vxc_snapshot_remove_directory(directory);
+    *out = jobs;
     return 0;
 }
 
-void vxc_snapshot_jobs_free(struct vxc_snapshot_jobs *all)
+void vxc_snapshot_jobs_free(struct vxc_snapshot_jobs *jobs)
 {
-    if (all != NULL) {
-        vxc_snapshot_jobs_attach(all, NULL, NULL, NULL);
-        vxc_snapshot_remove_directory(all->folder);
-        vxc_free(all->folder);
-        vxc_free(all);
+    if (jobs != NULL) {
+        vxc_snapshot_jobs_attach(jobs, NULL, NULL, NULL);
+        vxc_snapshot_remove_directory(jobs->directory);
+        vxc_free(jobs->directory);
+        vxc_free(jobs);
     }
 }
 
 /* ---- starting a snapshot ---- */
 
-static uint64_t headroom(const struct vxc_snapshot_jobs *all)
+static uint64_t headroom(const struct vxc_snapshot_jobs *jobs)
 {
     struct vxc_replica_status status;
 
-    vxc_replica_status(all->replica, &status);
+    vxc_replica_status(jobs->replica, &status);
     return status.headroom_bytes;
 }
 
 /* Whether `queued` may start, given the snapshots ahead of it; NULL means a new staged one. If
  * slots or disk space have run out, drops the snapshot of a stalled reader. */
-static bool admit(struct vxc_snapshot_jobs *all, const struct snapshot *queued)
+static bool can_start(struct vxc_snapshot_jobs *jobs, const struct job *queued)
 {
-    const uint64_t now = now_ms(all);
-    struct snapshot *idlest = NULL;
+    const uint64_t now = now_ms(jobs);
+    struct job *idlest = NULL;
     uint64_t staged_bytes = 0;
     unsigned count = 0;
 
-    for (struct snapshot *s = all->first; s != queued; s = s->next) {
-        collect(s);
+    for (struct job *s = jobs->first; s != queued; s = s->next) {
+        collect_result(s);
         if (s->state == FAILED || s->state == DROPPED) {
             continue;
         }
@@ -298,7 +299,7 @@ static bool admit(struct vxc_snapshot_jobs *all, const struct snapshot *queued)
         count++;
     }
     /* Only streamed snapshots are queued. A staged one must leave its own size free. */
-    if (count < VXC_SNAPSHOTS_MAX && (queued != NULL || staged_bytes <= headroom(all) / 2)) {
+    if (count < VXC_SNAPSHOTS_MAX && (queued != NULL || staged_bytes <= headroom(jobs) / 2)) {
         return true;
     }
     if (idlest == NULL || now - idlest->read_ms < VXC_SNAPSHOT_STALLED_MS) {
@@ -309,9 +310,9 @@ static bool admit(struct vxc_snapshot_jobs *all, const struct snapshot *queued)
     return true;
 }
 
-static struct snapshot *of_owner(struct vxc_snapshot_jobs *all, const void *owner)
+static struct job *find_by_owner(struct vxc_snapshot_jobs *jobs, const void *owner)
 {
-    struct snapshot *s = all == NULL || owner == NULL ? NULL : all->first;
+    struct job *s = jobs == NULL || owner == NULL ? NULL : jobs->first;
 
     while (s != NULL && (s->state == DROPPED || s->request.owner != owner)) {
         s = s->next;
@@ -319,33 +320,34 @@ static struct snapshot *of_owner(struct vxc_snapshot_jobs *all, const void *owne
     return s;
 }
 
-static int check_request(struct vxc_snapshot_jobs *all, const struct vxc_snapshot_request *request,
-                         struct vxc_error *err)
+static int check_request(struct vxc_snapshot_jobs *jobs,
+                         const struct vxc_snapshot_job_request *request, struct vxc_error *err)
 {
-    if (all == NULL) {
+    if (jobs == NULL) {
         return vxc_error_set(err, VXC_EUNSUPPORTED, "this node does not support saving snapshots");
     }
-    if (request->compression >= VXC_SNAPSHOT_CODECS) {
+    if (request->compression >= VXC_SNAPSHOT_CODEC_COUNT) {
         return vxc_error_set(err, VXC_EINVAL, "unknown snapshot compression method %u",
                              request->compression);
     }
-    if (all->store == NULL) {
+    if (jobs->store == NULL) {
         return vxc_error_set(err, VXC_EBUSY, "this node has no state to save yet; retry later");
     }
-    if (of_owner(all, request->owner) != NULL || (!request->is_streamed && !admit(all, NULL))) {
-        vxc_snapshot_jobs_hurry(all);
+    if (find_by_owner(jobs, request->owner) != NULL ||
+        (!request->is_streamed && !can_start(jobs, NULL))) {
+        vxc_snapshot_jobs_unthrottle(jobs);
         return vxc_error_set(err, VXC_EBUSY, "another snapshot is being saved; retry later");
     }
     return 0;
 }
 
-int vxc_snapshot_jobs_begin(struct vxc_snapshot_jobs *all,
-                            const struct vxc_snapshot_request *request, uint64_t *id,
+int vxc_snapshot_jobs_begin(struct vxc_snapshot_jobs *jobs,
+                            const struct vxc_snapshot_job_request *request, uint64_t *id,
                             struct vxc_error *err)
 {
-    const int rv = check_request(all, request, err);
-    struct snapshot **link;
-    struct snapshot *s;
+    const int rv = check_request(jobs, request, err);
+    struct job **link;
+    struct job *s;
 
     if (rv != 0) {
         return rv;
@@ -355,34 +357,34 @@ int vxc_snapshot_jobs_begin(struct vxc_snapshot_jobs *all,
         vxc_free(s);
         return vxc_error_set(err, VXC_ENOMEM, "out of memory");
     }
-    s->all = all;
+    s->jobs = jobs;
     s->request = *request;
     s->request.path = s->target;
     s->state = request->is_streamed ? QUEUED : COMMITTING;
-    s->index = vxc_replica_ask_commit(all->replica); /* covers all acknowledged writes */
-    s->asked_ms = s->began_ms = now_ms(all);
-    vxc_snapshot_throttle_init(&s->pace);
-    for (link = &all->first; *link != NULL; link = &(*link)->next) {
+    s->index = vxc_replica_request_commit(jobs->replica); /* covers all acknowledged writes */
+    s->requested_ms = s->began_ms = now_ms(jobs);
+    vxc_snapshot_throttle_init(&s->throttle);
+    for (link = &jobs->first; *link != NULL; link = &(*link)->next) {
     }
     *link = s;
-    *id = s->id = ++all->last_id;
+    *id = s->id = ++jobs->last_id;
     return 0;
 }
 
 /* ---- turns ---- */
 
-static int create_spool(struct snapshot *s)
+static int create_spool(struct job *s)
 {
     s->spool = vxc_spool_create(0);
     if (s->spool == NULL) {
         return vxc_error_set(&s->err, VXC_ENOMEM, "out of memory");
     }
-    return s->request.is_streamed ? 0 : vxc_spool_spill(s->spool, s->all->folder, &s->err);
+    return s->request.is_streamed ? 0 : vxc_spool_spill(s->spool, s->jobs->directory, &s->err);
 }
 
-static void start_writing(struct snapshot *s)
+static void start_writing(struct job *s)
 {
-    const struct vxc_snapshot_jobs_options *options = &s->all->options;
+    const struct vxc_snapshot_jobs_options *options = &s->jobs->options;
     int rv = s->target != NULL ? 0 : create_spool(s);
 
     s->write = (struct vxc_snapshot_write_options){
@@ -390,8 +392,8 @@ static void start_writing(struct snapshot *s)
         .node_id = options->node_id,
         .origin = options->origin,
         .saved_at_us = options->clock->wall_us(options->clock->data)};
-    memcpy(s->write.cluster_id, vxc_fsm_cluster_id(s->all->fsm), sizeof s->write.cluster_id);
-    if (rv == 0 && (rv = vxc_thread_create(&s->thread, run, s)) != 0) {
+    memcpy(s->write.cluster_id, vxc_fsm_cluster_id(s->jobs->fsm), sizeof s->write.cluster_id);
+    if (rv == 0 && (rv = vxc_thread_create(&s->thread, run_writer, s)) != 0) {
         (void)vxc_error_set(&s->err, vxc_error_from_errno(rv),
                             "cannot start a thread for the snapshot");
     }
@@ -403,47 +405,48 @@ static void start_writing(struct snapshot *s)
     }
     s->has_thread = true;
     s->state = WRITING;
-    s->read_ms = now_ms(s->all);
-    s->first_headroom = headroom(s->all);
+    s->read_ms = now_ms(s->jobs);
+    s->first_headroom = headroom(s->jobs);
 }
 
 /* Whether the snapshots that have ended have released their disk space and their commits. */
-static bool are_others_released(struct vxc_snapshot_jobs *all)
+static bool are_others_released(struct vxc_snapshot_jobs *jobs)
 {
     bool are_released = true;
 
-    for (struct snapshot *s = all->first; s != NULL; s = s->next) {
+    for (struct job *s = jobs->first; s != NULL; s = s->next) {
         if (s->has_thread && (s->state == FAILED || s->state == DROPPED)) {
-            vxc_snapshot_throttle_end(&s->pace);
+            vxc_snapshot_throttle_end(&s->throttle);
             are_released = false;
         }
     }
     return are_released;
 }
 
-static void await_commit(struct snapshot *s)
+static void await_commit(struct job *s)
 {
-    const int rv = vxc_replica_asked_commit(s->all->replica, s->index);
+    const int rv = vxc_replica_commit_status(s->jobs->replica, s->index);
 
-    if (rv == 0 && are_others_released(s->all) &&
-        !vxc_replica_needs_pinned_pages(s->all->replica)) {
+    if (rv == 0 && are_others_released(s->jobs) &&
+        !vxc_replica_needs_pinned_pages(s->jobs->replica)) {
         start_writing(s);
-    } else if (rv == VXC_ENOSPC && now_ms(s->all) - s->began_ms > SPACE_WAIT_MS) {
+    } else if (rv == VXC_ENOSPC && now_ms(s->jobs) - s->began_ms > SPACE_WAIT_MS) {
         fail(s, rv, "not enough disk space to commit the state for the snapshot");
     }
 }
 
 /* Decides whether to wait, spill or abort, after a streamed snapshot's reader has been behind for
  * another `ms`. */
-static void judge_reader(struct snapshot *s, uint64_t ms, const struct vxc_spool_range *range,
-                         const struct vxc_store_stats *stats, const struct vxc_store_space *space)
+static void handle_slow_reader(struct job *s, uint64_t ms, const struct vxc_spool_range *range,
+                               const struct vxc_store_stats *stats,
+                               const struct vxc_store_space *space)
 {
     const uint64_t done = vxc_max_u64(atomic_load(&s->done), 1);
     const uint64_t left = atomic_load(&s->total) - vxc_min_u64(done, atomic_load(&s->total));
     struct vxc_snapshot_throttle_cost cost = {
         .spilled_bytes = range->spilled_bytes,
         .remaining_bytes = (uint64_t)((double)range->end / (double)done * (double)left),
-        .headroom_bytes = headroom(s->all),
+        .headroom_bytes = headroom(s->jobs),
         .reserve_bytes = space->reserve};
     struct vxc_error ignored;
 
@@ -453,13 +456,13 @@ static void judge_reader(struct snapshot *s, uint64_t ms, const struct vxc_spool
                     s->first_headroom - vxc_min_u64(s->first_headroom, cost.headroom_bytes) +
                         space->reserve - vxc_min_u64(space->reserve, space->preallocated));
     s->behind_ms += ms;
-    switch (vxc_snapshot_throttle_judge_reader(&s->pace, &cost)) {
+    switch (vxc_snapshot_throttle_check_reader(&s->throttle, &cost)) {
     case VXC_SNAPSHOT_THROTTLE_WAIT:
         break;
     case VXC_SNAPSHOT_THROTTLE_SPILL:
         if (!range->is_spilling) {
             /* on failure, keep waiting */
-            (void)vxc_spool_spill(s->spool, s->all->folder, &ignored);
+            (void)vxc_spool_spill(s->spool, s->jobs->directory, &ignored);
         }
         break;
     case VXC_SNAPSHOT_THROTTLE_ABORT:
@@ -470,93 +473,96 @@ static void judge_reader(struct snapshot *s, uint64_t ms, const struct vxc_spool
     }
 }
 
-static void pace(struct snapshot *s, uint64_t log_bytes)
+static void update_throttle(struct job *s, uint64_t log_bytes)
 {
-    const struct vxc_snapshot_jobs *all = s->all;
+    const struct vxc_snapshot_jobs *jobs = s->jobs;
     const struct vxc_snapshot_throttle_load load = {
-        vxc_fsm_work(all->fsm), vxc_fsm_stalls(all->fsm), vxc_fsm_stalled_us(all->fsm)};
-    const uint64_t ms = s->pace.first_file_bytes == 0 ? 0 : now_ms(all) - s->pace.looked_ms;
+        vxc_fsm_work(jobs->fsm), vxc_fsm_stalls(jobs->fsm), vxc_fsm_stalled_us(jobs->fsm)};
+    const uint64_t ms =
+        s->throttle.first_file_bytes == 0 ? 0 : now_ms(jobs) - s->throttle.updated_ms;
     struct vxc_store_space space = {.disk_free = UINT64_MAX};
     struct vxc_store_stats stats;
 
-    (void)vxc_store_space(all->store, &space); /* unknown space is unlimited */
-    vxc_store_stats(all->store, &stats);
-    vxc_snapshot_throttle_look(&s->pace, now_ms(all), load, &stats, log_bytes, space.disk_free);
+    (void)vxc_store_space(jobs->store, &space); /* unknown space is unlimited */
+    vxc_store_stats(jobs->store, &stats);
+    vxc_snapshot_throttle_update(&s->throttle, now_ms(jobs), load, &stats, log_bytes,
+                                 space.disk_free);
     if (s->state == WRITING && s->request.is_streamed) {
         const struct vxc_spool_range range = vxc_spool_range(s->spool);
 
         if (range.end - range.begin > VXC_SNAPSHOT_BUFFER_BYTES / 2) {
-            judge_reader(s, ms, &range, &stats, &space);
+            handle_slow_reader(s, ms, &range, &stats, &space);
         }
     }
 }
 
 /* Aborts a snapshot whose pinned pages are needed for writes. A save reports its outcome only after
  * its thread has exited, because that may still complete the file. */
-static void yield_space(struct snapshot *s)
+static void yield_space(struct job *s)
 {
     if (s->target == NULL) {
         fail(s, VXC_ENOSPC, TEXT_SPACE_NEEDED);
         return;
     }
     s->yields_space = true;
-    vxc_snapshot_throttle_end(&s->pace);
+    vxc_snapshot_throttle_end(&s->throttle);
     atomic_store(&s->is_canceled, true);
 }
 
-static void turn(struct snapshot *s, uint64_t log_bytes)
+static void advance_job(struct job *s, uint64_t log_bytes)
 {
-    const uint64_t now = now_ms(s->all);
+    const uint64_t now = now_ms(s->jobs);
 
-    collect(s);
-    if (s->state != DROPPED && s->target == NULL && now - s->asked_ms > VXC_SNAPSHOT_IDLE_MS) {
+    collect_result(s);
+    if (s->state != DROPPED && s->target == NULL && now - s->requested_ms > VXC_SNAPSHOT_IDLE_MS) {
         log_event(s, VXC_LOGGED_SNAPSHOT_FORGOTTEN);
         stop(s, DROPPED);
     }
-    if (s->state == QUEUED && admit(s->all, s)) {
+    if (s->state == QUEUED && can_start(s->jobs, s)) {
         s->state = COMMITTING;
     }
     if (s->state == COMMITTING) {
         await_commit(s);
     }
-    if ((s->state == WRITING || s->state == READY) && vxc_snapshot_throttle_is_due(&s->pace, now)) {
-        pace(s, log_bytes);
+    if ((s->state == WRITING || s->state == READY) &&
+        vxc_snapshot_throttle_is_due(&s->throttle, now)) {
+        update_throttle(s, log_bytes);
     }
-    if (s->state == WRITING && vxc_replica_needs_pinned_pages(s->all->replica)) {
+    if (s->state == WRITING && vxc_replica_needs_pinned_pages(s->jobs->replica)) {
         yield_space(s);
     }
 }
 
-uint64_t vxc_snapshot_jobs_turn(struct vxc_snapshot_jobs *all, uint64_t log_bytes)
+uint64_t vxc_snapshot_jobs_turn(struct vxc_snapshot_jobs *jobs, uint64_t log_bytes)
 {
     uint64_t wait_ms = UINT64_MAX;
 
-    free_dropped(all, false);
-    for (struct snapshot *s = all->first; s != NULL; s = s->next) {
-        turn(s, log_bytes);
+    free_dropped(jobs, false);
+    for (struct job *s = jobs->first; s != NULL; s = s->next) {
+        advance_job(s, log_bytes);
         wait_ms = vxc_min_u64(wait_ms, s->state == COMMITTING ? COMMIT_POLL_MS
-                                                              : VXC_SNAPSHOT_THROTTLE_LOOK_MS);
+                                                              : VXC_SNAPSHOT_THROTTLE_UPDATE_MS);
         if (s->state == QUEUED) {
-            vxc_snapshot_jobs_hurry(all);
+            vxc_snapshot_jobs_unthrottle(jobs);
         }
     }
     return wait_ms;
 }
 
-void vxc_snapshot_jobs_hurry(struct vxc_snapshot_jobs *all)
+void vxc_snapshot_jobs_unthrottle(struct vxc_snapshot_jobs *jobs)
 {
-    for (struct snapshot *s = all->first; s != NULL && s->state != QUEUED; s = s->next) {
-        vxc_snapshot_throttle_end(&s->pace);
+    for (struct job *s = jobs->first; s != NULL && s->state != QUEUED; s = s->next) {
+        vxc_snapshot_throttle_end(&s->throttle);
     }
 }
 
 /* ---- the owner's requests ---- */
 
-int vxc_snapshot_jobs_look(struct vxc_snapshot_jobs *all, const void *owner, uint64_t id,
-                           struct vxc_snapshot_view *view, struct vxc_error *err)
+int vxc_snapshot_jobs_poll(struct vxc_snapshot_jobs *jobs, const void *owner, uint64_t id,
+                           struct vxc_snapshot_job_status *view, struct vxc_error *err)
 {
     struct vxc_spool_range range = {0};
-    struct snapshot *s = of_owner(all, owner);
+    struct job *s = find_by_owner(jobs, owner);
 
     if (s == NULL || s->id != id) {
         (void)vxc_error_set(err, VXC_ENOTFOUND,
@@ -566,8 +572,8 @@ int vxc_snapshot_jobs_look(struct vxc_snapshot_jobs *all, const void *owner, uin
                             id);
         return VXC_ENOTFOUND;
     }
-    s->asked_ms = now_ms(all);
-    collect(s);
+    s->requested_ms = now_ms(jobs);
+    collect_result(s);
     if (s->state == FAILED) {
         *err = s->err;
         stop(s, DROPPED);
@@ -576,25 +582,25 @@ int vxc_snapshot_jobs_look(struct vxc_snapshot_jobs *all, const void *owner, uin
     if (s->spool != NULL) {
         range = vxc_spool_range(s->spool);
     }
-    *view = (struct vxc_snapshot_view){.id = s->id,
-                                       .step = (uint8_t)atomic_load(&s->step),
-                                       .is_paced = atomic_load(&s->pace.pauses),
-                                       .is_ready = s->state == READY,
-                                       .done = atomic_load(&s->done),
-                                       .total = atomic_load(&s->total),
-                                       .first_offset = range.begin,
-                                       .file_bytes = range.end,
-                                       .image = range.end > 0 ? &s->info : NULL};
+    *view = (struct vxc_snapshot_job_status){.id = s->id,
+                                             .step = (uint8_t)atomic_load(&s->step),
+                                             .is_throttled = atomic_load(&s->throttle.pauses),
+                                             .is_ready = s->state == READY,
+                                             .done = atomic_load(&s->done),
+                                             .total = atomic_load(&s->total),
+                                             .first_offset = range.begin,
+                                             .file_bytes = range.end,
+                                             .metadata = range.end > 0 ? &s->info : NULL};
     return 0;
 }
 
-int vxc_snapshot_jobs_read(struct vxc_snapshot_jobs *all, const void *owner, uint64_t id,
+int vxc_snapshot_jobs_read(struct vxc_snapshot_jobs *jobs, const void *owner, uint64_t id,
                            uint64_t offset, uint32_t size, struct vxc_buffer *out,
                            struct vxc_error *err)
 {
-    struct vxc_snapshot_view view;
-    struct snapshot *s = of_owner(all, owner);
-    int rv = vxc_snapshot_jobs_look(all, owner, id, &view, err);
+    struct vxc_snapshot_job_status view;
+    struct job *s = find_by_owner(jobs, owner);
+    int rv = vxc_snapshot_jobs_poll(jobs, owner, id, &view, err);
 
     if (rv != 0) {
         return rv;
@@ -618,35 +624,35 @@ int vxc_snapshot_jobs_read(struct vxc_snapshot_jobs *all, const void *owner, uin
     if (vxc_buffer_reserve(out, size) != 0) {
         return vxc_error_set(err, VXC_ENOMEM, "out of memory");
     }
-    s->read_ms = s->asked_ms;
+    s->read_ms = s->requested_ms;
     rv = vxc_spool_get(s->spool, offset, out->data, size, err);
     out->size = rv == 0 ? size : 0;
     return rv;
 }
 
-void vxc_snapshot_jobs_release(struct vxc_snapshot_jobs *all, const void *owner, uint64_t offset)
+void vxc_snapshot_jobs_release(struct vxc_snapshot_jobs *jobs, const void *owner, uint64_t offset)
 {
-    const struct snapshot *s = of_owner(all, owner);
+    const struct job *s = find_by_owner(jobs, owner);
 
     if (s != NULL && s->request.is_streamed && (s->state == WRITING || s->state == READY)) {
         vxc_spool_release(s->spool, offset);
     }
 }
 
-bool vxc_snapshot_jobs_end(struct vxc_snapshot_jobs *all, const void *owner, uint64_t id)
+bool vxc_snapshot_jobs_end(struct vxc_snapshot_jobs *jobs, const void *owner, uint64_t id)
 {
-    const struct snapshot *s = of_owner(all, owner);
+    const struct job *s = find_by_owner(jobs, owner);
 
     if (s == NULL || s->id != id) {
         return false;
     }
-    vxc_snapshot_jobs_forget(all, owner);
+    vxc_snapshot_jobs_forget(jobs, owner);
     return true;
 }
 
-void vxc_snapshot_jobs_forget(struct vxc_snapshot_jobs *all, const void *owner)
+void vxc_snapshot_jobs_forget(struct vxc_snapshot_jobs *jobs, const void *owner)
 {
-    struct snapshot *s = of_owner(all, owner);
+    struct job *s = find_by_owner(jobs, owner);
 
     if (s != NULL) {
         stop(s, DROPPED);

@@ -32,7 +32,7 @@
 struct vxc_snapshot_jobs;
 
 struct vxc_snapshot_jobs_options {
-    const char *folder; /* for spilled snapshots; created on demand; copied */
+    const char *directory; /* for spilled snapshots; created on demand; copied */
     const struct vxc_clock *clock;
     const struct vxc_logger *logger;
     uint64_t node_id;
@@ -45,65 +45,64 @@ struct vxc_snapshot_jobs_options {
 int vxc_snapshot_jobs_create(const struct vxc_snapshot_jobs_options *options,
                              struct vxc_snapshot_jobs **out, struct vxc_error *err);
 /* Call before closing the store. */
-void vxc_snapshot_jobs_free(struct vxc_snapshot_jobs *snapshots);
+void vxc_snapshot_jobs_free(struct vxc_snapshot_jobs *jobs);
 
 /* Switches to a new state. First cancels all snapshots and waits for their threads; a save reports
  * VXC_ECANCELED. The arguments are borrowed, and all NULL while the node has no state. */
-void vxc_snapshot_jobs_attach(struct vxc_snapshot_jobs *snapshots, struct vxc_replica *replica,
+void vxc_snapshot_jobs_attach(struct vxc_snapshot_jobs *jobs, struct vxc_replica *replica,
                               struct vxc_fsm *fsm, struct vxc_store *store);
 
-typedef void (*vxc_snapshot_jobs_done_cb)(void *data, int code,
+typedef void (*vxc_snapshot_save_done_cb)(void *data, int code,
                                           const struct vxc_snapshot_metadata *info,
                                           const struct vxc_error *err);
 
-struct vxc_snapshot_request {
+struct vxc_snapshot_job_request {
     const void *owner; /* opaque key, with at most one snapshot; NULL for a save */
     uint8_t compression;
     bool is_streamed;
     /* Only for a save. If vxc_snapshot_jobs_begin() succeeds, on_done is called exactly once. */
     const char *path;
-    vxc_snapshot_jobs_done_cb on_done;
+    vxc_snapshot_save_done_cb on_done;
     void *data;
 };
 
 /* VXC_EBUSY: there is no state, the owner has a snapshot, or this one is not streamed and would
  * have to wait. VXC_EINVAL: unknown compression. VXC_ENOMEM. */
-int vxc_snapshot_jobs_begin(struct vxc_snapshot_jobs *snapshots,
-                            const struct vxc_snapshot_request *request, uint64_t *id,
+int vxc_snapshot_jobs_begin(struct vxc_snapshot_jobs *jobs,
+                            const struct vxc_snapshot_job_request *request, uint64_t *id,
                             struct vxc_error *err);
 /* Cancels a save that is in progress, and waits for its thread. */
-void vxc_snapshot_jobs_cancel(struct vxc_snapshot_jobs *snapshots);
+void vxc_snapshot_jobs_cancel_save(struct vxc_snapshot_jobs *jobs);
 /* Returns ms until the next turn. `log_bytes` is the Raft log that is held for the snapshots. */
-uint64_t vxc_snapshot_jobs_turn(struct vxc_snapshot_jobs *snapshots, uint64_t log_bytes);
+uint64_t vxc_snapshot_jobs_turn(struct vxc_snapshot_jobs *jobs, uint64_t log_bytes);
 /* Stops throttling the existing snapshots. */
-void vxc_snapshot_jobs_hurry(struct vxc_snapshot_jobs *snapshots);
+void vxc_snapshot_jobs_unthrottle(struct vxc_snapshot_jobs *jobs);
 
-struct vxc_snapshot_view {
+struct vxc_snapshot_job_status {
     uint64_t id;
-    uint8_t step;  /* enum vxc_snapshot_step */
-    bool is_paced; /* currently; the reader should slow down too */
-    bool is_ready; /* it is completely written */
+    uint8_t step;      /* enum vxc_snapshot_step */
+    bool is_throttled; /* currently; the reader should slow down too */
+    bool is_ready;     /* it is completely written */
     uint64_t done, total;
     uint64_t first_offset, file_bytes; /* the range that can be read */
     /* NULL while file_bytes is 0. Until it is ready, only the header and `databases` are valid. */
-    const struct vxc_snapshot_metadata *image;
+    const struct vxc_snapshot_metadata *metadata;
 };
 /* Reports a snapshot's progress. VXC_ENOTFOUND: the owner has no such snapshot. Any other error is
  * the snapshot's own failure, and drops it. */
-int vxc_snapshot_jobs_look(struct vxc_snapshot_jobs *snapshots, const void *owner, uint64_t id,
-                           struct vxc_snapshot_view *view, struct vxc_error *err);
+int vxc_snapshot_jobs_poll(struct vxc_snapshot_jobs *jobs, const void *owner, uint64_t id,
+                           struct vxc_snapshot_job_status *view, struct vxc_error *err);
 /* Replaces the contents of `out` with at most `size` bytes from `offset`. VXC_EBUSY: they are not
  * written yet. VXC_EINVAL: they were released. Other errors are those of
  * vxc_snapshot_jobs_poll(). */
-int vxc_snapshot_jobs_read(struct vxc_snapshot_jobs *snapshots, const void *owner, uint64_t id,
+int vxc_snapshot_jobs_read(struct vxc_snapshot_jobs *jobs, const void *owner, uint64_t id,
                            uint64_t offset, uint32_t size, struct vxc_buffer *out,
                            struct vxc_error *err);
 /* Discards the bytes before `offset`, if the owner's snapshot is streamed. */
-void vxc_snapshot_jobs_release(struct vxc_snapshot_jobs *snapshots, const void *owner,
-                               uint64_t offset);
+void vxc_snapshot_jobs_release(struct vxc_snapshot_jobs *jobs, const void *owner, uint64_t offset);
 /* Drops the snapshot. Returns false if the owner has none with this id. */
-bool vxc_snapshot_jobs_end(struct vxc_snapshot_jobs *snapshots, const void *owner, uint64_t id);
+bool vxc_snapshot_jobs_end(struct vxc_snapshot_jobs *jobs, const void *owner, uint64_t id);
 /* Drops the owner's snapshot, if any. */
-void vxc_snapshot_jobs_forget(struct vxc_snapshot_jobs *snapshots, const void *owner);
+void vxc_snapshot_jobs_forget(struct vxc_snapshot_jobs *jobs, const void *owner);
 
 #endif

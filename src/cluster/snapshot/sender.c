@@ -12,17 +12,17 @@
 #include <string.h>
 
 enum {
-    LOOK_MS = 50,    /* between checks of a transfer */
+    POLL_MS = 50,    /* between checks of a transfer */
     OFFER_MS = 1000, /* between offers to a peer, and between retries after a failure */
     PEERS_MAX = VXC_CONFIGURATION_MEMBERS_MAX,
-    QUESTIONS_MAX = 2 * VXC_PEER_SNAPSHOT_INFLIGHT,
+    PENDING_READS_MAX = 2 * VXC_PEER_SNAPSHOT_INFLIGHT,
     /* remaining log that a peer can receive before compaction overtakes it */
     REPLAY_BYTES_MAX = 16 * 1024 * 1024,
 };
 
 #define TEXT_LOW_ON_SPACE "the primary is low on disk space"
 
-struct question {
+struct read_request {
     uint64_t offset;
     uint32_t size;
 };
@@ -30,7 +30,7 @@ struct question {
 /* A peer that needs a snapshot. */
 struct consumer {
     uint64_t peer; /* 0 = the slot is free */
-    uint64_t heard_ms;
+    uint64_t active_ms;
     uint64_t held_index; /* the log after this entry is held for it; 0 = none */
 
     /* The offer to the peer's Raft engine. */
@@ -45,12 +45,12 @@ struct consumer {
     struct vxc_msg_peer_image_want want;
     uint64_t id; /* of its snapshot job; 0 = none */
     bool is_streamed;
-    uint64_t state_bytes;          /* size of the state when the job began */
-    struct vxc_snapshot_view view; /* `metadata` is valid only within a turn */
-    uint64_t image_index;          /* the snapshot's last entry; 0 = not known yet */
-    uint64_t sent_ms;              /* when the last piece was sent */
-    uint32_t questions_count;
-    struct question questions[QUESTIONS_MAX]; /* oldest first */
+    uint64_t state_bytes;                /* size of the state when the job began */
+    struct vxc_snapshot_job_status view; /* `metadata` is valid only within a turn */
+    uint64_t snapshot_index;             /* the snapshot's last entry; 0 = not known yet */
+    uint64_t sent_ms;                    /* when the last piece was sent */
+    uint32_t read_count;
+    struct read_request reads[PENDING_READS_MAX]; /* oldest first */
 };
 
 struct vxc_snapshot_sender {
@@ -61,7 +61,7 @@ struct vxc_snapshot_sender {
     struct vxc_store *store;
     struct vxc_log *log;
 
-    uint64_t names;           /* random, so that wire ids do not repeat after a restart */
+    uint64_t wire_id_salt;    /* random, so that wire ids do not repeat after a restart */
     bool is_active;           /* there may be consumers */
     bool has_failed;          /* a transfer was abandoned, and no peer has caught up since */
     uint64_t held_index;      /* the minimum over all consumers; UINT64_MAX = none */
@@ -79,9 +79,9 @@ static uint64_t now_ms(const struct vxc_snapshot_sender *s)
 }
 
 /* The snapshot's id in messages. Never 0, which means none. */
-static uint64_t name_of(const struct vxc_snapshot_sender *s, const struct consumer *c)
+static uint64_t wire_id(const struct vxc_snapshot_sender *s, const struct consumer *c)
 {
-    return (s->names << 16 ^ c->id) | 1ull << 63;
+    return (s->wire_id_salt << 16 ^ c->id) | 1ull << 63;
 }
 
 static bool is_remote(const struct vxc_snapshot_sender *s, const struct consumer *c)
@@ -89,12 +89,12 @@ static bool is_remote(const struct vxc_snapshot_sender *s, const struct consumer
     return vxc_replica_is_primary(s->replica) && vxc_replica_is_remote_standby(s->replica, c->peer);
 }
 
-static void send_code(struct vxc_snapshot_sender *s, uint64_t peer, uint64_t image, uint64_t offset,
-                      int code)
+static void send_code(struct vxc_snapshot_sender *s, uint64_t peer, uint64_t snapshot_id,
+                      uint64_t offset, int code)
 {
     struct vxc_message m = {.kind = VXC_KIND_PEER_IMAGE_BYTES};
 
-    m.peer_image_bytes.image = image;
+    m.peer_image_bytes.image = snapshot_id;
     m.peer_image_bytes.offset = offset;
     m.peer_image_bytes.code = code;
     (void)s->options.send(s->options.data, peer, &m); /* if it is lost, the peer retries */
@@ -104,7 +104,7 @@ static void send_code(struct vxc_snapshot_sender *s, uint64_t peer, uint64_t ima
 
 /* Finds or adds the peer, and records its activity. Returns NULL if there is no state or no free
  * slot. */
-static struct consumer *find(struct vxc_snapshot_sender *s, uint64_t peer)
+static struct consumer *find_or_add_consumer(struct vxc_snapshot_sender *s, uint64_t peer)
 {
     struct consumer *found = NULL;
 
@@ -116,7 +116,7 @@ static struct consumer *find(struct vxc_snapshot_sender *s, uint64_t peer)
     }
     if (found != NULL) {
         found->peer = peer;
-        found->heard_ms = now_ms(s);
+        found->active_ms = now_ms(s);
         s->is_active = true;
     }
     return found;
@@ -128,10 +128,10 @@ static void drop_snapshot(struct vxc_snapshot_sender *s, struct consumer *c, con
     if (c->id != 0) {
         vxc_snapshot_jobs_forget(s->snapshots, c);
         vxc_logger_event(s->options.logger, VXC_LOGGED_PEER_IMAGE_DROPPED,
-                         "index=%" PRIu64 " why=\"%s\"", c->image_index, why);
+                         "index=%" PRIu64 " why=\"%s\"", c->snapshot_index, why);
     }
-    c->id = c->image_index = c->questions_count = 0;
-    c->view = (struct vxc_snapshot_view){0};
+    c->id = c->snapshot_index = c->read_count = 0;
+    c->view = (struct vxc_snapshot_job_status){0};
 }
 
 /* Drops the consumer's snapshot and releases its held log. */
@@ -222,7 +222,7 @@ static bool track_replay(struct vxc_snapshot_sender *s, struct consumer *c)
         return false;
     }
     if (has_advanced) {
-        c->heard_ms = now_ms(s);
+        c->active_ms = now_ms(s);
         c->needs_offer = false;
     } else if (c->needs_offer) { /* it installed the offer, but is behind again */
         drop_snapshot(s, c, "the peer needs a newer snapshot");
@@ -237,13 +237,13 @@ static bool track_replay(struct vxc_snapshot_sender *s, struct consumer *c)
            vxc_log_bytes_after(s->log, match) <= REPLAY_BYTES_MAX;
 }
 
-static void judge(struct vxc_snapshot_sender *s, struct consumer *c)
+static void check_consumer(struct vxc_snapshot_sender *s, struct consumer *c)
 {
     if (track_replay(s, c)) {
         s->remote_delay_ms = is_remote(s, c) ? 0 : s->remote_delay_ms;
         s->has_failed = false;
         remove_consumer(s, c, "the peer has caught up");
-    } else if (now_ms(s) - c->heard_ms > VXC_SNAPSHOT_IDLE_MS) {
+    } else if (now_ms(s) - c->active_ms > VXC_SNAPSHOT_IDLE_MS) {
         remove_consumer(s, c, "no peer needs the snapshot");
     } else if (c->held_index == 0) {
         return;
@@ -260,8 +260,8 @@ static void judge(struct vxc_snapshot_sender *s, struct consumer *c)
  * fail. */
 static bool is_urgent(const struct vxc_snapshot_sender *s, const struct consumer *c)
 {
-    return is_remote(s, c) || !vxc_replica_can_do_without(s->replica, c->peer) || s->has_failed ||
-           vxc_log_bytes_after(s->log, c->held_index) > held_bytes_max(s, c) / 4 ||
+    return is_remote(s, c) || !vxc_replica_member_is_redundant(s->replica, c->peer) ||
+           s->has_failed || vxc_log_bytes_after(s->log, c->held_index) > held_bytes_max(s, c) / 4 ||
            vxc_replica_is_low_on_space(s->replica);
 }
 
@@ -293,9 +293,9 @@ static void offer(struct vxc_snapshot_sender *s, struct consumer *c)
 
 /* ---- the snapshot ---- */
 
-static void begin(struct vxc_snapshot_sender *s, struct consumer *c)
+static void begin_snapshot(struct vxc_snapshot_sender *s, struct consumer *c)
 {
-    const struct vxc_snapshot_request request = {
+    const struct vxc_snapshot_job_request request = {
         .owner = c, .compression = VXC_SNAPSHOT_CODEC_LZ4, .is_streamed = c->want.stream};
     const uint64_t applied = vxc_fsm_applied_index(s->fsm);
     struct vxc_error err = {0};
@@ -311,34 +311,34 @@ static void begin(struct vxc_snapshot_sender *s, struct consumer *c)
     }
 }
 
-static void look(struct vxc_snapshot_sender *s, struct consumer *c)
+static void poll_snapshot(struct vxc_snapshot_sender *s, struct consumer *c)
 {
     struct vxc_error err = {0};
-    const int rv = vxc_snapshot_jobs_look(s->snapshots, c, c->id, &c->view, &err);
+    const int rv = vxc_snapshot_jobs_poll(s->snapshots, c, c->id, &c->view, &err);
 
     if (rv == VXC_ENOTFOUND) {
         drop_snapshot(s, c, "another peer needs a snapshot");
     } else if (rv != 0) {
         s->retry_ms = now_ms(s) + OFFER_MS;
         abandon(s, c, err.text);
-    } else if (c->view.image != NULL) {
-        c->image_index = c->view.image->applied_index;
+    } else if (c->view.metadata != NULL) {
+        c->snapshot_index = c->view.metadata->applied_index;
     }
 }
 
 /* Whether peer_image can be sent. A staged snapshot must be complete, because older peers need its
  * size first. */
-static bool can_name(const struct consumer *c)
+static bool can_send_id(const struct consumer *c)
 {
-    return c->is_streamed ? c->image_index != 0 : c->view.is_ready;
+    return c->is_streamed ? c->snapshot_index != 0 : c->view.is_ready;
 }
 
-static void name_snapshot(struct vxc_snapshot_sender *s, struct consumer *c)
+static void send_snapshot_id(struct vxc_snapshot_sender *s, struct consumer *c)
 {
-    const struct vxc_snapshot_metadata *info = c->view.image;
+    const struct vxc_snapshot_metadata *info = c->view.metadata;
     struct vxc_message m = {.kind = VXC_KIND_PEER_IMAGE};
 
-    m.peer_image.image = name_of(s, c);
+    m.peer_image.image = wire_id(s, c);
     m.peer_image.file_bytes = c->is_streamed ? 0 : info->file_bytes;
     m.peer_image.index = info->applied_index;
     m.peer_image.index_term = info->applied_term;
@@ -353,13 +353,13 @@ static void name_snapshot(struct vxc_snapshot_sender *s, struct consumer *c)
  * enough for a state that has shrunk since. */
 static bool can_reuse(struct vxc_snapshot_sender *s, const struct consumer *c)
 {
-    const uint64_t offset = c->want.image == name_of(s, c) ? c->want.offset : 0;
+    const uint64_t offset = c->want.image == wire_id(s, c) ? c->want.offset : 0;
     const bool has_shrunk =
         c->state_bytes >= VXC_DISK_FLOOR_BYTES && vxc_store_size(s->store) < c->state_bytes / 2;
 
     return c->is_streamed == c->want.stream &&
-           (c->image_index == 0 ||
-            (c->image_index >= c->want.index && offset >= c->view.first_offset &&
+           (c->snapshot_index == 0 ||
+            (c->snapshot_index >= c->want.index && offset >= c->view.first_offset &&
              (offset != 0 || !has_shrunk)));
 }
 
@@ -367,24 +367,24 @@ static bool can_reuse(struct vxc_snapshot_sender *s, const struct consumer *c)
 
 /* Sends the next piece of the oldest request, and returns its size. Longer turns send larger
  * pieces, so the throttled rate does not depend on the load. */
-static uint64_t answer_some(struct vxc_snapshot_sender *s, struct consumer *c)
+static uint64_t send_piece(struct vxc_snapshot_sender *s, struct consumer *c)
 {
     const uint64_t elapsed_ms = now_ms(s) - c->sent_ms;
     struct vxc_message m = {.kind = VXC_KIND_PEER_IMAGE_BYTES};
     struct vxc_msg_peer_image_bytes *piece = &m.peer_image_bytes;
-    struct question *q = &c->questions[0];
+    struct read_request *q = &c->reads[0];
     const bool is_past_end = q->offset >= c->view.file_bytes;
     struct vxc_error err = {0};
 
     if ((is_past_end && !c->view.is_ready) ||
-        (c->view.is_paced && elapsed_ms < VXC_SNAPSHOT_THROTTLE_SEND_MS)) {
+        (c->view.is_throttled && elapsed_ms < VXC_SNAPSHOT_THROTTLE_SEND_MS)) {
         return 0;
     }
-    piece->image = name_of(s, c);
+    piece->image = wire_id(s, c);
     piece->offset = q->offset;
     if (!is_past_end) {
         const uint64_t size_max =
-            c->view.is_paced ? elapsed_ms * VXC_SNAPSHOT_THROTTLE_SEND_BYTES_PER_MS : q->size;
+            c->view.is_throttled ? elapsed_ms * VXC_SNAPSHOT_THROTTLE_SEND_BYTES_PER_MS : q->size;
 
         piece->code =
             vxc_snapshot_jobs_read(s->snapshots, c, c->id, q->offset,
@@ -398,14 +398,14 @@ static uint64_t answer_some(struct vxc_snapshot_sender *s, struct consumer *c)
     q->offset += piece->bytes.size;
     q->size -= (uint32_t)piece->bytes.size;
     if (q->size == 0 || piece->bytes.size == 0) {
-        memmove(c->questions, c->questions + 1, --c->questions_count * sizeof *c->questions);
+        memmove(c->reads, c->reads + 1, --c->read_count * sizeof *c->reads);
     }
     return piece->bytes.size;
 }
 
 /* Sends one piece to each peer, round-robin, up to the limit per turn. Returns true if requests
  * remain. */
-static bool answer_all(struct vxc_snapshot_sender *s)
+static bool send_pieces(struct vxc_snapshot_sender *s)
 {
     uint64_t sent = 0;
     bool has_more = false;
@@ -413,12 +413,12 @@ static bool answer_all(struct vxc_snapshot_sender *s)
     for (uint32_t i = 0; i < PEERS_MAX; i++) {
         struct consumer *c = &s->consumers[(s->first + i) % PEERS_MAX];
 
-        if (c->questions_count == 0 ||
+        if (c->read_count == 0 ||
             (s->options.is_full != NULL && s->options.is_full(s->options.data, c->peer))) {
             continue;
         }
-        sent += sent < VXC_PEER_SNAPSHOT_TURN_BYTES ? answer_some(s, c) : 0;
-        has_more = has_more || c->questions_count != 0;
+        sent += sent < VXC_PEER_SNAPSHOT_TURN_BYTES ? send_piece(s, c) : 0;
+        has_more = has_more || c->read_count != 0;
     }
     s->first = (s->first + 1) % PEERS_MAX;
     return has_more;
@@ -428,7 +428,7 @@ static bool answer_all(struct vxc_snapshot_sender *s)
 
 void vxc_snapshot_sender_on_wanted(struct vxc_snapshot_sender *s, uint64_t peer)
 {
-    struct consumer *c = find(s, peer);
+    struct consumer *c = find_or_add_consumer(s, peer);
 
     if (c != NULL) {
         c->needs_offer = true;
@@ -438,7 +438,7 @@ void vxc_snapshot_sender_on_wanted(struct vxc_snapshot_sender *s, uint64_t peer)
 static void on_want(struct vxc_snapshot_sender *s, uint64_t peer,
                     const struct vxc_msg_peer_image_want *want)
 {
-    struct consumer *c = find(s, peer);
+    struct consumer *c = find_or_add_consumer(s, peer);
 
     if (c == NULL) {
         send_code(s, peer, 0, 0, s->replica == NULL ? VXC_ENOTFOUND : VXC_EBUSY);
@@ -446,8 +446,8 @@ static void on_want(struct vxc_snapshot_sender *s, uint64_t peer,
     }
     c->is_waiting = true;
     c->want = *want;
-    c->questions_count = 0;
-    if (!can_name(c)) { /* `offset` reports progress, including that of the commit */
+    c->read_count = 0;
+    if (!can_send_id(c)) { /* `offset` reports progress, including that of the commit */
         send_code(s, peer, 0,
                   c->view.step + c->view.done +
                       (c->view.file_bytes != 0 ? c->view.file_bytes : vxc_store_progress(s->store)),
@@ -458,19 +458,19 @@ static void on_want(struct vxc_snapshot_sender *s, uint64_t peer,
 static void on_read(struct vxc_snapshot_sender *s, uint64_t peer,
                     const struct vxc_msg_peer_image_read *read)
 {
-    struct consumer *c = find(s, peer);
+    struct consumer *c = find_or_add_consumer(s, peer);
 
-    if (c == NULL || !can_name(c) || read->image != name_of(s, c)) {
+    if (c == NULL || !can_send_id(c) || read->image != wire_id(s, c)) {
         send_code(s, peer, read->image, read->offset, VXC_ENOTFOUND);
         return;
     }
     vxc_snapshot_jobs_release(s->snapshots, c, read->stored);
-    if (c->questions_count != 0 && read->offset <= c->questions[c->questions_count - 1].offset) {
-        c->questions_count = 0; /* The peer is retrying. Respond, so that it does not time out. */
+    if (c->read_count != 0 && read->offset <= c->reads[c->read_count - 1].offset) {
+        c->read_count = 0; /* The peer is retrying. Respond, so that it does not time out. */
         send_code(s, peer, read->image, read->offset, VXC_EBUSY);
     }
-    if (c->questions_count < QUESTIONS_MAX) {
-        c->questions[c->questions_count++] = (struct question){read->offset, read->size};
+    if (c->read_count < PENDING_READS_MAX) {
+        c->reads[c->read_count++] = (struct read_request){read->offset, read->size};
     }
 }
 
@@ -493,18 +493,18 @@ static void serve(struct vxc_snapshot_sender *s, struct consumer *c)
         offer(s, c);
     }
     if (c->id != 0 && is_urgent(s, c)) {
-        vxc_snapshot_jobs_hurry(s->snapshots);
+        vxc_snapshot_jobs_unthrottle(s->snapshots);
     }
     if (c->id != 0) {
-        look(s, c);
+        poll_snapshot(s, c);
     }
     if (c->is_waiting && !can_reuse(s, c)) {
         drop_snapshot(s, c, "the peer needs a new snapshot");
     }
     if (c->is_waiting && c->id == 0) {
-        begin(s, c);
-    } else if (c->is_waiting && can_name(c)) {
-        name_snapshot(s, c);
+        begin_snapshot(s, c);
+    } else if (c->is_waiting && can_send_id(c)) {
+        send_snapshot_id(s, c);
     }
 }
 
@@ -520,7 +520,7 @@ uint64_t vxc_snapshot_sender_turn(struct vxc_snapshot_sender *s)
     s->held_index = UINT64_MAX;
     for (struct consumer *c = s->consumers; c < s->consumers + PEERS_MAX; c++) {
         if (c->peer != 0) {
-            judge(s, c);
+            check_consumer(s, c);
         }
         if (c->peer != 0) {
             serve(s, c);
@@ -530,7 +530,7 @@ uint64_t vxc_snapshot_sender_turn(struct vxc_snapshot_sender *s)
             c->held_index != 0 ? vxc_min_u64(s->held_index, c->held_index) : s->held_index;
     }
     vxc_replica_hold_log(s->replica, s->held_index);
-    return answer_all(s) ? 1 : vxc_min_u64(wait_ms, LOOK_MS);
+    return send_pieces(s) ? 1 : vxc_min_u64(wait_ms, POLL_MS);
 }
 
 uint64_t vxc_snapshot_sender_index(const struct vxc_snapshot_sender *s)
@@ -538,7 +538,7 @@ uint64_t vxc_snapshot_sender_index(const struct vxc_snapshot_sender *s)
     uint64_t index = 0;
 
     for (const struct consumer *c = s->consumers; c < s->consumers + PEERS_MAX; c++) {
-        index = vxc_max_u64(index, c->image_index);
+        index = vxc_max_u64(index, c->snapshot_index);
     }
     return index;
 }
@@ -546,9 +546,9 @@ uint64_t vxc_snapshot_sender_index(const struct vxc_snapshot_sender *s)
 /* ---- creation and teardown ---- */
 
 int vxc_snapshot_sender_create(const struct vxc_snapshot_sender_options *options,
-                               struct vxc_snapshot_sender **supply, struct vxc_error *err)
+                               struct vxc_snapshot_sender **sender, struct vxc_error *err)
 {
-    const struct vxc_snapshot_jobs_options snapshots = {.folder = options->folder,
+    const struct vxc_snapshot_jobs_options snapshots = {.directory = options->directory,
                                                         .clock = options->clock,
                                                         .logger = options->logger,
                                                         .node_id = options->node_id};
@@ -560,13 +560,13 @@ int vxc_snapshot_sender_create(const struct vxc_snapshot_sender_options *options
     }
     s->options = *options;
     s->held_index = UINT64_MAX;
-    options->clock->random(options->clock->data, &s->names, sizeof s->names);
+    options->clock->random(options->clock->data, &s->wire_id_salt, sizeof s->wire_id_salt);
     rv = vxc_snapshot_jobs_create(&snapshots, &s->snapshots, err);
     if (rv != 0) {
         vxc_free(s);
         return rv;
     }
-    *supply = s;
+    *sender = s;
     return 0;
 }
 

@@ -35,7 +35,7 @@
 struct vxc_snapshot_sender;
 
 struct vxc_snapshot_sender_options {
-    const char *folder; /* DATA/outgoing; copied */
+    const char *directory; /* DATA/outgoing; copied */
     const struct vxc_clock *clock;
     const struct vxc_logger *logger;
     uint64_t node_id;
@@ -50,25 +50,25 @@ struct vxc_snapshot_sender_options {
 
 /* Also removes options->directory. VXC_ENOMEM. */
 int vxc_snapshot_sender_create(const struct vxc_snapshot_sender_options *options,
-                               struct vxc_snapshot_sender **supply, struct vxc_error *err);
+                               struct vxc_snapshot_sender **sender, struct vxc_error *err);
 /* Call before closing the store. Accepts NULL. */
-void vxc_snapshot_sender_free(struct vxc_snapshot_sender *supply);
+void vxc_snapshot_sender_free(struct vxc_snapshot_sender *sender);
 
 /* Sets the state that snapshots are made from; all borrowed, and all NULL while there is none.
  * Drops current transfers and waits for their threads. */
-void vxc_snapshot_sender_set_replica(struct vxc_snapshot_sender *supply,
+void vxc_snapshot_sender_set_replica(struct vxc_snapshot_sender *sender,
                                      struct vxc_replica *replica, struct vxc_fsm *fsm,
                                      struct vxc_store *store, struct vxc_log *log);
 
 /* Called when the replica finds that `peer` needs a snapshot. */
-void vxc_snapshot_sender_on_wanted(struct vxc_snapshot_sender *supply, uint64_t peer);
+void vxc_snapshot_sender_on_wanted(struct vxc_snapshot_sender *sender, uint64_t peer);
 /* Handles peer_image_want and peer_image_read; ignores other messages. */
-void vxc_snapshot_sender_on_message(struct vxc_snapshot_sender *supply, uint64_t peer,
+void vxc_snapshot_sender_on_message(struct vxc_snapshot_sender *sender, uint64_t peer,
                                     const struct vxc_message *message);
 /* Runs in each turn. Returns the ms until the next turn is due. */
-uint64_t vxc_snapshot_sender_turn(struct vxc_snapshot_sender *supply);
+uint64_t vxc_snapshot_sender_turn(struct vxc_snapshot_sender *sender);
 
 /* The last index of the newest snapshot for any peer; 0 = none. */
-uint64_t vxc_snapshot_sender_index(const struct vxc_snapshot_sender *supply);
+uint64_t vxc_snapshot_sender_index(const struct vxc_snapshot_sender *sender);
 
 #endif

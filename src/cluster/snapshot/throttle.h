@@ -24,7 +24,7 @@
 #include <stdint.h>
 
 enum {
-    VXC_SNAPSHOT_THROTTLE_LOOK_MS = 100,
+    VXC_SNAPSHOT_THROTTLE_UPDATE_MS = 100,
     VXC_SNAPSHOT_THROTTLE_BUSY_WORK_PER_S = 200,   /* row operations; an idle node does far fewer */
     VXC_SNAPSHOT_THROTTLE_FULL_WORK_PER_S = 10000, /* below this, the pauses shrink in proportion */
     VXC_SNAPSHOT_THROTTLE_STALLS_PER_READ =
@@ -42,7 +42,7 @@ struct vxc_snapshot_throttle_load {
 struct vxc_snapshot_throttle {
     bool ended, is_written;
     bool is_overgrown; /* the state file has grown by more than growth_bytes_max */
-    uint64_t looked_ms;
+    uint64_t updated_ms;
     struct vxc_snapshot_throttle_load load;
     uint64_t first_file_bytes; /* state file size at the first update; 0 = none yet */
     uint64_t growth_bytes_max, log_bytes_max;
@@ -55,16 +55,16 @@ struct vxc_snapshot_throttle {
 };
 
 /* For the loop thread. `log_bytes` is the size of the held Raft log. */
-void vxc_snapshot_throttle_init(struct vxc_snapshot_throttle *pace);
-bool vxc_snapshot_throttle_is_due(const struct vxc_snapshot_throttle *pace, uint64_t now_ms);
-void vxc_snapshot_throttle_look(struct vxc_snapshot_throttle *pace, uint64_t now_ms,
-                                struct vxc_snapshot_throttle_load load,
-                                const struct vxc_store_stats *store, uint64_t log_bytes,
-                                uint64_t disk_free_bytes);
+void vxc_snapshot_throttle_init(struct vxc_snapshot_throttle *throttle);
+bool vxc_snapshot_throttle_is_due(const struct vxc_snapshot_throttle *throttle, uint64_t now_ms);
+void vxc_snapshot_throttle_update(struct vxc_snapshot_throttle *throttle, uint64_t now_ms,
+                                  struct vxc_snapshot_throttle_load load,
+                                  const struct vxc_store_stats *store, uint64_t log_bytes,
+                                  uint64_t disk_free_bytes);
 /* Records that the snapshot is fully written, so it cannot make the state file grow further. */
-void vxc_snapshot_throttle_note_written(struct vxc_snapshot_throttle *pace);
+void vxc_snapshot_throttle_note_written(struct vxc_snapshot_throttle *throttle);
 /* Lets the rest of the snapshot run at full speed. */
-void vxc_snapshot_throttle_end(struct vxc_snapshot_throttle *pace);
+void vxc_snapshot_throttle_end(struct vxc_snapshot_throttle *throttle);
 
 /* The disk space of a streamed snapshot whose reader is behind. */
 struct vxc_snapshot_throttle_cost {
@@ -82,10 +82,10 @@ enum vxc_snapshot_throttle_verdict {
 };
 
 enum vxc_snapshot_throttle_verdict
-vxc_snapshot_throttle_judge_reader(const struct vxc_snapshot_throttle *pace,
+vxc_snapshot_throttle_check_reader(const struct vxc_snapshot_throttle *throttle,
                                    const struct vxc_snapshot_throttle_cost *cost);
 
 /* Sleeps as needed. The snapshot's thread calls it after each chunk. */
-void vxc_snapshot_throttle_pause(struct vxc_snapshot_throttle *pace);
+void vxc_snapshot_throttle_pause(struct vxc_snapshot_throttle *throttle);
 
 #endif

@@ -3,42 +3,43 @@
 #include "base/limits.h"
 #include "base/timing/loop_gap.h"
 
-void vxc_disk_watch_init(struct vxc_disk_watch *watch, uint64_t patience_ms)
+void vxc_disk_watch_init(struct vxc_disk_watch *watch, uint64_t timeout_ms)
 {
-    *watch = (struct vxc_disk_watch){.patience_ms = patience_ms};
+    *watch = (struct vxc_disk_watch){.timeout_ms = timeout_ms};
 }
 
-static void measure(struct vxc_disk_watch *watch, const struct vxc_disk_view *view,
+static void measure(struct vxc_disk_watch *watch, const struct vxc_disk_sample *sample,
                     uint64_t step_ms)
 {
-    if (!view->is_waiting || view->durable_index != watch->durable_index) {
+    if (!sample->is_waiting || sample->durable_index != watch->durable_index) {
         watch->waiting_ms = watch->behind_ms = 0;
     } else {
         watch->waiting_ms += step_ms;
         watch->behind_ms =
-            view->commit_index > view->durable_index ? watch->behind_ms + step_ms : 0;
+            sample->commit_index > sample->durable_index ? watch->behind_ms + step_ms : 0;
     }
-    watch->durable_index = view->durable_index;
-    watch->hangs = watch->waiting_ms >= watch->patience_ms;
+    watch->durable_index = sample->durable_index;
+    watch->hangs = watch->waiting_ms >= watch->timeout_ms;
 }
 
-enum vxc_news vxc_disk_watch_look(struct vxc_disk_watch *watch, const struct vxc_disk_view *view)
+enum vxc_episode_change vxc_disk_watch_update(struct vxc_disk_watch *watch,
+                                              const struct vxc_disk_sample *sample)
 {
     const uint64_t step_ms =
-        watch->looked_ms == 0
+        watch->updated_ms == 0
             ? 0
-            : vxc_loop_gap_step(watch->looked_ms, view->now_ms, VXC_DISK_WATCH_STEP_MS_MAX);
-    enum vxc_news news;
+            : vxc_loop_gap_step(watch->updated_ms, sample->now_ms, VXC_DISK_WATCH_STEP_MS_MAX);
+    enum vxc_episode_change change;
 
-    watch->looked_ms = view->now_ms;
-    measure(watch, view, step_ms);
+    watch->updated_ms = sample->now_ms;
+    measure(watch, sample, step_ms);
     watch->clock_ms += step_ms;
-    news = vxc_episode_follow(&watch->episode, watch->hangs, watch->clock_ms, 0,
-                              VXC_DISK_RECOVERY_TIMES * watch->patience_ms);
-    if (news == VXC_NEWS_BEGINS) {
+    change = vxc_episode_update(&watch->episode, watch->hangs, watch->clock_ms, 0,
+                                VXC_DISK_RECOVERY_FACTOR * watch->timeout_ms);
+    if (change == VXC_EPISODE_BEGAN) {
         watch->first_wait_ms = watch->waiting_ms;
     }
-    return news;
+    return change;
 }
 
 uint64_t vxc_disk_watch_episode_ms(const struct vxc_disk_watch *watch)

@@ -19,8 +19,8 @@
 #include <stdint.h>
 
 struct vxc_disk_watch {
-    uint64_t patience_ms;   /* a write that takes this long counts as hung */
-    uint64_t looked_ms;     /* time of the last update */
+    uint64_t timeout_ms;    /* a write that takes this long counts as hung */
+    uint64_t updated_ms;    /* time of the last update */
     uint64_t durable_index; /* at the last update */
     uint64_t waiting_ms;    /* how long the oldest write has made no progress; 0 = none is stuck */
     uint64_t behind_ms;     /* the part of `waiting_ms` during which a majority was ahead */
@@ -31,17 +31,18 @@ struct vxc_disk_watch {
 };
 
 /* The input of one update. */
-struct vxc_disk_view {
+struct vxc_disk_sample {
     uint64_t now_ms;
     bool is_waiting; /* a write is in flight */
     uint64_t durable_index;
     uint64_t commit_index; /* the cluster's commit index */
 };
 
-void vxc_disk_watch_init(struct vxc_disk_watch *watch, uint64_t patience_ms);
+void vxc_disk_watch_init(struct vxc_disk_watch *watch, uint64_t timeout_ms);
 
 /* Called once per turn. Returns whether an episode of hangs begins or ends. */
-enum vxc_news vxc_disk_watch_look(struct vxc_disk_watch *watch, const struct vxc_disk_view *view);
+enum vxc_episode_change vxc_disk_watch_update(struct vxc_disk_watch *watch,
+                                              const struct vxc_disk_sample *sample);
 
 /* The duration of the last episode, from the start of its first write to its last hang. */
 uint64_t vxc_disk_watch_episode_ms(const struct vxc_disk_watch *watch);

@@ -97,7 +97,7 @@ int vxc_recovery_bootstrap(struct vxc_log *log, const struct vxc_store_meta *sta
 
         vxc_log_sync(log);
         vxc_log_stats(log, &stats);
-        rv = vxc_log_durable_index(log) == 1 ? 0 : stats.lack;
+        rv = vxc_log_durable_index(log) == 1 ? 0 : stats.shortage;
     }
     return rv == 0 ? 0
                    : vxc_error_set(err, rv, "cannot write Raft log entry 1: %s", vxc_strerror(rv));

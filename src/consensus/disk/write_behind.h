@@ -49,7 +49,7 @@ enum {
     VXC_WRITE_BEHIND_LOADED_MS_MAX = 20000, /* below VXC_LOG_RECYCLE_MS */
     /* age limit for entries that change no row; 300 ticks to replay */
     VXC_WRITE_BEHIND_TICKS_MS = 600000,
-    VXC_WRITE_BEHIND_LOOK_MS = 100, /* between reads of the store's statistics, which are costly */
+    VXC_WRITE_BEHIND_POLL_MS = 100, /* between reads of the store's statistics, which are costly */
     VXC_SYNC_LOG_BYTES = 32 * 1024 * 1024, /* log bytes between syncs: half of the trailing log */
 };
 
@@ -76,11 +76,11 @@ struct vxc_write_behind {
     /* applied state that the state machine does not track */
     struct vxc_buffer configuration; /* the newest applied Raft configuration */
     uint64_t configuration_index;
-    uint64_t applied_ms;  /* when the oldest unfrozen entry was applied; 0 = none */
-    uint64_t newest_ms;   /* when the newest entry was applied */
-    bool only_ticks;      /* no unfrozen entry has changed a row */
-    uint64_t state_bytes; /* size of the pages in use after the last commit */
-    uint64_t wanted;      /* a caller awaits the commit of this entry; 0 = none */
+    uint64_t oldest_ms;       /* when the oldest unfrozen entry was applied; 0 = none */
+    uint64_t newest_ms;       /* when the newest entry was applied */
+    bool only_ticks;          /* no unfrozen entry has changed a row */
+    uint64_t state_bytes;     /* size of the pages in use after the last commit */
+    uint64_t requested_index; /* a caller awaits the commit of this entry; 0 = none */
 
     /* progress of the store */
     struct vxc_write_behind_batch batches[VXC_TABLE_FROZEN_MAX]; /* oldest first, as in the table */
@@ -92,7 +92,7 @@ struct vxc_write_behind {
     uint64_t logged_at[4]; /* `logged_bytes` at each of the three bases, and at the last freeze */
     uint64_t released_committed; /* vxc_fsm_released_bytes() of the last commit */
     uint64_t merged_ms; /* when a commit that lacked space was last merged with later changes */
-    uint64_t looked_ms; /* when the store's statistics were last read */
+    uint64_t polled_ms; /* when the store's statistics were last read */
     /* the node is not ready yet, and commits would only delay its replay */
     bool replaying;
     bool no_space; /* a commit lacks disk space; the store keeps the frozen rows and retries */
@@ -105,73 +105,74 @@ struct vxc_write_behind {
 
 /* Reads the position of the store's last commit. `idle_ms`, `sync_log_bytes`: 0 = default. Can fail
  * with VXC_ENOMEM. */
-int vxc_write_behind_init(struct vxc_write_behind *freeze, struct vxc_table *table,
+int vxc_write_behind_init(struct vxc_write_behind *write_behind, struct vxc_table *table,
                           struct vxc_store *store, struct vxc_fsm *fsm,
                           const struct vxc_budget *budget, uint64_t idle_ms,
                           uint64_t sync_log_bytes);
-void vxc_write_behind_deinit(struct vxc_write_behind *freeze);
+void vxc_write_behind_deinit(struct vxc_write_behind *write_behind);
 
 /* ---- notifications ---- */
 
 /* Call when a configuration entry has been applied. */
-void vxc_write_behind_configure(struct vxc_write_behind *freeze, uint64_t index,
-                                struct vxc_slice configuration);
+void vxc_write_behind_on_configuration(struct vxc_write_behind *write_behind, uint64_t index,
+                                       struct vxc_slice configuration);
 /* Call when a whole entry has been applied. */
-void vxc_write_behind_applied(struct vxc_write_behind *freeze, uint64_t now_ms);
+void vxc_write_behind_on_applied(struct vxc_write_behind *write_behind, uint64_t now_ms);
 /* Call instead for an entry that only advanced the cluster time. */
-void vxc_write_behind_ticked(struct vxc_write_behind *freeze, uint64_t now_ms);
+void vxc_write_behind_on_tick(struct vxc_write_behind *write_behind, uint64_t now_ms);
 /* Call when bytes have been appended to the log. */
-void vxc_write_behind_logged(struct vxc_write_behind *freeze, uint64_t bytes);
+void vxc_write_behind_on_logged(struct vxc_write_behind *write_behind, uint64_t bytes);
 
 /* ---- commits and syncs ---- */
 
 /* Requests a commit of the applied entry `index`, as soon as no other commit is running. */
-void vxc_write_behind_want(struct vxc_write_behind *freeze, uint64_t index);
+void vxc_write_behind_request_commit(struct vxc_write_behind *write_behind, uint64_t index);
 /* Call after applying a checkpoint entry: freezes exactly that state and queues its commit. The
  * digest is available once the commit is collected. Never waits: if the queue is full or the store
  * has no space, this node skips the checkpoint. */
-void vxc_write_behind_checkpoint(struct vxc_write_behind *freeze);
+void vxc_write_behind_checkpoint(struct vxc_write_behind *write_behind);
 /* Starts a commit or sync that is due. Returns the milliseconds until the next call. */
-uint64_t vxc_write_behind_turn(struct vxc_write_behind *freeze, uint64_t now_ms);
+uint64_t vxc_write_behind_turn(struct vxc_write_behind *write_behind, uint64_t now_ms);
 /* Starts a commit if the size trigger is reached. Called between the entries of a long replay. */
-void vxc_write_behind_by_size(struct vxc_write_behind *freeze);
+void vxc_write_behind_commit_if_large(struct vxc_write_behind *write_behind);
 /* Whether apply must wait, because the dirty rows fill a commit while the previous one is running.
  * False without disk space, since the entries that free space must be applied. */
-bool vxc_write_behind_holds_apply(const struct vxc_write_behind *freeze);
+bool vxc_write_behind_blocks_apply(const struct vxc_write_behind *write_behind);
 /* Whether deleting this many scattered rows would fill a commit. */
-bool vxc_write_behind_deletes_fill_commit(const struct vxc_write_behind *freeze, uint64_t rows);
+bool vxc_write_behind_deletes_fill_commit(const struct vxc_write_behind *write_behind,
+                                          uint64_t rows);
 /* Whether `rows` and `bytes` more changes would come close to blocking apply or to a budget
  * limit. */
-bool vxc_write_behind_is_congested(const struct vxc_write_behind *freeze, uint64_t rows,
+bool vxc_write_behind_is_congested(const struct vxc_write_behind *write_behind, uint64_t rows,
                                    uint64_t bytes);
 /* Collects the commit or sync that the store has finished. */
-void vxc_write_behind_collect(struct vxc_write_behind *freeze);
+void vxc_write_behind_collect(struct vxc_write_behind *write_behind);
 
 /* Commits all applied entries and waits. Returns false if there is no space; the rows then stay in
  * memory and in the log. */
-bool vxc_write_behind_settle(struct vxc_write_behind *freeze);
+bool vxc_write_behind_commit_and_wait(struct vxc_write_behind *write_behind);
 /* Commits all applied entries, syncs the store and waits. */
-bool vxc_write_behind_sync(struct vxc_write_behind *freeze);
+bool vxc_write_behind_sync(struct vxc_write_behind *write_behind);
 /* For `--apply each`: commits after a command or an entry, and waits. Exits the process if a disk
  * space shortage persists. */
-void vxc_write_behind_each(struct vxc_write_behind *freeze);
+void vxc_write_behind_commit_each(struct vxc_write_behind *write_behind);
 
 /* ---- inspection ---- */
 
 /* The last entry up to which the store has every changed row. */
-uint64_t vxc_write_behind_rows_index(const struct vxc_write_behind *freeze);
+uint64_t vxc_write_behind_rows_index(const struct vxc_write_behind *write_behind);
 
 /* Whether a commit or a sync is running and does not lack disk space. */
-bool vxc_write_behind_awaits_disk(const struct vxc_write_behind *freeze);
+bool vxc_write_behind_awaits_disk(const struct vxc_write_behind *write_behind);
 
 /* Bytes of log that the synced state does not cover. */
-uint64_t vxc_write_behind_unsynced_log_bytes(const struct vxc_write_behind *freeze);
+uint64_t vxc_write_behind_unsynced_log_bytes(const struct vxc_write_behind *write_behind);
 
 /* 0 to 100; see vxc_replica_admission_percent(). */
-int vxc_write_behind_admission_percent(const struct vxc_write_behind *freeze);
+int vxc_write_behind_admission_percent(const struct vxc_write_behind *write_behind);
 
 /* Whether the changed rows or the unsynced log have reached their budget, so that no growth is
  * accepted. */
-bool vxc_write_behind_is_full(const struct vxc_write_behind *freeze);
+bool vxc_write_behind_is_full(const struct vxc_write_behind *write_behind);
 
 #endif

@@ -61,10 +61,10 @@ int vxc_configuration_decode(struct vxc_slice bytes, struct vxc_configuration *c
 
 int vxc_configuration_encode(const struct vxc_configuration *configuration, struct vxc_buffer *out)
 {
-    size_t size_most =
+    size_t size_max =
         1 + 8 + VXC_CONFIGURATION_MEMBERS_MAX * (8 + ADDRESS_SIZE_MAX + 1) + ALIGNMENT;
     size_t start = out->size;
-    int rv = vxc_buffer_reserve(out, size_most);
+    int rv = vxc_buffer_reserve(out, size_max);
 
     if (rv != 0) {
         return rv;

@@ -27,14 +27,14 @@ static struct vxc_engine *mutable_engine(const struct vxc_engine *engine)
     return (struct vxc_engine *)(uintptr_t)engine;
 }
 
-static bool flagged(const struct raft_update *update, unsigned flag)
+static bool has_flag(const struct raft_update *update, unsigned flag)
 {
     return (update->flags & flag) != 0;
 }
 
 /* ---- carrying out libraft's updates ---- */
 
-static struct vxc_engine_entry view_entry(const struct raft_entry *entry)
+static struct vxc_engine_entry convert_entry(const struct raft_entry *entry)
 {
     return (struct vxc_engine_entry){
         .term = entry->term,
@@ -50,7 +50,7 @@ static void emit_entries(struct vxc_engine *engine, const struct raft_update *up
 
     vxc_need_memory(entries != NULL, "accepted Raft log entries");
     for (uint32_t i = 0; i < count; i++) {
-        entries[i] = view_entry(&update->entries.batch[i]);
+        entries[i] = convert_entry(&update->entries.batch[i]);
     }
     engine->options.append(engine->options.data, update->entries.index, entries, count);
     vxc_free(entries);
@@ -61,13 +61,13 @@ static void emit_install(struct vxc_engine *engine, const struct raft_update *up
                          struct vxc_slice configuration)
 {
     engine->installing = true;
-    engine->image = update->snapshot.metadata;
+    engine->snapshot = update->snapshot.metadata;
     raft_free(update->snapshot.chunk.base);
     engine->options.install(engine->options.data,
                             &(struct vxc_log_base){
-                                .index = engine->image.index,
-                                .term = engine->image.term,
-                                .configuration_index = engine->image.configuration_index,
+                                .index = engine->snapshot.index,
+                                .term = engine->snapshot.term,
+                                .configuration_index = engine->snapshot.configuration_index,
                                 .configuration = configuration,
                             });
 }
@@ -109,17 +109,17 @@ int vxc_engine_step(struct vxc_engine *engine, uint64_t now_ms, struct raft_even
         !VXC_PLANTED(g16_leader_outlives_term)) {
         forget_leader(&engine->raft);
     }
-    if (flagged(&update, RAFT_UPDATE_CURRENT_TERM) || flagged(&update, RAFT_UPDATE_VOTED_FOR)) {
+    if (has_flag(&update, RAFT_UPDATE_CURRENT_TERM) || has_flag(&update, RAFT_UPDATE_VOTED_FOR)) {
         (void)engine->options.store_vote(engine->options.data, raft_current_term(&engine->raft),
                                          raft_voted_for(&engine->raft));
     }
-    if (flagged(&update, RAFT_UPDATE_ENTRIES) && event->type != RAFT_SUBMIT) {
+    if (has_flag(&update, RAFT_UPDATE_ENTRIES) && event->type != RAFT_SUBMIT) {
         emit_entries(engine, &update);
     }
-    if (flagged(&update, RAFT_UPDATE_SNAPSHOT)) {
+    if (has_flag(&update, RAFT_UPDATE_SNAPSHOT)) {
         emit_install(engine, &update, configuration);
     }
-    if (flagged(&update, RAFT_UPDATE_MESSAGES) || update.messages.n > 0) {
+    if (has_flag(&update, RAFT_UPDATE_MESSAGES) || update.messages.n > 0) {
         vxc_engine_send(engine, &update);
     }
     return 0;
@@ -141,7 +141,7 @@ void vxc_engine_decode_configuration(struct vxc_slice bytes, struct raft_configu
     vxc_need_memory(raft_configuration_decode(&buffer, out) == 0, "a Raft configuration");
 }
 
-static bool sole_voter_of(const struct raft_configuration *configuration, uint64_t id)
+static bool is_sole_voter_in(const struct raft_configuration *configuration, uint64_t id)
 {
     bool self = false;
 
@@ -161,7 +161,7 @@ bool vxc_engine_would_elect_itself(const struct vxc_engine *engine)
     const struct raft *raft = &engine->raft;
 
     return raft->state == RAFT_FOLLOWER &&
-           sole_voter_of(&raft->configuration, engine->options.node_id);
+           is_sole_voter_in(&raft->configuration, engine->options.node_id);
 }
 
 /* ---- creation and teardown ---- */
@@ -203,10 +203,10 @@ static void heap_aligned_free(void *data, size_t alignment, void *memory)
     vxc_aligned_free(memory);
 }
 
-static pthread_once_t heap_shared = PTHREAD_ONCE_INIT;
+static pthread_once_t allocator_once = PTHREAD_ONCE_INIT;
 
 /* Makes libraft use our allocator. The setting is process-wide, so this runs once. */
-static void share_heap(void)
+static void install_allocator(void)
 {
     static struct raft_heap heap = {.malloc = heap_malloc,
                                     .free = heap_free,
@@ -226,7 +226,7 @@ int vxc_engine_create(const struct vxc_engine_options *options, struct vxc_engin
     if (created == NULL) {
         return vxc_error_set(err, VXC_ENOMEM, "out of memory for the Raft engine");
     }
-    (void)pthread_once(&heap_shared, share_heap); /* cannot fail */
+    (void)pthread_once(&allocator_once, install_allocator); /* cannot fail */
     created->options = *options;
     (void)snprintf(created->address, sizeof created->address, "%" PRIu64, options->node_id);
     if (raft_init(&created->raft, NULL, NULL, options->node_id, created->address) != 0) {
@@ -238,7 +238,7 @@ int vxc_engine_create(const struct vxc_engine_options *options, struct vxc_engin
     raft_set_election_timeout(&created->raft, options->election_timeout_ms);
     raft_set_heartbeat_timeout(&created->raft, options->heartbeat_ms);
     raft_set_pre_vote(&created->raft, true);
-    raft_set_install_snapshot_timeout(&created->raft, INSTALL_AGAIN_MS);
+    raft_set_install_snapshot_timeout(&created->raft, SNAPSHOT_RESEND_MS);
     raft_set_max_inflight_entries(&created->raft, VXC_PEER_INFLIGHT_ENTRIES);
     *engine = created;
     return 0;
@@ -250,7 +250,7 @@ void vxc_engine_free(struct vxc_engine *engine)
         return;
     }
     if (engine->installing) {
-        raft_configuration_close(&engine->image.configuration);
+        raft_configuration_close(&engine->snapshot.configuration);
     }
     raft_close(&engine->raft, NULL);
     vxc_free(engine);
@@ -307,7 +307,7 @@ static void free_entries(struct raft_entry *entries, uint64_t count)
 
 /* G3: a sole voter elects itself without incrementing the term, so after a restart two histories
  * could share a term. This increments it durably, before the event that elects the node. */
-static int raise_term(const struct vxc_engine *engine, uint64_t *term, uint64_t *voted_for)
+static int increment_term(const struct vxc_engine *engine, uint64_t *term, uint64_t *voted_for)
 {
     *term += 1;
     *voted_for = engine->options.node_id;
@@ -372,7 +372,7 @@ int vxc_engine_start(struct vxc_engine *engine, uint64_t now_ms,
     }
     if (vxc_configuration_sole_voter(&newest, engine->options.node_id) &&
         !VXC_PLANTED(g3_start_keeps_term)) {
-        rv = raise_term(engine, &term, &voted_for);
+        rv = increment_term(engine, &term, &voted_for);
         if (rv != 0) {
             free_entries(entries, count);
             return vxc_error_set(err, rv, "cannot store the vote: %s", vxc_strerror(rv));
@@ -449,7 +449,7 @@ int vxc_engine_submit(struct vxc_engine *engine, uint64_t now_ms,
     }
 }
 
-void vxc_engine_persisted(struct vxc_engine *engine, uint64_t now_ms, uint64_t index)
+void vxc_engine_on_persisted(struct vxc_engine *engine, uint64_t now_ms, uint64_t index)
 {
     if (engine->installing || index <= engine->raft.last_stored) {
         return;
@@ -460,8 +460,8 @@ void vxc_engine_persisted(struct vxc_engine *engine, uint64_t now_ms, uint64_t i
                                     .persisted_entries = {.index = index}});
 }
 
-void vxc_engine_configured(struct vxc_engine *engine, uint64_t now_ms, uint64_t index,
-                           struct vxc_slice configuration)
+void vxc_engine_on_configuration_applied(struct vxc_engine *engine, uint64_t now_ms, uint64_t index,
+                                         struct vxc_slice configuration)
 {
     struct raft_event event = {.type = RAFT_CONFIGURATION, .configuration = {.index = index}};
 
@@ -469,7 +469,7 @@ void vxc_engine_configured(struct vxc_engine *engine, uint64_t now_ms, uint64_t 
     (void)step(engine, now_ms, &event);
 }
 
-void vxc_engine_confirmed(struct vxc_engine *engine)
+void vxc_engine_on_own_term_applied(struct vxc_engine *engine)
 {
     engine->confirmed_term = vxc_engine_term(engine);
 }
@@ -479,8 +479,8 @@ uint64_t vxc_engine_base_index(const struct vxc_engine *engine)
     return engine->raft.trail.snapshot.index;
 }
 
-void vxc_engine_trimmed(struct vxc_engine *engine, uint64_t now_ms, const struct vxc_log_base *base,
-                        uint64_t first_index)
+void vxc_engine_on_log_trimmed(struct vxc_engine *engine, uint64_t now_ms,
+                               const struct vxc_log_base *base, uint64_t first_index)
 {
     struct raft_event event = {.type = RAFT_SNAPSHOT};
     uint64_t trailing = base->index + 1 - first_index;
@@ -490,7 +490,8 @@ void vxc_engine_trimmed(struct vxc_engine *engine, uint64_t now_ms, const struct
         return;
     }
     if (base->index <= engine->raft.trail.snapshot.index) {
-        vxc_engine_dropped(engine, first_index); /* libraft accepts each snapshot index only once */
+        vxc_engine_on_entries_dropped(
+            engine, first_index); /* libraft accepts each snapshot index only once */
         return;
     }
     event.snapshot.metadata.index = base->index;
@@ -505,7 +506,7 @@ void vxc_engine_trimmed(struct vxc_engine *engine, uint64_t now_ms, const struct
  * and two simultaneous candidates would split the vote and lose a whole election timeout. So each
  * gets its own slot within one heartbeat, in the order of the ids after the leader's. The first
  * tenth of the heartbeat lets the others notice. */
-static uint64_t turn_ms(const struct vxc_engine *engine, uint64_t leader)
+static uint64_t campaign_delay_ms(const struct vxc_engine *engine, uint64_t leader)
 {
     const struct raft_configuration *members = &engine->raft.configuration;
     const uint64_t own = engine->options.node_id, heartbeat_ms = engine->options.heartbeat_ms;
@@ -534,7 +535,7 @@ static void time_out_in(struct vxc_engine *engine, uint64_t now_ms, uint64_t del
         engine->now_ms + delay_ms > timeout_ms ? engine->now_ms + delay_ms - timeout_ms : 0;
 }
 
-void vxc_engine_peer_gone(struct vxc_engine *engine, uint64_t now_ms, uint64_t peer)
+void vxc_engine_on_peer_closed(struct vxc_engine *engine, uint64_t now_ms, uint64_t peer)
 {
     struct raft *raft = &engine->raft;
 
@@ -543,7 +544,7 @@ void vxc_engine_peer_gone(struct vxc_engine *engine, uint64_t now_ms, uint64_t p
         return;
     }
     forget_leader(raft);
-    time_out_in(engine, now_ms, turn_ms(engine, peer));
+    time_out_in(engine, now_ms, campaign_delay_ms(engine, peer));
 }
 
 void vxc_engine_campaign(struct vxc_engine *engine, uint64_t now_ms)
@@ -604,14 +605,14 @@ void vxc_engine_timeout(struct vxc_engine *engine, uint64_t now_ms)
         uint64_t term = raft->current_term;
         uint64_t voted_for;
 
-        raise_term(engine, &term, &voted_for);
+        increment_term(engine, &term, &voted_for);
         raft->current_term = term;
         raft->voted_for = voted_for;
     }
     (void)step(engine, now_ms, &(struct raft_event){.type = RAFT_TIMEOUT});
 }
 
-static int hand_over(struct vxc_engine *engine, uint64_t now_ms, uint64_t id)
+static int start_transfer(struct vxc_engine *engine, uint64_t now_ms, uint64_t id)
 {
     struct raft_event event = {.type = RAFT_TRANSFER, .transfer = {.server_id = id}};
 
@@ -646,26 +647,26 @@ int vxc_engine_transfer(struct vxc_engine *engine, uint64_t now_ms, uint64_t id)
         !is_other_voter(engine, id) ||
         (vxc_engine_match_index(engine, id) == vxc_engine_last_index(engine) &&
          vxc_engine_commit_index(engine) == vxc_engine_last_index(engine))) {
-        return hand_over(engine, now_ms, id);
+        return start_transfer(engine, now_ms, id);
     }
-    engine->heir_id = id;
-    engine->heir_until_ms = now_ms + engine->options.election_timeout_ms;
+    engine->transferee_id = id;
+    engine->transfer_deadline_ms = now_ms + engine->options.election_timeout_ms;
     return 0;
 }
 
 void vxc_engine_check_transferee(struct vxc_engine *engine, uint64_t now_ms)
 {
-    const uint64_t id = engine->heir_id;
+    const uint64_t id = engine->transferee_id;
 
     if (id == 0) {
         return;
     }
-    if (engine->raft.state != RAFT_LEADER || now_ms >= engine->heir_until_ms) {
-        engine->heir_id = 0;
+    if (engine->raft.state != RAFT_LEADER || now_ms >= engine->transfer_deadline_ms) {
+        engine->transferee_id = 0;
     } else if (vxc_engine_match_index(engine, id) == vxc_engine_last_index(engine) &&
                vxc_engine_commit_index(engine) == vxc_engine_last_index(engine)) {
-        engine->heir_id = 0;
-        (void)hand_over(engine, now_ms, id); /* fails if the target is no longer a voter */
+        engine->transferee_id = 0;
+        (void)start_transfer(engine, now_ms, id); /* fails if the target is no longer a voter */
     }
 }
 
@@ -674,7 +675,7 @@ uint64_t vxc_engine_transferee(const struct vxc_engine *engine)
     if (engine->raft.state != RAFT_LEADER) {
         return 0;
     }
-    return engine->heir_id != 0 ? engine->heir_id : raft_transferee(&engine->raft);
+    return engine->transferee_id != 0 ? engine->transferee_id : raft_transferee(&engine->raft);
 }
 
 bool vxc_engine_has_handed_over(const struct vxc_engine *engine)
@@ -691,10 +692,10 @@ void vxc_engine_step_down(struct vxc_engine *engine, uint64_t now_ms)
     struct raft *raft = &engine->raft;
 
     if (raft->state != RAFT_LEADER ||
-        sole_voter_of(&raft->configuration, engine->options.node_id)) {
+        is_sole_voter_in(&raft->configuration, engine->options.node_id)) {
         return;
     }
-    engine->heir_id = 0;
+    engine->transferee_id = 0;
     engine->now_ms = now_ms > engine->now_ms ? now_ms : engine->now_ms;
     raft->election_timer_start = engine->now_ms + 1;
     (void)step(engine, now_ms, &(struct raft_event){.type = RAFT_TIMEOUT});
@@ -707,11 +708,11 @@ bool vxc_engine_abstain(struct vxc_engine *engine, uint64_t now_ms)
         return false;
     }
     forget_leader(&engine->raft);
-    vxc_engine_wait_anew(engine, now_ms);
+    vxc_engine_reset_election_timer(engine, now_ms);
     return true;
 }
 
-void vxc_engine_wait_anew(struct vxc_engine *engine, uint64_t now_ms)
+void vxc_engine_reset_election_timer(struct vxc_engine *engine, uint64_t now_ms)
 {
     engine->now_ms = now_ms > engine->now_ms ? now_ms : engine->now_ms;
     if (engine->raft.state == RAFT_FOLLOWER) {
@@ -778,13 +779,13 @@ bool vxc_engine_installing(const struct vxc_engine *engine)
 bool vxc_engine_can_submit(const struct vxc_engine *engine)
 {
     return engine->raft.state == RAFT_LEADER && raft_transferee(&engine->raft) == 0 &&
-           (engine->heir_id == 0 || VXC_PLANTED(g7_proposals_not_held));
+           (engine->transferee_id == 0 || VXC_PLANTED(g7_proposals_not_held));
 }
 
-int vxc_engine_next(const struct vxc_engine *engine, struct vxc_engine_next *next)
+int vxc_engine_next_entry(const struct vxc_engine *engine, struct vxc_engine_next_entry *next)
 {
-    *next = (struct vxc_engine_next){.index = vxc_engine_last_index(engine) + 1,
-                                     .term = vxc_engine_term(engine)};
+    *next = (struct vxc_engine_next_entry){.index = vxc_engine_last_index(engine) + 1,
+                                           .term = vxc_engine_term(engine)};
     return vxc_engine_can_submit(engine)       ? 0
            : engine->raft.state == RAFT_LEADER ? VXC_EBUSY
                                                : VXC_ENOTPRIMARY;
@@ -815,12 +816,12 @@ bool vxc_engine_is_voter(const struct vxc_engine *engine)
     return raft_role(&mutable_engine(engine)->raft) == RAFT_VOTER;
 }
 
-bool vxc_engine_is_alone(const struct vxc_engine *engine)
+bool vxc_engine_is_sole_voter(const struct vxc_engine *engine)
 {
     const struct raft *raft = &engine->raft;
 
-    return sole_voter_of(&raft->configuration, engine->options.node_id) &&
-           sole_voter_of(&raft->configuration_committed, engine->options.node_id);
+    return is_sole_voter_in(&raft->configuration, engine->options.node_id) &&
+           is_sole_voter_in(&raft->configuration_committed, engine->options.node_id);
 }
 
 uint64_t vxc_engine_committed_configuration(const struct vxc_engine *engine)

@@ -81,7 +81,7 @@ struct vxc_engine_message {
             bool granted, pre_vote;
         } vote_result;
         /* Empty in an outgoing message: the sender describes its newest snapshot here. */
-        struct vxc_log_base image;
+        struct vxc_log_base snapshot;
         struct {
             uint64_t last_index, last_term;
         } timeout_now;
@@ -147,26 +147,26 @@ int vxc_engine_submit(struct vxc_engine *engine, uint64_t now_ms,
 
 /* Reports that the entries up to `index` are durable and still match the engine's. Ignored if
  * already reported. */
-void vxc_engine_persisted(struct vxc_engine *engine, uint64_t now_ms, uint64_t index);
+void vxc_engine_on_persisted(struct vxc_engine *engine, uint64_t now_ms, uint64_t index);
 
 /* Reports that the configuration entry `index` has been applied. */
-void vxc_engine_configured(struct vxc_engine *engine, uint64_t now_ms, uint64_t index,
-                           struct vxc_slice configuration);
+void vxc_engine_on_configuration_applied(struct vxc_engine *engine, uint64_t now_ms, uint64_t index,
+                                         struct vxc_slice configuration);
 
 /* Reports that an entry of the current term has been applied, which allows configuration changes
  * (G4). */
-void vxc_engine_confirmed(struct vxc_engine *engine);
+void vxc_engine_on_own_term_applied(struct vxc_engine *engine);
 
 /* The log was trimmed: the synced state covers `base`, the log begins at `first_index`. */
-void vxc_engine_trimmed(struct vxc_engine *engine, uint64_t now_ms, const struct vxc_log_base *base,
-                        uint64_t first_index);
+void vxc_engine_on_log_trimmed(struct vxc_engine *engine, uint64_t now_ms,
+                               const struct vxc_log_base *base, uint64_t first_index);
 /* The log has dropped entries below its base, and now begins at `first_index`. */
-void vxc_engine_dropped(struct vxc_engine *engine, uint64_t first_index);
+void vxc_engine_on_entries_dropped(struct vxc_engine *engine, uint64_t first_index);
 
 /* Reports that the connections to `peer` have closed. If it was the leader, a follower does not
  * wait for its election timer: it forgets the leader, so that it grants votes, and campaigns within
  * one heartbeat, staggered by id. If the leader is alive, its next message cancels this. */
-void vxc_engine_peer_gone(struct vxc_engine *engine, uint64_t now_ms, uint64_t peer);
+void vxc_engine_on_peer_closed(struct vxc_engine *engine, uint64_t now_ms, uint64_t peer);
 
 /* To be called at vxc_engine_timeout_ms(). */
 void vxc_engine_timeout(struct vxc_engine *engine, uint64_t now_ms);
@@ -211,7 +211,7 @@ void vxc_engine_extend_election_timeout(struct vxc_engine *engine, uint64_t time
 bool vxc_engine_is_past_pre_vote(const struct vxc_engine *engine);
 
 /* Restarts a follower's election timer. */
-void vxc_engine_wait_anew(struct vxc_engine *engine, uint64_t now_ms);
+void vxc_engine_reset_election_timer(struct vxc_engine *engine, uint64_t now_ms);
 
 /* ---- inspection ---- */
 
@@ -230,10 +230,10 @@ uint64_t vxc_engine_base_index(const struct vxc_engine *engine);
 bool vxc_engine_can_submit(const struct vxc_engine *engine);
 /* The position of the next submitted entry. VXC_ENOTPRIMARY: not the leader; VXC_EBUSY: a transfer
  * is in progress. */
-struct vxc_engine_next {
+struct vxc_engine_next_entry {
     uint64_t index, term;
 };
-int vxc_engine_next(const struct vxc_engine *engine, struct vxc_engine_next *next);
+int vxc_engine_next_entry(const struct vxc_engine *engine, struct vxc_engine_next_entry *next);
 /* The newest configuration, committed or not. */
 void vxc_engine_configuration(const struct vxc_engine *engine,
                               struct vxc_configuration *configuration);
@@ -243,7 +243,7 @@ uint64_t vxc_engine_match_index(const struct vxc_engine *engine, uint64_t id);
 /* True for a voter of the newest configuration. */
 bool vxc_engine_is_voter(const struct vxc_engine *engine);
 /* Whether this node is the only voter in both the committed and the newest configuration. */
-bool vxc_engine_is_alone(const struct vxc_engine *engine);
+bool vxc_engine_is_sole_voter(const struct vxc_engine *engine);
 /* The indexes of the newest committed configuration and of the pending one (0 = none). */
 uint64_t vxc_engine_committed_configuration(const struct vxc_engine *engine);
 uint64_t vxc_engine_pending_configuration(const struct vxc_engine *engine);

@@ -52,7 +52,7 @@ enum {
     CAPACITY = 65535,  /* disables libraft's own space check; admission happens before the submit */
     /* A snapshot is offered again after this time. A follower that is installing it ignores the
      * repeat; one that gave up would otherwise wait for libraft's default timeout. */
-    INSTALL_AGAIN_MS = 3000,
+    SNAPSHOT_RESEND_MS = 3000,
     REQUEST_VOTE_VERSION = 2,  /* libraft's message version with pre-vote */
     APPEND_RESULT_VERSION = 2, /* the version with features and capacity */
     FEATURE_CAPACITY = 1,
@@ -61,7 +61,7 @@ enum {
 /* What a leader remembers of a member's responses. */
 struct vxc_engine_response {
     uint64_t id;
-    uint64_t heard_ms;                      /* time of the last response (G10) */
+    uint64_t received_ms;                   /* time of the last response (G10) */
     uint64_t conflict_term, conflict_index; /* the highest rejected entry since a success (G12) */
 };
 
@@ -77,9 +77,9 @@ struct vxc_engine {
     bool yielded; /* since its last vote request, this node has granted a pre-vote to a lower id */
     uint64_t extension_ms; /* added to the configured election timeout */
     bool installing;
-    struct raft_snapshot_metadata image; /* valid while installing */
-    uint64_t heir_id;       /* transfer target that does not have the whole log yet; 0 = none */
-    uint64_t heir_until_ms; /* when that transfer is abandoned */
+    struct raft_snapshot_metadata snapshot; /* valid while installing */
+    uint64_t transferee_id; /* transfer target that does not have the whole log yet; 0 = none */
+    uint64_t transfer_deadline_ms; /* when that transfer is abandoned */
     /* indexed by position in the configuration */
     struct vxc_engine_response responses[VXC_CONFIGURATION_MEMBERS_MAX];
 };

@@ -16,7 +16,7 @@
 
 /* ---- outgoing messages ---- */
 
-static struct vxc_engine_message view_message(const struct raft_message *from)
+static struct vxc_engine_message convert_message(const struct raft_message *from)
 {
     struct vxc_engine_message to = {
         .type = (enum vxc_engine_message_type)from->type,
@@ -80,7 +80,7 @@ void vxc_engine_send(struct vxc_engine *engine, const struct raft_update *update
         return;
     }
     for (unsigned i = 0; i < update->messages.n; i++) {
-        struct vxc_engine_message message = view_message(&update->messages.batch[i]);
+        struct vxc_engine_message message = convert_message(&update->messages.batch[i]);
 
         track_election(engine, &message);
         engine->options.send(engine->options.data, &message);
@@ -103,7 +103,7 @@ static void receive(struct vxc_engine *engine, uint64_t now_ms, struct raft_mess
 }
 
 /* Whether a correct peer could have sent this append. */
-static bool append_is_sane(const struct vxc_engine_message *message)
+static bool append_is_valid(const struct vxc_engine_message *message)
 {
     uint64_t term = message->append.prev_term;
 
@@ -166,10 +166,10 @@ static void deliver_append(struct vxc_engine *engine, uint64_t now_ms,
 
 /* G2: libraft's response to a stale term has an uninitialized last index, which looks like success
  * if the sender has since become leader of our term. This response is always a rejection. */
-static void answer_stale_append(struct vxc_engine *engine, const struct vxc_engine_message *message)
+static void reject_stale_append(struct vxc_engine *engine, const struct vxc_engine_message *message)
 {
     uint64_t prev = message->append.prev_index;
-    struct vxc_engine_message answer = {
+    struct vxc_engine_message response = {
         .type = VXC_ENGINE_APPEND_RESULT,
         .peer = message->peer,
         .term = vxc_engine_term(engine),
@@ -177,7 +177,7 @@ static void answer_stale_append(struct vxc_engine *engine, const struct vxc_engi
     };
 
     if (engine->options.send != NULL) {
-        engine->options.send(engine->options.data, &answer);
+        engine->options.send(engine->options.data, &response);
     }
 }
 
@@ -191,7 +191,7 @@ static void receive_append(struct vxc_engine *engine, uint64_t now_ms,
     uint32_t done = 0;
 
     if (message->term < vxc_engine_term(engine) && !VXC_PLANTED(g2_stale_append)) {
-        answer_stale_append(engine, message);
+        reject_stale_append(engine, message);
         return;
     }
     /* G5: compacted entries are committed and already present, but libraft rejects an append that
@@ -289,7 +289,7 @@ static void receive_response(struct vxc_engine *engine, uint64_t now_ms,
         if (response->id != message.peer) {
             *response = (struct vxc_engine_response){.id = message.peer};
         }
-        response->heard_ms = now_ms;
+        response->received_ms = now_ms;
         message.append_result.last_index = skip_conflicts(engine, response, &message);
     }
     receive_append_result(engine, now_ms, &message);
@@ -316,7 +316,7 @@ void vxc_engine_keep_standbys_pipelined(struct vxc_engine *engine, uint64_t now_
         const struct raft_server *member = &raft->configuration.servers[i];
 
         if (member->role == RAFT_STANDBY && engine->responses[i].id == member->id &&
-            now_ms < engine->responses[i].heard_ms + engine->options.election_timeout_ms &&
+            now_ms < engine->responses[i].received_ms + engine->options.election_timeout_ms &&
             vxc_engine_match_index(engine, member->id) != 0 && !VXC_PLANTED(g10_standby_paused)) {
             vxc_engine_note_contact(engine, now_ms, member->id);
         }
@@ -326,10 +326,10 @@ void vxc_engine_keep_standbys_pipelined(struct vxc_engine *engine, uint64_t now_
 /* G9: libraft rejects a stale pre-vote in the requested term. The candidate never learns that its
  * term is behind, so it is rejected forever, and if its log is the newest, it rejects all others.
  * This response has the current term, which the candidate adopts. */
-static void answer_stale_pre_vote(struct vxc_engine *engine,
+static void reject_stale_pre_vote(struct vxc_engine *engine,
                                   const struct vxc_engine_message *message)
 {
-    struct vxc_engine_message answer = {
+    struct vxc_engine_message response = {
         .type = VXC_ENGINE_VOTE_RESULT,
         .peer = message->peer,
         .term = vxc_engine_term(engine),
@@ -337,7 +337,7 @@ static void answer_stale_pre_vote(struct vxc_engine *engine,
     };
 
     if (engine->options.send != NULL) {
-        engine->options.send(engine->options.data, &answer);
+        engine->options.send(engine->options.data, &response);
     }
 }
 
@@ -350,15 +350,15 @@ static void receive_vote(struct vxc_engine *engine, uint64_t now_ms,
                          const struct vxc_engine_message *message)
 {
     const struct raft_configuration own = engine->raft.configuration;
-    const bool is_outside = engine->raft.state == RAFT_FOLLOWER && !vxc_engine_is_voter(engine) &&
-                            !VXC_PLANTED(vote_of_members_only);
+    const bool is_non_voter = engine->raft.state == RAFT_FOLLOWER && !vxc_engine_is_voter(engine) &&
+                              !VXC_PLANTED(vote_of_members_only);
     struct raft_server self = {
         .id = engine->options.node_id, .address = engine->address, .role = RAFT_VOTER};
     struct raft_message out = {.type = RAFT_REQUEST_VOTE};
 
     if (message->vote.pre_vote && message->term < vxc_engine_term(engine) &&
         !VXC_PLANTED(g9_stale_pre_vote)) {
-        answer_stale_pre_vote(engine, message);
+        reject_stale_pre_vote(engine, message);
         return;
     }
     out.request_vote.version = REQUEST_VOTE_VERSION;
@@ -368,11 +368,11 @@ static void receive_vote(struct vxc_engine *engine, uint64_t now_ms,
     out.request_vote.last_log_term = message->vote.last_term;
     out.request_vote.disrupt_leader = message->vote.disrupt_leader;
     out.request_vote.pre_vote = message->vote.pre_vote;
-    if (is_outside) {
+    if (is_non_voter) {
         engine->raft.configuration = (struct raft_configuration){.servers = &self, .n = 1};
     }
     receive(engine, now_ms, &out, message->peer, vxc_slice(NULL, 0));
-    if (is_outside) {
+    if (is_non_voter) {
         engine->raft.configuration = own; /* a vote request never changes the configuration */
     }
 }
@@ -397,16 +397,16 @@ static void receive_vote_result(struct vxc_engine *engine, uint64_t now_ms,
     receive(engine, now_ms, &out, message->peer, vxc_slice(NULL, 0));
 }
 
-static int receive_image(struct vxc_engine *engine, uint64_t now_ms,
-                         const struct vxc_engine_message *message)
+static int receive_snapshot(struct vxc_engine *engine, uint64_t now_ms,
+                            const struct vxc_engine_message *message)
 {
     struct raft_message out = {.type = RAFT_INSTALL_SNAPSHOT};
     struct vxc_configuration configuration;
 
-    if (message->image.index == 0 || message->image.term == 0 ||
-        (message->image.term > message->term && !VXC_PLANTED(input_snapshot_term)) ||
-        message->image.configuration_index > message->image.index ||
-        (vxc_configuration_decode(message->image.configuration, &configuration) != 0 &&
+    if (message->snapshot.index == 0 || message->snapshot.term == 0 ||
+        (message->snapshot.term > message->term && !VXC_PLANTED(input_snapshot_term)) ||
+        message->snapshot.configuration_index > message->snapshot.index ||
+        (vxc_configuration_decode(message->snapshot.configuration, &configuration) != 0 &&
          !VXC_PLANTED(input_snapshot_configuration))) {
         return VXC_EPROTO;
     }
@@ -417,14 +417,14 @@ static int receive_image(struct vxc_engine *engine, uint64_t now_ms,
         return 0;
     }
     out.install_snapshot.term = message->term;
-    out.install_snapshot.last_index = message->image.index;
-    out.install_snapshot.last_term = message->image.term;
-    out.install_snapshot.conf_index = message->image.configuration_index;
-    vxc_engine_decode_configuration(message->image.configuration, &out.install_snapshot.conf);
+    out.install_snapshot.last_index = message->snapshot.index;
+    out.install_snapshot.last_term = message->snapshot.term;
+    out.install_snapshot.conf_index = message->snapshot.configuration_index;
+    vxc_engine_decode_configuration(message->snapshot.configuration, &out.install_snapshot.conf);
     out.install_snapshot.data.base = raft_malloc(1); /* placeholder: the data bypasses libraft */
     out.install_snapshot.data.len = 1;
     vxc_need_memory(out.install_snapshot.data.base != NULL, "a snapshot offered by a peer");
-    receive(engine, now_ms, &out, message->peer, message->image.configuration);
+    receive(engine, now_ms, &out, message->peer, message->snapshot.configuration);
     return 0;
 }
 
@@ -456,7 +456,7 @@ int vxc_engine_receive(struct vxc_engine *engine, uint64_t now_ms,
     }
     switch (message->type) {
     case VXC_ENGINE_APPEND:
-        if (!append_is_sane(message)) {
+        if (!append_is_valid(message)) {
             return VXC_EPROTO;
         }
         receive_append(engine, now_ms, message);
@@ -471,7 +471,7 @@ int vxc_engine_receive(struct vxc_engine *engine, uint64_t now_ms,
         receive_vote_result(engine, now_ms, message);
         return 0;
     case VXC_ENGINE_SNAPSHOT:
-        return receive_image(engine, now_ms, message);
+        return receive_snapshot(engine, now_ms, message);
     case VXC_ENGINE_TIMEOUT_NOW:
         receive_timeout_now(engine, now_ms, message);
         return 0;

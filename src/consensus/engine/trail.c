@@ -69,7 +69,7 @@ void vxc_engine_extend_trail(struct vxc_engine *engine, const struct vxc_engine_
     }
 }
 
-void vxc_engine_dropped(struct vxc_engine *engine, uint64_t first_index)
+void vxc_engine_on_entries_dropped(struct vxc_engine *engine, uint64_t first_index)
 {
     struct raft_trail *trail = &engine->raft.trail;
 

@@ -62,7 +62,7 @@ enum vxc_admission vxc_admission_decide_entry(const struct vxc_admission_facts *
 {
     const bool removes = write_class == VXC_WRITE_REMOVAL;
     const uint64_t reserve = facts->log.reserve / (removes ? ELECTION_RESERVE_DIVISOR : 1);
-    const int error = removes && facts->log_takes_removals ? 0 : facts->log_error;
+    const int error = removes && facts->log_accepts_removals ? 0 : facts->log_error;
 
     if (error == VXC_ENOMEM) {
         return VXC_REJECT_MEMORY;
@@ -96,7 +96,7 @@ static enum vxc_admission decide_growth(const struct vxc_admission_facts *facts,
 {
     const enum vxc_space_verdict disk =
         facts->disk == NULL ? VXC_SPACE_FITS
-                            : vxc_space_judge(facts->disk, &facts->backlog, request->state_bytes);
+                            : vxc_space_check(facts->disk, &facts->backlog, request->state_bytes);
 
     if (disk == VXC_SPACE_FULL || facts->quorum == VXC_SHORTAGE_HEADROOM) {
         if (facts->reclaim_pending && !VXC_PLANTED(space_deletes_not_awaited)) {
@@ -116,7 +116,7 @@ static enum vxc_admission decide_session(const struct vxc_admission_facts *facts
     const enum vxc_space_verdict disk =
         facts->disk == NULL
             ? VXC_SPACE_FITS
-            : vxc_space_judge_session(facts->disk, &facts->backlog, request->state_bytes);
+            : vxc_space_check_session(facts->disk, &facts->backlog, request->state_bytes);
     const bool quorum_has_space =
         facts->quorum == VXC_SHORTAGE_NONE ||
         facts->quorum_growth + request->state_bytes <= VXC_SESSION_ALLOWANCE_BYTES;
@@ -168,7 +168,7 @@ enum vxc_admission vxc_admission_decide(const struct vxc_admission_facts *facts,
     if (decision == VXC_ACCEPT && write_class != VXC_WRITE_REMOVAL && facts->backlog_full) {
         return facts->commit_failed ? VXC_REJECT_DISK_FULL : VXC_WAIT_COMMIT_BACKLOG;
     }
-    return decision == VXC_ACCEPT ? decide_size(facts, request->alone_bytes) : decision;
+    return decision == VXC_ACCEPT ? decide_size(facts, request->single_entry_bytes) : decision;
 }
 
 enum vxc_shortage vxc_admission_quorum(const enum vxc_shortage *reports, uint32_t reachable,

@@ -59,7 +59,7 @@ struct vxc_admission_facts {
     bool truncation_frees_log; /* the next commit and sync will yield a free segment */
     int log_error;             /* error of a recent failed log write: VXC_ENOSPC, VXC_ENOMEM or 0 */
     /* removals are accepted despite log_error, because a smaller entry may fit */
-    bool log_takes_removals;
+    bool log_accepts_removals;
 
     const struct vxc_space *disk;     /* NULL if it is unknown or has ample space */
     struct vxc_space_backlog backlog; /* valid with `disk` */
@@ -78,10 +78,10 @@ struct vxc_admission_facts {
 
 struct vxc_admission_request {
     enum vxc_write_class write_class;
-    uint64_t entry_bytes; /* size of the log entry that would contain the write */
-    uint64_t state_bytes; /* upper bound on the growth of the state */
-    uint64_t quota_bytes; /* upper bound on the growth of the quota's usage */
-    uint64_t alone_bytes; /* upper bound on the size of a log entry with only this write */
+    uint64_t entry_bytes;        /* size of the log entry that would contain the write */
+    uint64_t state_bytes;        /* upper bound on the growth of the state */
+    uint64_t quota_bytes;        /* upper bound on the growth of the quota's usage */
+    uint64_t single_entry_bytes; /* upper bound on the size of a log entry with only this write */
 };
 
 enum vxc_admission vxc_admission_decide(const struct vxc_admission_facts *facts,

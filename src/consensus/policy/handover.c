@@ -197,7 +197,7 @@ uint64_t vxc_handover_hold_ms(const struct vxc_handover_facts *facts)
 {
     const struct vxc_handover_attempt *previous = &facts->previous;
     const bool is_repeated = previous->reason == facts->impairment &&
-                             previous->age_ms < previous->hold_ms * VXC_HANDOVER_QUIET_TIMES &&
+                             previous->age_ms < previous->hold_ms * VXC_HANDOVER_QUIET_FACTOR &&
                              !VXC_PLANTED(handover_hold_off_is_constant);
 
     return vxc_backoff_next(VXC_HANDOVER_HOLD_MS_MIN, VXC_HANDOVER_HOLD_MS_MAX,

@@ -7,13 +7,13 @@
 
 enum { LIST_SIZE = VXC_CONFIGURATION_MEMBERS_MAX * 24 }; /* a number has 20 digits at most */
 
-static void list_ids(const struct vxc_configuration *configuration, char *out, size_t room)
+static void list_ids(const struct vxc_configuration *configuration, char *out, size_t capacity)
 {
     size_t size = 0;
 
     out[0] = '\0';
     for (uint32_t i = 0; i < configuration->count; i++) {
-        size += (size_t)snprintf(out + size, room - size, "%s%" PRIu64, i == 0 ? "" : ", ",
+        size += (size_t)snprintf(out + size, capacity - size, "%s%" PRIu64, i == 0 ? "" : ", ",
                                  configuration->members[i].id);
     }
 }
@@ -30,12 +30,12 @@ int vxc_membership_not_found(const struct vxc_configuration *configuration, uint
 
 /* Requires a reachable majority of these voters. Otherwise the change would stay pending until a
  * voter returns, and could be neither undone nor followed by another. */
-static int need_majority_up(const struct vxc_membership_view *view,
-                            const struct vxc_configuration *configuration, const char *tense,
-                            struct vxc_error *err)
+static int require_majority_up(const struct vxc_membership_view *view,
+                               const struct vxc_configuration *configuration, const char *tense,
+                               struct vxc_error *err)
 {
     const uint32_t voters = vxc_configuration_voters(configuration);
-    struct vxc_configuration silent = {0};
+    struct vxc_configuration unreachable_voters = {0};
     char list[LIST_SIZE];
 
     for (uint32_t i = 0; i < configuration->count; i++) {
@@ -43,28 +43,28 @@ static int need_majority_up(const struct vxc_membership_view *view,
 
         if (configuration->members[i].role == VXC_MEMBER_VOTER && id != view->self &&
             !view->is_up(view->data, id)) {
-            silent.members[silent.count++] = configuration->members[i];
+            unreachable_voters.members[unreachable_voters.count++] = configuration->members[i];
         }
     }
-    if (voters - silent.count > voters / 2) {
+    if (voters - unreachable_voters.count > voters / 2) {
         return 0;
     }
-    list_ids(&silent, list, sizeof list);
+    list_ids(&unreachable_voters, list, sizeof list);
     return vxc_error_set(err, VXC_EINVAL,
                          "only %" PRIu32 " of %" PRIu32
                          " voters %s reachable, but a quorum requires %" PRIu32
                          ": first start or remove an unreachable voter (%s)",
-                         voters - silent.count, voters, tense, voters / 2 + 1, list);
+                         voters - unreachable_voters.count, voters, tense, voters / 2 + 1, list);
 }
 
 /* Requires majorities of the old voters, which may have to elect a primary before the change
  * reaches them, and of the new voters, which commit it. */
-static int need_majorities_up(const struct vxc_membership_view *view,
-                              const struct vxc_configuration *next, struct vxc_error *err)
+static int require_majorities_up(const struct vxc_membership_view *view,
+                                 const struct vxc_configuration *next, struct vxc_error *err)
 {
-    int rv = need_majority_up(view, view->configuration, "are", err);
+    int rv = require_majority_up(view, view->configuration, "are", err);
 
-    return rv != 0 ? rv : need_majority_up(view, next, "would be", err);
+    return rv != 0 ? rv : require_majority_up(view, next, "would be", err);
 }
 
 static int plan_add(const struct vxc_membership_view *view, uint64_t id,
@@ -85,7 +85,7 @@ static int plan_add(const struct vxc_membership_view *view, uint64_t id,
     next->members[next->count].id = id;
     next->members[next->count].role = VXC_MEMBER_STANDBY;
     next->count++;
-    return need_majorities_up(view, next, err);
+    return require_majorities_up(view, next, err);
 }
 
 static int plan_promote(const struct vxc_membership_view *view, uint64_t id,
@@ -115,11 +115,11 @@ static int plan_promote(const struct vxc_membership_view *view, uint64_t id,
                              id, match_index, view->last_index);
     }
     next->members[at].role = VXC_MEMBER_VOTER;
-    return need_majorities_up(view, next, err);
+    return require_majorities_up(view, next, err);
 }
 
-static int plan_leave(const struct vxc_membership_view *view, bool stays, uint64_t id,
-                      struct vxc_configuration *next, struct vxc_error *err)
+static int plan_demote_or_remove(const struct vxc_membership_view *view, bool is_demotion,
+                                 uint64_t id, struct vxc_configuration *next, struct vxc_error *err)
 {
     const int at = vxc_configuration_find(next, id);
     bool voter;
@@ -139,13 +139,13 @@ static int plan_leave(const struct vxc_membership_view *view, bool stays, uint64
                              "restore a snapshot as a new cluster");
     }
     next->members[at].role = VXC_MEMBER_STANDBY;
-    if (!stays) {
+    if (!is_demotion) {
         next->count--;
         for (uint32_t i = (uint32_t)at; i < next->count; i++) {
             next->members[i] = next->members[i + 1];
         }
     }
-    return voter ? need_majorities_up(view, next, err) : 0;
+    return voter ? require_majorities_up(view, next, err) : 0;
 }
 
 int vxc_membership_plan(const struct vxc_membership_view *view, enum vxc_membership_change change,
@@ -158,6 +158,6 @@ int vxc_membership_plan(const struct vxc_membership_view *view, enum vxc_members
     case VXC_MEMBER_PROMOTE:
         return plan_promote(view, id, next, err);
     default:
-        return plan_leave(view, change == VXC_MEMBER_DEMOTE, id, next, err);
+        return plan_demote_or_remove(view, change == VXC_MEMBER_DEMOTE, id, next, err);
     }
 }

@@ -5,7 +5,8 @@
 #include <assert.h>
 #include <string.h>
 
-static_assert((int)VXC_INTENDED_MAX == (int)VXC_CONFIGURATION_MEMBERS_MAX, "one for each member");
+static_assert((int)VXC_INTENDED_MEMBERS_MAX == (int)VXC_CONFIGURATION_MEMBERS_MAX,
+              "one for each member");
 
 /* The number of voters in `site`, or in all sites if it is NULL. */
 static uint32_t count_voters(const struct vxc_placement *p, const char *site)
@@ -35,7 +36,7 @@ static uint32_t expected_voters(const struct vxc_placement *p, bool *agree)
 
     *agree = true;
     for (const struct vxc_placed_member *m = p->members; m < p->members + p->count; m++) {
-        if (m->is_voter && m->is_up && m->expect != 0 && m->expect <= VXC_INTENDED_MAX) {
+        if (m->is_voter && m->is_up && m->expect != 0 && m->expect <= VXC_INTENDED_MEMBERS_MAX) {
             *agree = *agree && (expect == 0 || expect == m->expect);
             expect = m->expect;
         }
@@ -43,7 +44,7 @@ static uint32_t expected_voters(const struct vxc_placement *p, bool *agree)
     return expect;
 }
 
-static bool is_demoted(const struct vxc_intended *t, uint64_t id)
+static bool is_demoted(const struct vxc_intended_topology *t, uint64_t id)
 {
     for (uint32_t i = 0; i < t->demoted_count; i++) {
         if (t->demoted[i] == id) {
@@ -53,7 +54,7 @@ static bool is_demoted(const struct vxc_intended *t, uint64_t id)
     return false;
 }
 
-static void drop_site(struct vxc_intended *t, uint32_t at)
+static void drop_site(struct vxc_intended_topology *t, uint32_t at)
 {
     t->site_count--;
     memmove(&t->sites[at], &t->sites[at + 1], (t->site_count - at) * sizeof t->sites[0]);
@@ -61,7 +62,7 @@ static void drop_site(struct vxc_intended *t, uint32_t at)
 
 /* ---- following the members ---- */
 
-static void forget_promoted(const struct vxc_placement *p, struct vxc_intended *t)
+static void forget_promoted(const struct vxc_placement *p, struct vxc_intended_topology *t)
 {
     uint32_t kept = 0;
 
@@ -75,7 +76,8 @@ static void forget_promoted(const struct vxc_placement *p, struct vxc_intended *
     t->demoted_count = kept;
 }
 
-static bool has_voter_in_voting_site(const struct vxc_placement *p, const struct vxc_intended *t)
+static bool has_voter_in_voting_site(const struct vxc_placement *p,
+                                     const struct vxc_intended_topology *t)
 {
     for (uint32_t i = 0; i < t->site_count; i++) {
         if (count_voters(p, t->sites[i].name) > 0) {
@@ -86,9 +88,9 @@ static bool has_voter_in_voting_site(const struct vxc_placement *p, const struct
 }
 
 /* Makes the record count every voter, and then adds as many of its earlier vacancies as fit. */
-static void place_voters(const struct vxc_placement *p, struct vxc_intended *t)
+static void place_voters(const struct vxc_placement *p, struct vxc_intended_topology *t)
 {
-    const struct vxc_intended before = *t;
+    const struct vxc_intended_topology before = *t;
     const uint32_t voters = count_voters(p, NULL);
     uint32_t vacancies = t->voters > voters ? t->voters - voters : 0;
     const bool keeps_sites = vacancies > 0 && has_voter_in_voting_site(p, t);
@@ -103,7 +105,7 @@ static void place_voters(const struct vxc_placement *p, struct vxc_intended *t)
         const struct vxc_voting_site *site = &before.sites[i];
         const uint32_t at = vxc_intended_find_site(t, site->name);
 
-        if (at == VXC_INTENDED_MAX) {
+        if (at == VXC_INTENDED_MEMBERS_MAX) {
             continue;
         }
         if (at == t->site_count) {
@@ -116,10 +118,11 @@ static void place_voters(const struct vxc_placement *p, struct vxc_intended *t)
     }
 }
 
-void vxc_placement_reconcile(const struct vxc_placement *p, struct vxc_intended *t)
+void vxc_placement_reconcile(const struct vxc_placement *p, struct vxc_intended_topology *t)
 {
     const uint32_t voters = count_voters(p, NULL);
-    const uint32_t in_target = t->target[0] == '\0' ? 0 : count_voters(p, t->target);
+    const uint32_t in_target =
+        t->switchover_target[0] == '\0' ? 0 : count_voters(p, t->switchover_target);
     bool agree;
     const uint32_t expect = expected_voters(p, &agree);
 
@@ -135,7 +138,7 @@ void vxc_placement_reconcile(const struct vxc_placement *p, struct vxc_intended 
     if (in_target > 0) {
         t->site_count = 0;
     }
-    t->target[0] = '\0';
+    t->switchover_target[0] = '\0';
     if (expect == 0 || t->voters == 0) {
         t->voters = (uint32_t)vxc_max_u64(t->voters, voters);
     }
@@ -146,7 +149,7 @@ void vxc_placement_reconcile(const struct vxc_placement *p, struct vxc_intended 
 /* ---- an operator's change ---- */
 
 static void demote(const struct vxc_placement *p, const struct vxc_placed_member *m,
-                   struct vxc_intended *t)
+                   struct vxc_intended_topology *t)
 {
     const uint32_t at = vxc_intended_find_site(t, m->site);
     const uint32_t remaining = count_voters(p, m->site) - m->is_voter;
@@ -164,14 +167,14 @@ static void demote(const struct vxc_placement *p, const struct vxc_placed_member
 }
 
 void vxc_placement_change(const struct vxc_placement *p, enum vxc_membership_change change,
-                          uint64_t id, const char *target, struct vxc_intended *t)
+                          uint64_t id, const char *target, struct vxc_intended_topology *t)
 {
     const struct vxc_placed_member *m = find_member(p, id);
     const uint32_t others = count_voters(p, NULL) - 1;
     bool agree;
 
     if (target[0] != '\0') {
-        vxc_site_copy(t->target, vxc_slice_of_string(target));
+        vxc_site_copy(t->switchover_target, vxc_slice_of_string(target));
         return;
     }
     if (m == NULL) {
@@ -181,11 +184,11 @@ void vxc_placement_change(const struct vxc_placement *p, enum vxc_membership_cha
         demote(p, m, t);
     }
     /* A change against the direction of an incomplete switchover abandons it. */
-    if (strcmp(m->site, t->target) == 0 ? change == VXC_MEMBER_DEMOTE
-                                        : change == VXC_MEMBER_PROMOTE) {
-        t->target[0] = '\0';
+    if (strcmp(m->site, t->switchover_target) == 0 ? change == VXC_MEMBER_DEMOTE
+                                                   : change == VXC_MEMBER_PROMOTE) {
+        t->switchover_target[0] = '\0';
     }
-    if (m->is_voter && t->target[0] == '\0' && expected_voters(p, &agree) == 0 &&
+    if (m->is_voter && t->switchover_target[0] == '\0' && expected_voters(p, &agree) == 0 &&
         (change == VXC_MEMBER_DEMOTE || others % 2 == 1)) {
         t->voters = others;
     }
@@ -195,7 +198,7 @@ void vxc_placement_change(const struct vxc_placement *p, enum vxc_membership_cha
 
 /* Whether a voting site with fewer than `voters` voters has a standby that discovery can
  * promote. */
-static bool has_better_standby(const struct vxc_placement *p, const struct vxc_intended *t,
+static bool has_better_standby(const struct vxc_placement *p, const struct vxc_intended_topology *t,
                                uint32_t voters)
 {
     for (const struct vxc_placed_member *m = p->members; m < p->members + p->count; m++) {
@@ -208,7 +211,7 @@ static bool has_better_standby(const struct vxc_placement *p, const struct vxc_i
     return false;
 }
 
-bool vxc_placement_has_vacancy(const struct vxc_placement *p, const struct vxc_intended *t,
+bool vxc_placement_has_vacancy(const struct vxc_placement *p, const struct vxc_intended_topology *t,
                                uint64_t id)
 {
     const struct vxc_placed_member *m = find_member(p, id);
@@ -218,8 +221,8 @@ bool vxc_placement_has_vacancy(const struct vxc_placement *p, const struct vxc_i
     if (m == NULL || m->is_voter || is_demoted(t, id) || count_voters(p, NULL) >= t->voters) {
         return false;
     }
-    if (t->target[0] != '\0') {
-        return strcmp(m->site, t->target) == 0;
+    if (t->switchover_target[0] != '\0') {
+        return strcmp(m->site, t->switchover_target) == 0;
     }
     at = vxc_intended_find_site(t, m->site);
     if (at == t->site_count) {

@@ -26,15 +26,16 @@ struct vxc_placement {
 };
 
 /* Updates the record for the members of a committed configuration. */
-void vxc_placement_reconcile(const struct vxc_placement *placement, struct vxc_intended *intended);
+void vxc_placement_reconcile(const struct vxc_placement *placement,
+                             struct vxc_intended_topology *intended);
 
 /* Updates the record for a change that is about to be made to these members. `target` is the target
  * site if the change is part of a switchover, or "". */
 void vxc_placement_change(const struct vxc_placement *placement, enum vxc_membership_change change,
-                          uint64_t id, const char *target, struct vxc_intended *intended);
+                          uint64_t id, const char *target, struct vxc_intended_topology *intended);
 
 /* Whether this standby may be promoted without an operator. */
 bool vxc_placement_has_vacancy(const struct vxc_placement *placement,
-                               const struct vxc_intended *intended, uint64_t id);
+                               const struct vxc_intended_topology *intended, uint64_t id);
 
 #endif

@@ -23,29 +23,31 @@ enum {
     RECYCLE_DIVISOR = 8,
 };
 
-static uint64_t minus(uint64_t a, uint64_t b)
+static uint64_t saturating_sub(uint64_t a, uint64_t b)
 {
     return a - vxc_min_u64(a, b);
 }
 
 /* Space on the file system that the state file must leave free. */
-static uint64_t claimed(const struct vxc_space *space, uint64_t margin)
+static uint64_t claimed_bytes(const struct vxc_space *space, uint64_t margin)
 {
-    return minus(LOG_SEGMENTS * space->segment, space->log) + VXC_DISK_FLOOR_BYTES + margin;
+    return saturating_sub(LOG_SEGMENTS * space->segment, space->log) + VXC_DISK_FLOOR_BYTES +
+           margin;
 }
 
-static uint64_t extension_on_disk(const struct vxc_space *space, uint64_t margin)
+static uint64_t growth_limit_on_disk(const struct vxc_space *space, uint64_t margin)
 {
-    return space->state.preallocated + minus(space->state.disk_free, claimed(space, margin));
+    return space->state.preallocated +
+           saturating_sub(space->state.disk_free, claimed_bytes(space, margin));
 }
 
 /* Space by which the state file can grow, with `margin` left on the file system. The map is small
  * only where address space is: under `ulimit -v`, under gVisor and in the portable node. */
-static uint64_t extension(const struct vxc_space *space, uint64_t margin)
+static uint64_t growth_limit(const struct vxc_space *space, uint64_t margin)
 {
     return space->state.map_free == 0
-               ? extension_on_disk(space, margin)
-               : vxc_min_u64(extension_on_disk(space, margin), space->state.map_free);
+               ? growth_limit_on_disk(space, margin)
+               : vxc_min_u64(growth_limit_on_disk(space, margin), space->state.map_free);
 }
 
 /* A primary stops accepting growth this many bytes earlier than a follower. */
@@ -54,9 +56,9 @@ static uint64_t primary_margin(const struct vxc_space *space)
     return space->segment / 2;
 }
 
-static uint64_t available(const struct vxc_space *space, uint64_t margin)
+static uint64_t available_bytes(const struct vxc_space *space, uint64_t margin)
 {
-    return space->state.reusable + extension(space, margin);
+    return space->state.reusable + growth_limit(space, margin);
 }
 
 /* Bytes of new pages for the backlog, without the copies of changed ones. */
@@ -67,10 +69,11 @@ static uint64_t growth_of(const struct vxc_space_backlog *backlog)
 
 /* A value larger than half a page needs consecutive pages, which scattered free ones do not
  * provide. */
-static bool has_pages(const struct vxc_space *space, uint64_t extra, uint64_t pending,
-                      uint64_t size)
+static bool has_consecutive_pages(const struct vxc_space *space, uint64_t extra, uint64_t pending,
+                                  uint64_t size)
 {
-    const uint64_t consecutive = vxc_max_u64(extension(space, 0) + extra, space->state.contiguous);
+    const uint64_t consecutive =
+        vxc_max_u64(growth_limit(space, 0) + extra, space->state.contiguous);
 
     return size <= space->state.page_size / 2 ||
            consecutive >= pending + size + space->state.reserve / OVERDRAFT_DIVISOR;
@@ -79,9 +82,9 @@ static bool has_pages(const struct vxc_space *space, uint64_t extra, uint64_t pe
 /* Whether `size` bytes fit in addition to `pending`, with `extra` more bytes available. */
 static bool fits(const struct vxc_space *space, uint64_t extra, uint64_t pending, uint64_t size)
 {
-    return available(space, primary_margin(space)) + extra >=
+    return available_bytes(space, primary_margin(space)) + extra >=
                space->state.reserve + pending + size &&
-           has_pages(space, extra, pending, size);
+           has_consecutive_pages(space, extra, pending, size);
 }
 
 /* Only the preallocated part of the reserve is left once another program has filled the disk.
@@ -93,9 +96,9 @@ static bool session_fits(const struct vxc_space *space, uint64_t pending, uint64
     const uint64_t every_page = space->state.live + pending + size + VXC_DISK_HYSTERESIS_BYTES;
     const uint64_t for_deletes = vxc_min_u64(reserve - reserve / OVERDRAFT_DIVISOR, every_page);
 
-    return available(space, 0) >= for_deletes + pending + size &&
-           (has_pages(space, 0, pending, size) ||
-            extension(space, 0) >= pending + SESSION_VALUE_DIVISOR * size);
+    return available_bytes(space, 0) >= for_deletes + pending + size &&
+           (has_consecutive_pages(space, 0, pending, size) ||
+            growth_limit(space, 0) >= pending + SESSION_VALUE_DIVISOR * size);
 }
 
 /* Freeing less would not help a full disk, and would prevent its backups. */
@@ -104,15 +107,15 @@ uint64_t vxc_space_pinned(const struct vxc_space *space)
     return space->state.pinned > space->state.reserve / OVERDRAFT_DIVISOR ? space->state.pinned : 0;
 }
 
-enum vxc_space_verdict vxc_space_judge(const struct vxc_space *space,
+enum vxc_space_verdict vxc_space_check(const struct vxc_space *space,
                                        const struct vxc_space_backlog *backlog, uint64_t size)
 {
     const uint64_t copies = vxc_min_u64(backlog->rows * space->state.page_size, space->state.live);
     const uint64_t pending =
-        minus(copies + growth_of(backlog), space->state.reserve / OVERDRAFT_DIVISOR);
+        saturating_sub(copies + growth_of(backlog), space->state.reserve / OVERDRAFT_DIVISOR);
     const uint64_t log_excess =
         space->log_dropped +
-        (space->log_can_shrink ? minus(space->log, LOG_SEGMENTS * space->segment) : 0);
+        (space->log_can_shrink ? saturating_sub(space->log, LOG_SEGMENTS * space->segment) : 0);
 
     if (fits(space, 0, pending, size) && fits(space, 0, VXC_DISK_HYSTERESIS_BYTES, size)) {
         return VXC_SPACE_FITS;
@@ -127,7 +130,7 @@ enum vxc_space_verdict vxc_space_judge(const struct vxc_space *space,
                : VXC_SPACE_FULL;
 }
 
-enum vxc_space_verdict vxc_space_judge_session(const struct vxc_space *space,
+enum vxc_space_verdict vxc_space_check_session(const struct vxc_space *space,
                                                const struct vxc_space_backlog *backlog,
                                                uint64_t size)
 {
@@ -138,12 +141,12 @@ enum vxc_space_verdict vxc_space_judge_session(const struct vxc_space *space,
     return session_fits(space, growth_of(backlog), size) ? VXC_SPACE_FITS : VXC_SPACE_WAIT;
 }
 
-bool vxc_space_can_follow(const struct vxc_space *space, const struct vxc_space_backlog *backlog,
-                          uint64_t size)
+bool vxc_space_follower_can_store(const struct vxc_space *space,
+                                  const struct vxc_space_backlog *backlog, uint64_t size)
 {
     const uint64_t reserve = space->state.reserve - space->state.reserve / OVERDRAFT_DIVISOR;
 
-    return available(space, 0) >= reserve + backlog->row_bytes + backlog->entry_bytes + size;
+    return available_bytes(space, 0) >= reserve + backlog->row_bytes + backlog->entry_bytes + size;
 }
 
 uint64_t vxc_space_state_bytes(const struct vxc_space *space,
@@ -154,32 +157,33 @@ uint64_t vxc_space_state_bytes(const struct vxc_space *space,
 
 uint64_t vxc_space_headroom(const struct vxc_space *space)
 {
-    return minus(available(space, primary_margin(space)),
-                 space->state.reserve + VXC_DISK_HYSTERESIS_BYTES);
+    return saturating_sub(available_bytes(space, primary_margin(space)),
+                          space->state.reserve + VXC_DISK_HYSTERESIS_BYTES);
 }
 
 uint64_t vxc_space_shortfall(const struct vxc_space *space)
 {
-    return minus(claimed(space, primary_margin(space)) + space->state.reserve +
-                     VXC_DISK_HYSTERESIS_BYTES,
-                 space->state.disk_free + space->state.preallocated + space->state.reusable);
+    return saturating_sub(claimed_bytes(space, primary_margin(space)) + space->state.reserve +
+                              VXC_DISK_HYSTERESIS_BYTES,
+                          space->state.disk_free + space->state.preallocated +
+                              space->state.reusable);
 }
 
 bool vxc_space_is_limited_by_map(const struct vxc_space *space)
 {
     const uint64_t margin = primary_margin(space);
 
-    return extension(space, margin) < extension_on_disk(space, margin);
+    return growth_limit(space, margin) < growth_limit_on_disk(space, margin);
 }
 
 uint64_t vxc_space_claimed(const struct vxc_space *space)
 {
-    return space->log_is_one_file ? 0 : claimed(space, primary_margin(space));
+    return space->log_is_one_file ? 0 : claimed_bytes(space, primary_margin(space));
 }
 
 uint64_t vxc_space_commit_bytes(const struct vxc_space *space)
 {
-    return vxc_max_u64(available(space, 0), space->state.reserve) / COMMIT_DIVISOR;
+    return vxc_max_u64(available_bytes(space, 0), space->state.reserve) / COMMIT_DIVISOR;
 }
 
 /* The headroom includes free pages of the state file, which the log cannot use. */
@@ -192,8 +196,8 @@ uint64_t vxc_space_retention_max(const struct vxc_space *space, uint64_t trailin
 {
     const uint64_t unused = log_headroom(space);
 
-    return minus(unused + space->log_dropped + trailing,
-                 2 * LOG_SEGMENTS * space->segment + wanted) /
+    return saturating_sub(unused + space->log_dropped + trailing,
+                          2 * LOG_SEGMENTS * space->segment + wanted) /
            2;
 }
 

@@ -42,7 +42,7 @@ enum vxc_space_verdict {
 };
 
 /* Checks whether a write that adds `size` bytes to the state fits. */
-enum vxc_space_verdict vxc_space_judge(const struct vxc_space *space,
+enum vxc_space_verdict vxc_space_check(const struct vxc_space *space,
                                        const struct vxc_space_backlog *backlog, uint64_t size);
 
 /* Bytes of pages that aborting the snapshots would free; 0 if they are too few to be worth it. */
@@ -50,14 +50,14 @@ uint64_t vxc_space_pinned(const struct vxc_space *space);
 
 /* vxc_space_check() for session state, which may use a quarter of the preallocated reserve, plus
  * the part that deleting a small state cannot need. */
-enum vxc_space_verdict vxc_space_judge_session(const struct vxc_space *space,
+enum vxc_space_verdict vxc_space_check_session(const struct vxc_space *space,
                                                const struct vxc_space_backlog *backlog,
                                                uint64_t size);
 
 /* Whether a follower can store `size` more bytes of entries that grow the state. Its limit is
  * looser than a primary's, so that it accepts what a primary with an equal disk has admitted. */
-bool vxc_space_can_follow(const struct vxc_space *space, const struct vxc_space_backlog *backlog,
-                          uint64_t size);
+bool vxc_space_follower_can_store(const struct vxc_space *space,
+                                  const struct vxc_space_backlog *backlog, uint64_t size);
 
 /* Bytes of the state once the backlog is committed, at most. */
 uint64_t vxc_space_state_bytes(const struct vxc_space *space,

@@ -8,14 +8,14 @@
 
 enum { NS_PER_MS = 1000000, NS_PER_US = 1000, US_PER_MS = 1000 };
 
-static uint64_t excess(uint64_t a, uint64_t b)
+static uint64_t saturating_sub(uint64_t a, uint64_t b)
 {
     return a > b ? a - b : 0;
 }
 
 uint64_t vxc_stamp_at(const struct vxc_stamp *stamp, uint64_t boot_ns)
 {
-    return stamp->time_ms + excess(boot_ns, stamp->boot_ns) / NS_PER_MS;
+    return stamp->time_ms + saturating_sub(boot_ns, stamp->boot_ns) / NS_PER_MS;
 }
 
 static bool is_same_boot(const struct vxc_clock_reading *a, const struct vxc_clock_reading *b)
@@ -29,24 +29,25 @@ static bool is_same_boot(const struct vxc_clock_reading *a, const struct vxc_clo
 static uint64_t elapsed_ms(const struct vxc_clock_reading *then,
                            const struct vxc_clock_reading *now, bool trust_wall_clock)
 {
-    const uint64_t wall_ms = excess(now->wall_us, then->wall_us) / US_PER_MS;
+    const uint64_t wall_ms = saturating_sub(now->wall_us, then->wall_us) / US_PER_MS;
 
     if (!is_same_boot(then, now)) {
         return trust_wall_clock || VXC_PLANTED(time_wall_clock_always_trusted) ? wall_ms : 0;
     }
     /* Clones of a running virtual machine share a boot id, but not a boot clock. */
-    return vxc_min_u64(wall_ms, excess(now->boot_ns, then->boot_ns) / NS_PER_MS);
+    return vxc_min_u64(wall_ms, saturating_sub(now->boot_ns, then->boot_ns) / NS_PER_MS);
 }
 
 /* Whether the record was written before this entry, and applies to it. */
-static bool spans(const struct vxc_time_record *record, const struct vxc_stamped_entry *entry)
+static bool is_in_span(const struct vxc_time_record *record, const struct vxc_stamped_entry *entry)
 {
     return entry->term == record->entry.term && entry->index > record->entry.index &&
            !entry->compacted && !record->entry.compacted &&
            entry->stamp_ms <= record->entry.stamp_ms + VXC_TIME_RECORD_SPAN_MS;
 }
 
-static bool includes(const struct vxc_time_record *record, const struct vxc_stamped_entry *entry)
+static bool applies_without_slack(const struct vxc_time_record *record,
+                                  const struct vxc_stamped_entry *entry)
 {
     return entry->term == record->primary_term ||
            (entry->term == record->entry.term && entry->index <= record->entry.index) ||
@@ -57,7 +58,7 @@ static bool includes(const struct vxc_time_record *record, const struct vxc_stam
 bool vxc_time_record_applies(const struct vxc_time_record *record,
                              const struct vxc_stamped_entry *last)
 {
-    return includes(record, last) || spans(record, last);
+    return applies_without_slack(record, last) || is_in_span(record, last);
 }
 
 uint64_t vxc_time_record_resume(const struct vxc_time_record *record,
@@ -70,11 +71,11 @@ uint64_t vxc_time_record_resume(const struct vxc_time_record *record,
     if (last->term == 0) {
         return last->stamp_ms;
     }
-    if (includes(record, last) ||
+    if (applies_without_slack(record, last) ||
         (VXC_PLANTED(time_record_applies_to_any_log) && record->entry.term != 0)) {
         proved_ms = time_ms;
-    } else if (spans(record, last)) {
-        proved_ms = excess(time_ms, VXC_TIME_RECORD_SLACK_MS);
+    } else if (is_in_span(record, last)) {
+        proved_ms = saturating_sub(time_ms, VXC_TIME_RECORD_SLACK_MS);
     }
     return vxc_max_u64(last->stamp_ms, proved_ms);
 }
@@ -84,7 +85,7 @@ bool vxc_time_record_forbids(const struct vxc_time_record *record,
 {
     const struct vxc_stamp stamp = {record->time_ms, record->reading.boot_ns};
 
-    return spans(record, entry) &&
+    return is_in_span(record, entry) &&
            vxc_stamp_at(&stamp, boot_ns) >= entry->stamp_ms + VXC_TIME_RECORD_SLACK_MS;
 }
 
@@ -93,8 +94,9 @@ bool vxc_time_record_is_due(const struct vxc_time_record *record,
                             const struct vxc_clock_reading *now)
 {
     const uint64_t expected_us =
-        record->reading.wall_us + excess(now->boot_ns, record->reading.boot_ns) / NS_PER_US;
-    const uint64_t step_us = excess(expected_us, now->wall_us) + excess(now->wall_us, expected_us);
+        record->reading.wall_us + saturating_sub(now->boot_ns, record->reading.boot_ns) / NS_PER_US;
+    const uint64_t step_us =
+        saturating_sub(expected_us, now->wall_us) + saturating_sub(now->wall_us, expected_us);
 
     return last->term != record->entry.term || last->compacted != record->entry.compacted ||
            last->stamp_ms > record->entry.stamp_ms + VXC_TIME_RECORD_SPAN_MS / 2 ||

@@ -18,7 +18,7 @@ static bool list_grows(struct vxc_slice list)
     }
     for (uint32_t i = 0; i < count; i++) {
         if (vxc_list_next(&rest, &item) != 0 || vxc_command_decode(item, &command) != 0 ||
-            !vxc_op_does(command.op, VXC_EFFECTS_DELETE | VXC_EFFECTS_READ)) {
+            !vxc_op_has_effect(command.op, VXC_EFFECTS_DELETE | VXC_EFFECTS_READ)) {
             return true;
         }
     }

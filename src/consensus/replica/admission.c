@@ -29,7 +29,7 @@ static bool truncation_frees_log(const struct vxc_replica *replica, struct vxc_l
 
     /* The backoff can outlast the truncation that has resolved its error. */
     return (log.can_recycle || (a->log_error != 0 && a->log_could_recycle)) &&
-           !replica->freeze.no_space && replica->base_retry_ms == 0;
+           !replica->write_behind.no_space && replica->base_retry_ms == 0;
 }
 
 void vxc_replica_report_log_error(struct vxc_replica *replica, uint64_t primary)
@@ -38,7 +38,7 @@ void vxc_replica_report_log_error(struct vxc_replica *replica, uint64_t primary)
         !VXC_PLANTED(space_follower_reports_full_log)) {
         return; /* the primary resends the entries, and its writes wait in flight */
     }
-    vxc_replica_tell_lack(replica, primary, replica->admission.log_error);
+    vxc_replica_send_shortage(replica, primary, replica->admission.log_error);
 }
 
 void vxc_replica_back_off(struct vxc_replica *replica, int error)
@@ -46,10 +46,10 @@ void vxc_replica_back_off(struct vxc_replica *replica, int error)
     struct vxc_replica_admission *a = &replica->admission;
 
     a->log_error = error;
-    a->log_takes_removals = false;
+    a->log_accepts_removals = false;
     a->log_could_recycle = error == VXC_ENOSPC && vxc_log_space(replica->options.log).can_recycle;
     a->log_retry_ms = vxc_replica_now_ms(replica) + BACKOFF_MS;
-    replica->lacks_total++;
+    replica->no_space_total++;
     if (replica->leader != 0 && replica->leader != replica->options.node_id) {
         vxc_replica_report_log_error(replica, replica->leader);
     }
@@ -68,7 +68,7 @@ static void expire_backoff(struct vxc_replica *replica, uint64_t now_ms)
     replica->admission.log_error = 0;
     vxc_log_stats(log, &stats);
     if (was_blocked && stats.no_space && vxc_log_durable_index(log) < vxc_log_last_index(log)) {
-        vxc_replica_back_off(replica, stats.lack);
+        vxc_replica_back_off(replica, stats.shortage);
     }
 }
 
@@ -139,7 +139,7 @@ static bool is_reclaim_pending(const struct vxc_replica *replica)
     const uint64_t now_ms = vxc_replica_now_ms(replica);
 
     return now_ms >= replica->admission.reclaim.paused_until_ms &&
-           (vxc_write_behind_rows_index(&replica->freeze) < last_accepted_index(replica) ||
+           (vxc_write_behind_rows_index(&replica->write_behind) < last_accepted_index(replica) ||
             has_recently_shrunk(replica, now_ms));
 }
 
@@ -154,7 +154,7 @@ static void limit_reclaim_wait(struct vxc_replica *replica, uint64_t now_ms)
     }
     if (!replica->ready || !is_reclaim_pending(replica)) {
         wait->index = 0;
-    } else if (vxc_write_behind_rows_index(&replica->freeze) < wait->index ||
+    } else if (vxc_write_behind_rows_index(&replica->write_behind) < wait->index ||
                (replica->space.shrinking && now_ms - replica->space.shrunk_ms < RECLAIM_MS)) {
         wait->deadline_ms = now_ms + RECLAIM_MS;
     } else if (now_ms >= wait->deadline_ms || !has_recently_shrunk(replica, now_ms)) {
@@ -164,7 +164,7 @@ static void limit_reclaim_wait(struct vxc_replica *replica, uint64_t now_ms)
 
 /* ---- decisions ---- */
 
-static struct vxc_admission_facts log_facts(const struct vxc_replica *replica)
+static struct vxc_admission_facts collect_log_facts(const struct vxc_replica *replica)
 {
     const struct vxc_log_space log = vxc_log_space(replica->options.log);
 
@@ -172,7 +172,7 @@ static struct vxc_admission_facts log_facts(const struct vxc_replica *replica)
         .log = log,
         .truncation_frees_log = truncation_frees_log(replica, log),
         .log_error = replica->admission.log_error,
-        .log_takes_removals = replica->admission.log_takes_removals,
+        .log_accepts_removals = replica->admission.log_accepts_removals,
     };
 }
 
@@ -183,15 +183,15 @@ static uint64_t growth_since(uint64_t *base, uint64_t value)
     return value - *base;
 }
 
-static struct vxc_admission_facts all_facts(struct vxc_replica *replica)
+static struct vxc_admission_facts collect_facts(struct vxc_replica *replica)
 {
     struct vxc_replica_admission *a = &replica->admission;
-    struct vxc_admission_facts facts = log_facts(replica);
+    struct vxc_admission_facts facts = collect_log_facts(replica);
     const uint64_t quota = replica->options.quota_bytes;
 
-    facts.disk = vxc_replica_scarce_disk(replica, &facts.backlog);
-    facts.commit_failed = replica->freeze.no_space;
-    facts.backlog_full = vxc_write_behind_is_full(&replica->freeze);
+    facts.disk = vxc_replica_space_if_scarce(replica, &facts.backlog);
+    facts.commit_failed = replica->write_behind.no_space;
+    facts.backlog_full = vxc_write_behind_is_full(&replica->write_behind);
     facts.quorum = a->quorum;
     if (facts.disk != NULL || facts.quorum != VXC_SHORTAGE_NONE) {
         facts.reclaim_pending = is_reclaim_pending(replica);
@@ -215,15 +215,15 @@ static struct vxc_admission_facts all_facts(struct vxc_replica *replica)
     return facts;
 }
 
-static struct vxc_admission_request request_of(const struct vxc_replica *replica,
-                                               enum vxc_write_class write_class, uint64_t size)
+static struct vxc_admission_request make_request(const struct vxc_replica *replica,
+                                                 enum vxc_write_class write_class, uint64_t size)
 {
     return (struct vxc_admission_request){
         .write_class = write_class,
         .entry_bytes = replica->proposals.open.size + size,
         .state_bytes = size,
         .quota_bytes = vxc_write_class_grows(write_class) ? size + COMMAND_OVERHEAD : 0,
-        .alone_bytes = size + ENTRY_OVERHEAD,
+        .single_entry_bytes = size + ENTRY_OVERHEAD,
     };
 }
 
@@ -256,10 +256,10 @@ static enum vxc_admission defer_rejection(const struct vxc_replica *replica,
 enum vxc_admission vxc_replica_admit(struct vxc_replica *replica, const struct vxc_command *command,
                                      enum vxc_write_class *write_class)
 {
-    const struct vxc_admission_facts facts = all_facts(replica);
+    const struct vxc_admission_facts facts = collect_facts(replica);
     const uint64_t size = command->name.size + command->key.size + command->value.size +
                           command->expect.size + command->fence.lock.size;
-    struct vxc_admission_request request = request_of(replica, vxc_write_class_of(command), size);
+    struct vxc_admission_request request = make_request(replica, vxc_write_class_of(command), size);
     enum vxc_admission decision;
 
     request.state_bytes -= command->fence.lock.size;
@@ -274,7 +274,7 @@ enum vxc_admission vxc_replica_admit(struct vxc_replica *replica, const struct v
     decision = vxc_admission_decide(&facts, &request);
     if (decision != VXC_ACCEPT && vxc_fsm_is_retry(replica->options.fsm, command)) {
         /* a retry adds nothing to the state */
-        request = request_of(replica, VXC_WRITE_REMOVAL, size);
+        request = make_request(replica, VXC_WRITE_REMOVAL, size);
         decision = vxc_admission_decide(&facts, &request);
     }
     if (decision == VXC_REJECT_DISK_FULL) {
@@ -295,8 +295,8 @@ enum vxc_admission vxc_replica_admit(struct vxc_replica *replica, const struct v
 bool vxc_replica_write_must_wait(struct vxc_replica *replica, enum vxc_write_class write_class,
                                  uint64_t size)
 {
-    const struct vxc_admission_facts facts = all_facts(replica);
-    const struct vxc_admission_request request = request_of(replica, write_class, size);
+    const struct vxc_admission_facts facts = collect_facts(replica);
+    const struct vxc_admission_request request = make_request(replica, write_class, size);
     const enum vxc_admission decision =
         defer_rejection(replica, vxc_admission_decide(&facts, &request));
 
@@ -312,8 +312,8 @@ enum vxc_admission vxc_replica_preview_write(struct vxc_replica *replica, uint64
     if (!replica->ready) {
         return VXC_ACCEPT;
     }
-    const struct vxc_admission_facts facts = all_facts(replica);
-    const struct vxc_admission_request request = request_of(replica, VXC_WRITE_GROWTH, size);
+    const struct vxc_admission_facts facts = collect_facts(replica);
+    const struct vxc_admission_request request = make_request(replica, VXC_WRITE_GROWTH, size);
 
     return vxc_admission_decide(&facts, &request);
 }
@@ -321,7 +321,7 @@ enum vxc_admission vxc_replica_preview_write(struct vxc_replica *replica, uint64
 enum vxc_admission vxc_replica_admit_entry(struct vxc_replica *replica,
                                            enum vxc_write_class write_class, uint64_t size)
 {
-    const struct vxc_admission_facts facts = log_facts(replica);
+    const struct vxc_admission_facts facts = collect_log_facts(replica);
     const enum vxc_admission decision =
         defer_rejection(replica, vxc_admission_decide_entry(&facts, write_class, size));
 
@@ -348,7 +348,7 @@ void vxc_replica_update_admission(struct vxc_replica *replica, uint64_t now_ms)
     limit_reclaim_wait(replica, now_ms);
     if ((a->stalls &
          ~(1u << VXC_WAIT_QUOTA | 1u << VXC_WAIT_LOG_GROWTH | 1u << VXC_WAIT_WRITE_QUEUE)) != 0) {
-        vxc_write_behind_want(&replica->freeze, replica->applied_index);
+        vxc_write_behind_request_commit(&replica->write_behind, replica->applied_index);
     }
     a->previous_stalls = a->stalls;
     a->stalls = 0;

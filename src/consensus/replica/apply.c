@@ -20,7 +20,7 @@ static void on_fsm_result(void *data, uint32_t position, const struct vxc_result
     struct vxc_replica *replica = data;
 
     if (replica->applying_ours) {
-        struct vxc_proposal *proposal = vxc_proposals_answer(&replica->proposals, position);
+        struct vxc_proposal *proposal = vxc_proposals_take_waiter(&replica->proposals, position);
         if (proposal != NULL) {
             replica->options.on_result(replica->options.data, proposal, result);
         }
@@ -41,24 +41,24 @@ static void commit_each(void *data, uint32_t done)
     struct vxc_replica *replica = data;
 
     (void)done; /* the state machine tracks its own position */
-    vxc_write_behind_each(&replica->freeze);
+    vxc_write_behind_commit_each(&replica->write_behind);
 }
 
 /* Records that the next entry is fully applied. */
-static void count_applied(struct vxc_replica *replica)
+static void mark_applied(struct vxc_replica *replica)
 {
     struct vxc_error err = {0};
     const uint64_t index = replica->applied_index + 1;
 
     if (replica->applying_ours) {
-        vxc_proposals_done(&replica->proposals);
+        vxc_proposals_pop_applied(&replica->proposals);
         replica->applying_ours = false;
     }
     if (vxc_table_error(replica->options.table, &err) != 0) {
         (void)vxc_error_prefix(&err, "entry %" PRIu64, index);
-        vxc_replica_end_unread(&err, "applying the Raft log");
+        vxc_replica_fatal_read_error(&err, "applying the Raft log");
     }
-    replica->applied_within = 0;
+    replica->applied_position = 0;
     replica->applied_index = index;
 }
 
@@ -67,16 +67,17 @@ static void apply_command_entry(struct vxc_replica *replica, const struct vxc_lo
     const bool each = replica->options.apply_each || VXC_PLANTED(freeze_inside_entry);
     struct vxc_error err = {0};
 
-    replica->applying_ours = vxc_proposals_take(&replica->proposals, entry->index, entry->term);
+    replica->applying_ours =
+        vxc_proposals_is_oldest(&replica->proposals, entry->index, entry->term);
     if (vxc_fsm_apply(replica->options.fsm, entry->index, entry->term, entry->payload,
-                      replica->applying_ours, replica->applied_within, each ? commit_each : NULL,
+                      replica->applying_ours, replica->applied_position, each ? commit_each : NULL,
                       replica, &err) != 0) {
-        vxc_replica_end_unread(&err, "applying the Raft log");
+        vxc_replica_fatal_read_error(&err, "applying the Raft log");
     }
 }
 
 /* Whether the entry will change nothing but the cluster time. */
-static bool is_mere_tick(const struct vxc_replica *replica, const struct vxc_log_entry *entry)
+static bool is_idle_tick(const struct vxc_replica *replica, const struct vxc_log_entry *entry)
 {
     struct vxc_entry_head head;
     struct vxc_slice commands;
@@ -99,7 +100,7 @@ static bool apply_next(struct vxc_replica *replica, size_t *bytes)
 
     if (vxc_log_get(replica->options.log, replica->applied_index + 1, &entry, &err) != 0) {
         (void)vxc_error_prefix(&err, "entry %" PRIu64, replica->applied_index + 1);
-        vxc_replica_end_unread(&err, "reading the Raft log");
+        vxc_replica_fatal_read_error(&err, "reading the Raft log");
     }
     if (entry.type == VXC_LOG_COMMAND &&
         !vxc_fsm_prefetch_entry(replica->options.fsm, entry.payload)) {
@@ -111,7 +112,7 @@ static bool apply_next(struct vxc_replica *replica, size_t *bytes)
                         "an entry of the Raft log");
         entry.payload = vxc_buffer_slice(&copy);
     }
-    if (!is_mere_tick(replica, &entry)) {
+    if (!is_idle_tick(replica, &entry)) {
         replica->changed_index = entry.index;
     }
     switch (entry.type) {
@@ -122,14 +123,14 @@ static bool apply_next(struct vxc_replica *replica, size_t *bytes)
         if (vxc_configuration_decode(entry.payload, &replica->committed) != 0) {
             vxc_fatal("Raft log entry %" PRIu64 " is not a valid configuration", entry.index);
         }
-        vxc_write_behind_configure(&replica->freeze, entry.index, entry.payload);
-        vxc_engine_configured(replica->engine, vxc_replica_now_ms(replica), entry.index,
-                              entry.payload);
-        vxc_fsm_pass(replica->options.fsm, entry.index, entry.term);
-        vxc_replica_changed(replica, &entry);
+        vxc_write_behind_on_configuration(&replica->write_behind, entry.index, entry.payload);
+        vxc_engine_on_configuration_applied(replica->engine, vxc_replica_now_ms(replica),
+                                            entry.index, entry.payload);
+        vxc_fsm_skip_entry(replica->options.fsm, entry.index, entry.term);
+        vxc_replica_on_configuration_applied(replica, &entry);
         break;
     default: /* a barrier has no effect on the state */
-        vxc_fsm_pass(replica->options.fsm, entry.index, entry.term);
+        vxc_fsm_skip_entry(replica->options.fsm, entry.index, entry.term);
         break;
     }
     vxc_buffer_free(&copy);
@@ -138,10 +139,10 @@ static bool apply_next(struct vxc_replica *replica, size_t *bytes)
 }
 
 /* Between entries: starts a commit that is due by size. Returns true if apply must wait. */
-static bool is_held_by_commit(struct vxc_replica *replica)
+static bool is_blocked_by_commit(struct vxc_replica *replica)
 {
-    vxc_write_behind_by_size(&replica->freeze);
-    if (!vxc_write_behind_holds_apply(&replica->freeze)) {
+    vxc_write_behind_commit_if_large(&replica->write_behind);
+    if (!vxc_write_behind_blocks_apply(&replica->write_behind)) {
         return false;
     }
     vxc_store_hurry(replica->options.store);
@@ -158,7 +159,7 @@ static uint64_t apply_limit(const struct vxc_replica *replica)
     if (vxc_engine_installing(replica->engine)) {
         return 0; /* the commit index does not refer to the log on disk */
     }
-    if (VXC_PLANTED(apply_waits_for_commit) && vxc_table_freezing(replica->options.table)) {
+    if (VXC_PLANTED(apply_waits_for_commit) && vxc_table_has_frozen_batch(replica->options.table)) {
         return 0;
     }
     if (VXC_PLANTED(reply_before_majority) && replica->role == VXC_ENGINE_LEADER) {
@@ -171,7 +172,7 @@ static uint64_t apply_limit(const struct vxc_replica *replica)
  * loses only that time. In a cluster, other members rely on the entry. */
 static void note_tick(struct vxc_replica *replica, uint64_t time_ms)
 {
-    vxc_write_behind_ticked(&replica->freeze, time_ms);
+    vxc_write_behind_on_tick(&replica->write_behind, time_ms);
     if (replica->committed.count == 1) {
         vxc_log_omit_marker(replica->options.log, replica->applied_index);
     }
@@ -183,20 +184,20 @@ static bool after_apply(struct vxc_replica *replica, uint64_t time_ms)
     if (vxc_fsm_is_paused(replica->options.fsm)) {
         return false;
     }
-    count_applied(replica);
+    mark_applied(replica);
     if (replica->changed_index == replica->applied_index) {
-        vxc_write_behind_applied(&replica->freeze, time_ms);
+        vxc_write_behind_on_applied(&replica->write_behind, time_ms);
     } else {
         note_tick(replica, time_ms);
     }
     if (vxc_fsm_checkpoint_index(replica->options.fsm) == replica->applied_index) {
-        vxc_write_behind_checkpoint(&replica->freeze);
+        vxc_write_behind_checkpoint(&replica->write_behind);
     }
     if (replica->options.apply_each) {
-        vxc_write_behind_each(&replica->freeze);
+        vxc_write_behind_commit_each(&replica->write_behind);
         return true;
     }
-    return !is_held_by_commit(replica);
+    return !is_blocked_by_commit(replica);
 }
 
 /* Continues a paused entry. Reads that waited for it must see the state before any later entry. */
@@ -205,7 +206,7 @@ static void continue_entry(struct vxc_replica *replica, uint64_t time_ms)
     struct vxc_error err = {0};
 
     if (vxc_fsm_continue(replica->options.fsm, &err) != 0) {
-        vxc_replica_end_unread(&err, "applying the Raft log");
+        vxc_replica_fatal_read_error(&err, "applying the Raft log");
     }
     (void)after_apply(replica, time_ms); /* no further entry begins in this turn anyway */
     if (!vxc_fsm_is_paused(replica->options.fsm)) {
@@ -213,7 +214,7 @@ static void continue_entry(struct vxc_replica *replica, uint64_t time_ms)
     }
 }
 
-uint64_t vxc_replica_begun_index(const struct vxc_replica *replica)
+uint64_t vxc_replica_applied_or_paused_index(const struct vxc_replica *replica)
 {
     return replica->applied_index + vxc_fsm_is_paused(replica->options.fsm);
 }
@@ -239,7 +240,7 @@ static void release_log(struct vxc_replica *replica)
     }
 }
 
-bool vxc_replica_advance(struct vxc_replica *replica)
+bool vxc_replica_apply_committed(struct vxc_replica *replica)
 {
     struct vxc_fsm *fsm = replica->options.fsm;
     const uint64_t limit = apply_limit(replica);
@@ -249,7 +250,7 @@ bool vxc_replica_advance(struct vxc_replica *replica)
 
     vxc_check(!replica->applying);
     if (!vxc_fsm_is_paused(fsm) &&
-        (replica->applied_index >= limit || is_held_by_commit(replica))) {
+        (replica->applied_index >= limit || is_blocked_by_commit(replica))) {
         release_log(replica);
         return false;
     }
@@ -272,9 +273,9 @@ bool vxc_replica_advance(struct vxc_replica *replica)
 /* ---- checkpoints ---- */
 
 /* The number of voters, including this node, that have this digest at our last checkpoint. */
-static uint32_t agree(const struct vxc_replica *replica, uint64_t digest)
+static uint32_t count_matching_voters(const struct vxc_replica *replica, uint64_t digest)
 {
-    const struct vxc_write_behind *freeze = &replica->freeze;
+    const struct vxc_write_behind *write_behind = &replica->write_behind;
     uint32_t count = 0;
 
     for (uint32_t i = 0; i < replica->committed.count; i++) {
@@ -285,57 +286,60 @@ static uint32_t agree(const struct vxc_replica *replica, uint64_t digest)
             continue;
         }
         if (id == replica->options.node_id) {
-            count += freeze->checkpoint_digest == digest;
-        } else if (peer != NULL && peer->digest_index == freeze->checkpoint_index) {
+            count += write_behind->checkpoint_digest == digest;
+        } else if (peer != NULL && peer->digest_index == write_behind->checkpoint_index) {
             count += peer->digest == digest;
         }
     }
     return count;
 }
 
-static void on_difference(struct vxc_replica *replica, const struct vxc_replica_peer *peer)
+static void on_digest_mismatch(struct vxc_replica *replica, const struct vxc_replica_peer *peer)
 {
-    const struct vxc_write_behind *freeze = &replica->freeze;
+    const struct vxc_write_behind *write_behind = &replica->write_behind;
 
     vxc_logger_event(replica->options.logger, VXC_LOGGED_DIVERGENCE,
                      "index=%" PRIu64 " digest=%016" PRIx64 " member=%" PRIu64
                      " its_digest=%016" PRIx64 "; one of the two states is corrupt",
-                     freeze->checkpoint_index, freeze->checkpoint_digest, peer->id, peer->digest);
-    if (agree(replica, peer->digest) > vxc_configuration_voters(&replica->committed) / 2 &&
-        replica->options.on_damaged != NULL) {
-        replica->options.on_damaged(replica->options.data, freeze->checkpoint_index,
-                                    freeze->checkpoint_digest, peer->digest);
+                     write_behind->checkpoint_index, write_behind->checkpoint_digest, peer->id,
+                     peer->digest);
+    if (count_matching_voters(replica, peer->digest) >
+            vxc_configuration_voters(&replica->committed) / 2 &&
+        replica->options.on_corrupt_state != NULL) {
+        replica->options.on_corrupt_state(replica->options.data, write_behind->checkpoint_index,
+                                          write_behind->checkpoint_digest, peer->digest);
     }
 }
 
 void vxc_replica_compare_digests(struct vxc_replica *replica)
 {
-    const struct vxc_write_behind *freeze = &replica->freeze;
+    const struct vxc_write_behind *write_behind = &replica->write_behind;
     struct vxc_peer_message message = {
         .type = VXC_PEER_DIGEST,
-        .digest = {.index = freeze->checkpoint_index, .digest = freeze->checkpoint_digest},
+        .digest = {.index = write_behind->checkpoint_index,
+                   .digest = write_behind->checkpoint_digest},
     };
 
-    if (freeze->checkpoint_index == 0) {
+    if (write_behind->checkpoint_index == 0) {
         return;
     }
-    if (replica->checkpoint_told != freeze->checkpoint_index) {
-        replica->checkpoint_told = freeze->checkpoint_index;
-        vxc_replica_push_all(replica, &message);
+    if (replica->digest_sent_index != write_behind->checkpoint_index) {
+        replica->digest_sent_index = write_behind->checkpoint_index;
+        vxc_replica_broadcast(replica, &message);
     }
     for (uint32_t i = 0; i < replica->peers_count; i++) {
         struct vxc_replica_peer *peer = replica->peers[i];
 
-        if (peer->digest_index == freeze->checkpoint_index && !peer->digest_seen) {
-            peer->digest_seen = true;
-            if (peer->digest != freeze->checkpoint_digest) {
-                on_difference(replica, peer);
+        if (peer->digest_index == write_behind->checkpoint_index && !peer->digest_compared) {
+            peer->digest_compared = true;
+            if (peer->digest != write_behind->checkpoint_digest) {
+                on_digest_mismatch(replica, peer);
             }
         }
     }
 }
 
-void vxc_replica_hook_fsm(struct vxc_replica *replica)
+void vxc_replica_install_fsm_hooks(struct vxc_replica *replica)
 {
     struct vxc_fsm_hooks hooks = {
         .data = replica, .on_result = on_fsm_result, .on_event = on_fsm_event};

@@ -26,10 +26,10 @@ static void send_report(struct vxc_replica *replica)
     contact->padded_ms = message.report.is_padded ? now_ms : contact->padded_ms;
     contact->reported_ms = now_ms;
     contact->term = replica->term;
-    vxc_replica_push(replica, replica->leader, message);
+    vxc_replica_push_message(replica, replica->leader, message);
 }
 
-static bool follows(const struct vxc_replica *replica, uint64_t id)
+static bool is_following(const struct vxc_replica *replica, uint64_t id)
 {
     return !replica->restart_engine && !replica->stopping && id == replica->leader &&
            id == vxc_engine_leader(replica->engine);
@@ -37,20 +37,20 @@ static bool follows(const struct vxc_replica *replica, uint64_t id)
 
 void vxc_replica_on_append(struct vxc_replica *replica, uint64_t id)
 {
-    if (follows(replica, id) && vxc_engine_is_voter(replica->engine)) {
+    if (is_following(replica, id) && vxc_engine_is_voter(replica->engine)) {
         send_report(replica);
     }
 }
 
-void vxc_replica_receive_part(struct vxc_replica *replica, uint64_t id)
+void vxc_replica_on_partial_message(struct vxc_replica *replica, uint64_t id)
 {
     struct vxc_replica_peer *peer = vxc_replica_peer(replica, id);
 
-    if (peer == NULL || !follows(replica, id) || VXC_PLANTED(limited_bytes_are_no_contact)) {
+    if (peer == NULL || !is_following(replica, id) || VXC_PLANTED(limited_bytes_are_no_contact)) {
         return;
     }
-    peer->heard_ms = vxc_replica_now_ms(replica);
-    vxc_engine_wait_anew(replica->engine, peer->heard_ms);
+    peer->last_contact_ms = vxc_replica_now_ms(replica);
+    vxc_engine_reset_election_timer(replica->engine, peer->last_contact_ms);
     send_report(replica);
 }
 
@@ -69,32 +69,32 @@ void vxc_replica_on_report(struct vxc_replica *replica, struct vxc_replica_peer 
     }
 }
 
-bool vxc_replica_next_urgent(struct vxc_replica *replica, uint64_t id,
-                             struct vxc_peer_message *message)
+bool vxc_replica_next_urgent_message(struct vxc_replica *replica, uint64_t id,
+                                     struct vxc_peer_message *message)
 {
     const struct vxc_replica_handover *handover = &replica->handover;
-    const bool is_heir = handover->heir == id && replica->role != VXC_ENGINE_LEADER;
+    const bool is_transferee = handover->transferee == id && replica->role != VXC_ENGINE_LEADER;
     const uint64_t interval_ms = replica->options.heartbeat_ms / 2;
     const uint64_t now_ms = replica->fitness.updated_ms;
     struct vxc_replica_peer *peer;
 
-    if (!is_heir && (!vxc_read_index_is_overdue(&replica->reads, now_ms, interval_ms) ||
-                     VXC_PLANTED(probes_wait_for_entries))) {
+    if (!is_transferee && (!vxc_read_index_is_overdue(&replica->reads, now_ms, interval_ms) ||
+                           VXC_PLANTED(probes_wait_for_entries))) {
         return false;
     }
     peer = vxc_replica_peer(replica, id);
     if (peer == NULL || now_ms - peer->urgent_ms <= interval_ms ||
-        (!is_heir && peer->probes_unanswered == 0)) {
+        (!is_transferee && peer->probes_unanswered == 0)) {
         return false;
     }
     peer->urgent_ms = now_ms;
     *message = (struct vxc_peer_message){.type = VXC_PEER_PROBE, .peer = id};
-    if (is_heir) {
+    if (is_transferee) {
         message->type = VXC_PEER_ENGINE;
         message->engine = (struct vxc_engine_message){
             .type = VXC_ENGINE_TIMEOUT_NOW, .peer = id, .term = handover->term};
     } else {
-        message->probe.round = replica->reads.next - 1;
+        message->probe.round = replica->reads.next_round - 1;
         message->probe.term = replica->term;
     }
     return true;

@@ -10,39 +10,39 @@
 
 #include <inttypes.h>
 
-void vxc_replica_begin_disk_watch(struct vxc_replica *replica)
+void vxc_replica_init_disk_watches(struct vxc_replica *replica)
 {
-    const uint64_t patience_ms =
-        (uint64_t)VXC_DISK_PATIENCE_TIMES * replica->options.election_timeout_ms;
+    const uint64_t timeout_ms =
+        (uint64_t)VXC_DISK_TIMEOUT_FACTOR * replica->options.election_timeout_ms;
 
-    vxc_disk_watch_init(&replica->disk, patience_ms > VXC_DISK_PATIENCE_MS_MIN
-                                            ? patience_ms
-                                            : VXC_DISK_PATIENCE_MS_MIN);
-    vxc_disk_watch_init(&replica->state_watch, vxc_max_u64(VXC_STATE_STALL_MS_MIN, patience_ms));
+    vxc_disk_watch_init(&replica->disk, timeout_ms > VXC_DISK_TIMEOUT_MS_MIN
+                                            ? timeout_ms
+                                            : VXC_DISK_TIMEOUT_MS_MIN);
+    vxc_disk_watch_init(&replica->state_watch, vxc_max_u64(VXC_STATE_STALL_MS_MIN, timeout_ms));
 }
 
-void vxc_replica_stood_still(struct vxc_replica *replica, uint64_t duration_ms)
+void vxc_replica_note_vote_duration(struct vxc_replica *replica, uint64_t duration_ms)
 {
     if (duration_ms >= vxc_replica_slow_ms(replica) && !VXC_PLANTED(fitness_ignores_slow_vote)) {
-        (void)vxc_episode_follow(&replica->fitness.slow_votes, true, vxc_replica_now_ms(replica), 0,
+        (void)vxc_episode_update(&replica->fitness.slow_votes, true, vxc_replica_now_ms(replica), 0,
                                  0);
     }
-    if (duration_ms >= replica->disk.patience_ms) {
+    if (duration_ms >= replica->disk.timeout_ms) {
         vxc_logger_event(replica->options.logger, VXC_LOGGED_DISK_HELD_UP,
                          "for_ms=%" PRIu64 "; this node was blocked while writing its vote to disk",
                          duration_ms);
     }
 }
 
-static void tell(const struct vxc_replica *replica, enum vxc_news news)
+static void log_disk_episode(const struct vxc_replica *replica, enum vxc_episode_change change)
 {
-    if (news == VXC_NEWS_BEGINS) {
+    if (change == VXC_EPISODE_BEGAN) {
         vxc_logger_event(replica->options.logger, VXC_LOGGED_DISK_HANGS,
                          "since_ms=%" PRIu64 " entry=%" PRIu64
                          "; the entry is not on disk yet; until it is, this node does not vote, "
                          "and gives up the primary role if other members are healthy",
                          replica->disk.waiting_ms, replica->disk.durable_index + 1);
-    } else if (news == VXC_NEWS_ENDS) {
+    } else if (change == VXC_EPISODE_ENDED) {
         vxc_logger_event(replica->options.logger, VXC_LOGGED_DISK_ANSWERS, "after_ms=%" PRIu64,
                          vxc_disk_watch_episode_ms(&replica->disk));
     }
@@ -56,25 +56,27 @@ uint64_t vxc_replica_leader(const struct vxc_replica *replica)
 void vxc_replica_step_down(struct vxc_replica *replica)
 {
     vxc_engine_step_down(replica->engine, vxc_replica_now_ms(replica));
-    vxc_replica_observe(replica);
+    vxc_replica_update_role(replica);
 }
 
-static void log_state_news(const struct vxc_replica *replica, enum vxc_news news)
+static void log_state_episode(const struct vxc_replica *replica, enum vxc_episode_change change)
 {
-    const int holder = news == VXC_NEWS_BEGINS ? vxc_store_lock_holder(replica->options.store) : 0;
+    const int holder =
+        change == VXC_EPISODE_BEGAN ? vxc_store_lock_holder(replica->options.store) : 0;
 
     if (holder != 0) {
         vxc_logger_event(replica->options.logger, VXC_LOGGED_STATE_STALLED,
                          "since_ms=%" PRIu64 " committed_index=%" PRIu64
                          " pid=%d; a commit is waiting for a process that holds state/lock.mdb; "
                          "resume or stop that process",
-                         replica->state_watch.waiting_ms, replica->freeze.committed.index, holder);
-    } else if (news == VXC_NEWS_BEGINS) {
+                         replica->state_watch.waiting_ms, replica->write_behind.committed.index,
+                         holder);
+    } else if (change == VXC_EPISODE_BEGAN) {
         vxc_logger_event(replica->options.logger, VXC_LOGGED_STATE_STALLED,
                          "since_ms=%" PRIu64 " committed_index=%" PRIu64
                          "; a commit to the state file is making no progress; check the disk",
-                         replica->state_watch.waiting_ms, replica->freeze.committed.index);
-    } else if (news == VXC_NEWS_ENDS) {
+                         replica->state_watch.waiting_ms, replica->write_behind.committed.index);
+    } else if (change == VXC_EPISODE_ENDED) {
         vxc_logger_event(replica->options.logger, VXC_LOGGED_STATE_RESUMED, "after_ms=%" PRIu64,
                          vxc_disk_watch_episode_ms(&replica->state_watch));
     }
@@ -83,13 +85,13 @@ static void log_state_news(const struct vxc_replica *replica, enum vxc_news news
 static void watch_state(struct vxc_replica *replica, uint64_t time_ms)
 {
     struct vxc_disk_watch *watch = &replica->state_watch;
-    struct vxc_disk_view view = {.now_ms = time_ms,
-                                 .is_waiting = vxc_write_behind_awaits_disk(&replica->freeze)};
+    struct vxc_disk_sample sample = {
+        .now_ms = time_ms, .is_waiting = vxc_write_behind_awaits_disk(&replica->write_behind)};
 
-    if (view.is_waiting) {
-        view.durable_index = vxc_store_progress(replica->options.store);
+    if (sample.is_waiting) {
+        sample.durable_index = vxc_store_progress(replica->options.store);
     }
-    log_state_news(replica, vxc_disk_watch_look(watch, &view));
+    log_state_episode(replica, vxc_disk_watch_update(watch, &sample));
     if (watch->waiting_ms >= VXC_STATE_WATCH_MS) {
         vxc_store_watch(replica->options.store);
     }
@@ -104,7 +106,7 @@ static bool is_log_stuck(const struct vxc_replica *replica)
 void vxc_replica_watch_disk(struct vxc_replica *replica, uint64_t time_ms)
 {
     const struct vxc_log *log = replica->options.log;
-    const struct vxc_disk_view view = {
+    const struct vxc_disk_sample sample = {
         .now_ms = time_ms,
         .durable_index = vxc_log_durable_index(log),
         .commit_index = vxc_engine_commit_index(replica->engine),
@@ -114,18 +116,20 @@ void vxc_replica_watch_disk(struct vxc_replica *replica, uint64_t time_ms)
     };
     const bool was_stuck = is_log_stuck(replica);
 
-    tell(replica, vxc_disk_watch_look(&replica->disk, &view));
-    if (!view.is_waiting || view.durable_index >= replica->handover.draining_index) {
+    log_disk_episode(replica, vxc_disk_watch_update(&replica->disk, &sample));
+    if (!sample.is_waiting || sample.durable_index >= replica->handover.draining_index) {
         replica->handover.draining_index = 0;
     }
     if (was_stuck && !is_log_stuck(replica)) {
         replica->later_leader = 0;
-        vxc_engine_wait_anew(replica->engine, time_ms); /* give the primary time to make contact */
+        vxc_engine_reset_election_timer(replica->engine,
+                                        time_ms); /* give the primary time to make contact */
     }
     watch_state(replica, time_ms);
 }
 
-bool vxc_replica_needs_disk(struct vxc_replica *replica, const struct vxc_peer_message *message)
+bool vxc_replica_disk_blocks_message(struct vxc_replica *replica,
+                                     const struct vxc_peer_message *message)
 {
     const uint64_t term = vxc_engine_term(replica->engine);
 
@@ -155,7 +159,7 @@ bool vxc_replica_needs_disk(struct vxc_replica *replica, const struct vxc_peer_m
     if (replica->role == VXC_ENGINE_LEADER) {
         vxc_replica_step_down(replica);
     } else {
-        vxc_replica_observe(replica);
+        vxc_replica_update_role(replica);
     }
     return true;
 }

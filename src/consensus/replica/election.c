@@ -11,7 +11,7 @@
 enum {
     STORES_PER_ELECTION = 3, /* vote stores: the candidate's, a voter's, and a margin */
     /* elections before the backoff starts, because one may fail by a split vote */
-    PROMPT_ELECTIONS = 2,
+    ELECTIONS_BEFORE_BACKOFF = 2,
 };
 
 void vxc_replica_on_vote_stored(struct vxc_replica *replica, uint64_t term, uint64_t duration_ms)
@@ -23,7 +23,7 @@ void vxc_replica_on_vote_stored(struct vxc_replica *replica, uint64_t term, uint
     const uint64_t needed_ms = STORES_PER_ELECTION * vxc_min_u64(duration_ms, e->store_ms);
 
     /* The backoff is for slow disks of other members, which this one cannot measure. */
-    if (term > replica->vote.term && ++e->terms > PROMPT_ELECTIONS) {
+    if (term > replica->vote.term && ++e->terms > ELECTIONS_BEFORE_BACKOFF) {
         e->backoff_ms = vxc_backoff_next(2 * configured_ms, limit_ms, e->backoff_ms);
     }
     e->store_ms = duration_ms;
@@ -39,7 +39,7 @@ void vxc_replica_on_primary_known(struct vxc_replica *replica)
 
 /* An impaired member gives the others a head start of one timeout. It cannot wait longer, because
  * all may be impaired, or only its log may be able to win. */
-static bool abstains(struct vxc_replica *replica, uint64_t time_ms)
+static bool try_abstain(struct vxc_replica *replica, uint64_t time_ms)
 {
     struct vxc_replica_election *e = &replica->election;
 
@@ -54,7 +54,7 @@ static bool abstains(struct vxc_replica *replica, uint64_t time_ms)
     return e->has_abstained;
 }
 
-void vxc_replica_time_out(struct vxc_replica *replica, uint64_t time_ms)
+void vxc_replica_on_engine_timeout(struct vxc_replica *replica, uint64_t time_ms)
 {
     /* G15: the candidate would raise the term at every timeout, even if it cannot win. That resets
      * the timers of members that can, and deposes a primary. A new engine uses the pre-vote. */
@@ -62,7 +62,7 @@ void vxc_replica_time_out(struct vxc_replica *replica, uint64_t time_ms)
         vxc_replica_restart_engine(replica);
         vxc_engine_campaign(replica->engine, time_ms);
     }
-    if (!abstains(replica, time_ms)) {
+    if (!try_abstain(replica, time_ms)) {
         vxc_engine_timeout(replica->engine, time_ms);
     }
 }

@@ -41,7 +41,7 @@ void vxc_replica_note_shutdown(struct vxc_replica *replica)
 
 uint64_t vxc_replica_slow_ms(const struct vxc_replica *replica)
 {
-    return replica->disk.patience_ms / 2;
+    return replica->disk.timeout_ms / 2;
 }
 
 uint64_t vxc_replica_commit_ms(const struct vxc_replica *replica)
@@ -51,25 +51,25 @@ uint64_t vxc_replica_commit_ms(const struct vxc_replica *replica)
     const uint64_t last_ms = VXC_PLANTED(fitness_forgets_last_commit) ? 0 : commit->last_ms;
 
     return vxc_max_u64(vxc_max_u64(vxc_delay_peak_ms(commit), last_ms),
-                       replica->freeze.paced && !watch->hangs ? 0 : watch->waiting_ms);
+                       replica->write_behind.paced && !watch->hangs ? 0 : watch->waiting_ms);
 }
 
 static void measure(struct vxc_replica *replica, uint64_t step_ms)
 {
     struct vxc_replica_fitness *f = &replica->fitness;
-    const struct vxc_write_behind *freeze = &replica->freeze;
+    const struct vxc_write_behind *write_behind = &replica->write_behind;
     const uint64_t durable = vxc_log_durable_index(replica->options.log);
     const uint64_t committed = vxc_engine_commit_index(replica->engine);
     /* A paced commit is slow on purpose. */
-    const bool is_committing = vxc_table_freezing(freeze->table) &&
-                               (!freeze->paced || VXC_PLANTED(fitness_counts_paced_commit));
+    const bool is_committing = vxc_table_has_frozen_batch(write_behind->table) &&
+                               (!write_behind->paced || VXC_PLANTED(fitness_counts_paced_commit));
 
     vxc_delay_update(&f->log, step_ms, vxc_log_last_index(replica->options.log), durable);
     vxc_delay_update(&f->quorum, step_ms, replica->role == VXC_ENGINE_LEADER ? durable : 0,
                      committed);
     vxc_delay_update(&f->apply, step_ms, vxc_min_u64(committed, durable), replica->applied_index);
-    vxc_delay_update(&f->commit, step_ms, freeze->committed.index + is_committing,
-                     freeze->committed.index);
+    vxc_delay_update(&f->commit, step_ms, write_behind->committed.index + is_committing,
+                     write_behind->committed.index);
     /* Commits keep their peak: a fast one may merely be small, and a slow one blocks no light
      * writer. */
     if (!VXC_PLANTED(fitness_keeps_log_peak)) {
@@ -100,7 +100,7 @@ bool vxc_replica_lacks_space(const struct vxc_replica *replica)
 
     /* The backoff after a failed append can begin and expire between two turns. */
     return (retry_ms != 0 && replica->fitness.updated_ms < retry_ms + RECOVERY_MS) ||
-           replica->image_lack != 0 || (log.available <= log.reserve && !log.can_recycle) ||
+           replica->snapshot_shortage != 0 || (log.available <= log.reserve && !log.can_recycle) ||
            vxc_replica_disk_is_full(replica);
 }
 
@@ -122,7 +122,7 @@ static bool has_slow_state(const struct vxc_replica *replica)
 {
     return replica->state_watch.hangs ||
            (vxc_replica_commit_ms(replica) >= vxc_replica_slow_ms(replica) &&
-            (vxc_write_behind_is_congested(&replica->freeze, 0, 0) ||
+            (vxc_write_behind_is_congested(&replica->write_behind, 0, 0) ||
              VXC_PLANTED(fitness_counts_harmless_commit)));
 }
 
@@ -169,7 +169,7 @@ static enum vxc_impairment find_symptom(const struct vxc_replica *replica)
     return has_slow_replication(replica) ? VXC_IMPAIRED_REPLICATION : VXC_UNIMPAIRED;
 }
 
-static bool is_cut_off(const struct vxc_replica *replica)
+static bool is_cut_off_from_clients(const struct vxc_replica *replica)
 {
     for (uint32_t i = 0; replica->role == VXC_ENGINE_LEADER && i < replica->peers_count; i++) {
         if (vxc_replica_has_stranded_clients(replica, replica->peers[i])) {
@@ -179,7 +179,7 @@ static bool is_cut_off(const struct vxc_replica *replica)
     return false;
 }
 
-void vxc_replica_assess(struct vxc_replica *replica, uint64_t now_ms)
+void vxc_replica_assess_fitness(struct vxc_replica *replica, uint64_t now_ms)
 {
     struct vxc_replica_fitness *f = &replica->fitness;
     const uint64_t step_ms = vxc_loop_gap_step(f->updated_ms, now_ms, VXC_DELAY_STEP_MS_MAX);
@@ -188,13 +188,13 @@ void vxc_replica_assess(struct vxc_replica *replica, uint64_t now_ms)
     f->updated_ms = now_ms;
     f->impaired_ms += f->impairment != VXC_UNIMPAIRED ? step_ms : 0;
     measure(replica, step_ms);
-    (void)vxc_episode_follow(&f->slow_votes, false, now_ms, 0, VXC_DELAY_PEAK_MS);
+    (void)vxc_episode_update(&f->slow_votes, false, now_ms, 0, VXC_DELAY_PEAK_MS);
     if (now_ms - f->assessed_ms < ASSESS_MS) {
         return;
     }
     f->assessed_ms = now_ms;
-    symptom =
-        is_cut_off(replica) && !replica->disk.hangs ? VXC_IMPAIRED_CLIENTS : find_symptom(replica);
+    symptom = is_cut_off_from_clients(replica) && !replica->disk.hangs ? VXC_IMPAIRED_CLIENTS
+                                                                       : find_symptom(replica);
     if (symptom != VXC_UNIMPAIRED) {
         f->impairment = symptom;
         f->symptom_ms = now_ms;

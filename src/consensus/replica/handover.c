@@ -62,7 +62,7 @@ static void collect_facts(const struct vxc_replica *replica, struct vxc_handover
     *facts = (struct vxc_handover_facts){
         .election_timeout_ms = replica->options.election_timeout_ms,
         .slow_ms = vxc_replica_slow_ms(replica),
-        .hang_ms = replica->disk.patience_ms,
+        .hang_ms = replica->disk.timeout_ms,
         .impairment = f->impairment,
         .impaired_ms = f->impaired_ms,
         .log_ms = vxc_delay_current_ms(&f->log),
@@ -90,7 +90,7 @@ static void collect_facts(const struct vxc_replica *replica, struct vxc_handover
 
 /* ---- transfers on request ---- */
 
-static int check_heir(const struct vxc_replica *replica, uint64_t id, struct vxc_error *err)
+static int check_transferee(const struct vxc_replica *replica, uint64_t id, struct vxc_error *err)
 {
     struct vxc_configuration newest;
     enum vxc_impairment impairment;
@@ -129,9 +129,9 @@ int vxc_replica_transfer(struct vxc_replica *replica, uint64_t id, struct vxc_er
     /* A new primary may be unable to get ready, and must then be able to give up the role. */
     const bool is_starting =
         !replica->ready && !replica->stopping && vxc_engine_can_submit(replica->engine);
-    int rv = is_starting ? 0 : vxc_replica_need_quiet_members(replica, err);
+    int rv = is_starting ? 0 : vxc_replica_check_change_allowed(replica, err);
 
-    rv = rv != 0 || id == 0 ? rv : check_heir(replica, id, err);
+    rv = rv != 0 || id == 0 ? rv : check_transferee(replica, id, err);
     if (rv != 0) {
         return rv;
     }
@@ -180,7 +180,7 @@ static void begin_handover(struct vxc_replica *replica, uint64_t now_ms)
     }
     replica->handover = (struct vxc_replica_handover){
         .term = replica->term,
-        .heir = transferee,
+        .transferee = transferee,
         .reason = reason,
         .begun_ms = now_ms,
         .hold_ms = vxc_handover_hold_ms(&facts),
@@ -209,7 +209,7 @@ static void continue_handover(struct vxc_replica *replica, uint64_t now_ms)
             vxc_replica_step_down(replica);
         }
     } else if (h->term != replica->term || now_ms >= h->begun_ms + 2 * timeout_ms) {
-        h->heir = 0;
+        h->transferee = 0;
     }
 }
 
@@ -219,11 +219,11 @@ void vxc_replica_hand_over(struct vxc_replica *replica, uint64_t now_ms)
         return;
     }
     /* An impairment outlasts its symptom, but only a current symptom starts a transfer. */
-    if (replica->handover.heir == 0 && replica->role == VXC_ENGINE_LEADER &&
+    if (replica->handover.transferee == 0 && replica->role == VXC_ENGINE_LEADER &&
         (replica->fitness.symptom_ms == now_ms || VXC_PLANTED(handover_after_recovery))) {
         begin_handover(replica, now_ms);
     }
-    if (replica->handover.heir != 0) {
+    if (replica->handover.transferee != 0) {
         continue_handover(replica, now_ms);
     }
 }

@@ -76,7 +76,7 @@ struct vxc_replica_sites {
     struct vxc_logged_site logged[VXC_REPLICA_PEERS_MAX];
 };
 
-struct vxc_survey_answer {
+struct vxc_survey_response {
     uint64_t id;
     uint64_t sent_ms; /* when the request was sent */
     struct vxc_peer_survey_result result;
@@ -105,38 +105,39 @@ enum vxc_failover_phase {
 
 struct vxc_replica_failover {
     /* as a member */
-    bool has_heard_primary;
-    uint64_t primary_heard_ms;
+    bool has_primary_contact;
+    uint64_t primary_contact_ms;
     uint64_t reserved_for, reserved_until_ms;
 
     /* as the coordinator */
     enum vxc_failover_phase phase;
     uint32_t flags;
     uint64_t phase_ms, due_ms;
-    uint64_t nonce;    /* a survey's `attempt` is this plus its send time */
-    bool overtaken;    /* a member has entered a newer epoch */
-    uint32_t expected; /* promises expected, according to the survey */
-    uint64_t founder;  /* the member that writes the epoch's first entries */
-    struct vxc_peer_failover order;
+    uint64_t nonce;             /* a survey's `attempt` is this plus its send time */
+    bool overtaken;             /* a member has entered a newer epoch */
+    uint32_t expected_promises; /* promises expected, according to the survey */
+    uint64_t first_writer;      /* the member that writes the epoch's first entries */
+    struct vxc_peer_failover request;
     struct vxc_adoption adoption;
-    uint32_t answer_count;
-    struct vxc_survey_answer answers[VXC_CONFIGURATION_MEMBERS_MAX];
+    uint32_t response_count;
+    struct vxc_survey_response responses[VXC_CONFIGURATION_MEMBERS_MAX];
 };
 
 struct vxc_replica_peer {
     uint64_t id;
-    uint64_t heard_ms; /* loop clock; valid if `has_contact` */
-    bool heard;
+    uint64_t last_contact_ms; /* loop clock; valid if `has_contact` */
+    bool has_contact;
     /* its last stored index, and when that last advanced or matched our log */
     uint64_t stored_index, stored_ms;
-    uint64_t current_ms; /* when the peer last had every committed entry */
+    uint64_t caught_up_ms; /* when the peer last had every committed entry */
     /* when its last report of each shortage expires */
     uint64_t shortage_until_ms[VXC_SHORTAGE_LOG + 1];
-    uint64_t live_peak; /* largest size of our state since the peer fell behind, in bytes */
-    bool image_wanted;  /* the peer needs a snapshot; the owner is not notified yet */
-    struct vxc_buffer image_offered; /* configuration of the snapshot offered in the outbox */
-    uint64_t digest_index, digest;   /* as reported for its last checkpoint */
-    bool digest_seen;
+    uint64_t live_peak;  /* largest size of our state since the peer fell behind, in bytes */
+    bool needs_snapshot; /* the peer needs a snapshot; the owner is not notified yet */
+    struct vxc_buffer
+        offered_configuration;     /* configuration of the snapshot offered in the outbox */
+    uint64_t digest_index, digest; /* as reported for its last checkpoint */
+    bool digest_compared;
     struct vxc_outbox outbox;
     struct vxc_flow flow;       /* entries in flight to the peer */
     uint64_t appended_ms;       /* loop clock: when the last append or heartbeat was sent */
@@ -175,7 +176,7 @@ struct vxc_replica_fitness {
 /* The last time that this node gave up the primary role because it was impaired. */
 struct vxc_replica_handover {
     uint64_t term, begun_ms;
-    uint64_t heir; /* 0 = the attempt has ended */
+    uint64_t transferee; /* 0 = the attempt has ended */
     enum vxc_impairment reason;
     uint64_t hold_ms;        /* how long the node reports the reason */
     uint64_t draining_index; /* no vote is stored until this entry is durable; 0 = none */
@@ -191,7 +192,7 @@ struct vxc_replica_election {
 
 struct vxc_replica_queue {
     uint64_t recent_bytes; /* bytes of applied proposals; decays exponentially */
-    uint64_t done_bytes, measured_ms;
+    uint64_t applied_bytes, measured_ms;
 };
 
 struct vxc_replica_space {
@@ -222,7 +223,7 @@ struct vxc_reclaim_wait {
 /* The state behind struct vxc_admission_facts, and the results of the decisions. */
 struct vxc_replica_admission {
     int log_error;
-    bool log_takes_removals;
+    bool log_accepts_removals;
     bool log_could_recycle; /* a segment could be recycled when log_error occurred */
     uint64_t log_retry_ms;  /* when log_error expires */
     enum vxc_shortage quorum;
@@ -242,7 +243,7 @@ struct vxc_replica_remote {
     uint32_t count;
     bool is_follower; /* this node is a standby of a primary in another site */
     /* refreshed at this time, or when the configuration changes */
-    uint64_t look_ms, configuration_index;
+    uint64_t refresh_ms, configuration_index;
 };
 
 struct vxc_replica_retention {
@@ -257,13 +258,13 @@ struct vxc_replica_retention {
 
 struct vxc_replica_time {
     struct vxc_stamp stamp;
-    struct vxc_stamped_entry followed; /* the last command entry recovered or received */
+    struct vxc_stamped_entry last_entry; /* the last command entry recovered or received */
     uint64_t primary_term; /* the term in which this node has since stamped entries; 0 = none */
     struct vxc_entry_id preceding;          /* see struct vxc_time_record */
     struct vxc_time_record record;          /* the latest record; its write may be incomplete */
     struct vxc_time_record previous_record; /* may still be the stored record after a crash */
     bool is_storing;                        /* the write of `record` is incomplete */
-    uint64_t seen_ns;                       /* boot clock, at the last check for a pause */
+    uint64_t checked_ns;                    /* boot clock, at the last check for a pause */
 
     /* primary only, in cluster time */
     uint64_t term_began_ms;
@@ -284,8 +285,8 @@ struct vxc_replica_change {
 
 struct vxc_replica_topology {
     uint64_t term; /* the term as primary for which the other fields are valid */
-    struct vxc_intended intended;
-    struct vxc_intended proposed; /* counts as written until retry_ms */
+    struct vxc_intended_topology intended;
+    struct vxc_intended_topology proposed; /* counts as written until retry_ms */
     uint64_t retry_ms;
     uint64_t due_ms;
 };
@@ -297,14 +298,14 @@ struct vxc_replica_reclaim {
     uint64_t period_rows; /* rows added since period_ms */
     uint64_t period_ms;
     uint64_t window_batches;
-    uint64_t expiring_index;            /* the last entry without VXC_ENTRY_HOLDS_EXPIRY */
-    uint64_t examined_rows, stalled_us; /* cost of expiry; halved every period */
-    struct vxc_reclaim_stats seen;      /* at the last budget update */
-    uint64_t seen_commands;             /* commands already credited to the budget */
-    uint64_t proposed_index;            /* entry of the last EXPIRE or RECLAIM command */
-    uint64_t retry_ms;                  /* no proposal before this time, after a rejection */
-    uint64_t checkpoint_index;          /* the awaited checkpoint; 0 = none */
-    uint64_t checkpoint_ms;             /* when that checkpoint was proposed */
+    uint64_t expiring_index;             /* the last entry without VXC_ENTRY_HOLDS_EXPIRY */
+    uint64_t examined_rows, stalled_us;  /* cost of expiry; halved every period */
+    struct vxc_reclaim_stats last_stats; /* at the last budget update */
+    uint64_t credited_commands;          /* commands already credited to the budget */
+    uint64_t proposed_index;             /* entry of the last EXPIRE or RECLAIM command */
+    uint64_t retry_ms;                   /* no proposal before this time, after a rejection */
+    uint64_t checkpoint_index;           /* the awaited checkpoint; 0 = none */
+    uint64_t checkpoint_ms;              /* when that checkpoint was proposed */
     uint64_t missed_index; /* the last checkpoint that a follower did not commit in time */
     uint64_t refill_ms;    /* when the next window starts; 0 = not scheduled */
 };
@@ -314,13 +315,13 @@ struct vxc_replica {
     struct vxc_vote vote; /* as stored on disk */
     struct vxc_engine *engine;
     struct vxc_proposals proposals;
-    struct vxc_write_behind freeze;
+    struct vxc_write_behind write_behind;
     struct vxc_replica_time time;
     struct vxc_replica_reclaim reclaim;
     bool stopping;
 
     /* as last reported to the owner */
-    bool told;
+    bool role_reported;
     enum vxc_engine_role role;
     uint64_t term;
     uint64_t leader;
@@ -335,20 +336,20 @@ struct vxc_replica {
     /* entries up to here may be on disk only: they were recovered, or released to save memory */
     uint64_t disk_only_index;
     /* commands of the next entry that `--apply each` has already committed */
-    uint32_t applied_within;
+    uint32_t applied_position;
     bool applying;
     bool applying_ours; /* the entry being applied is the oldest of our proposals */
 
     /* the log */
-    uint64_t flushed[VXC_LOG_INFLIGHT_MAX]; /* the last index of each recent flush */
+    uint64_t flush_indexes[VXC_LOG_INFLIGHT_MAX]; /* the last index of each recent flush */
     uint64_t flushes;
     uint64_t durable_index;   /* as reported to the engine */
     uint64_t unflushed_bytes; /* appended since the last flush */
     bool awaits_segment;      /* the open entry waits for a log segment */
     bool open_grows;          /* the open entry has a command that is not a removal */
-    int image_lack;           /* why a snapshot cannot be stored: VXC_ENOSPC, VXC_ENOMEM or 0 */
-    uint64_t image_lack_ms;   /* when that was last reported to the primary */
-    uint64_t lacks_total;     /* votes, entries and snapshots that could not be stored */
+    int snapshot_shortage;    /* why a snapshot cannot be stored: VXC_ENOSPC, VXC_ENOMEM or 0 */
+    uint64_t snapshot_shortage_ms; /* when that was last reported to the primary */
+    uint64_t no_space_total;       /* votes, entries and snapshots that could not be stored */
     struct vxc_replica_admission admission;
     struct vxc_replica_space space;
     struct vxc_replica_remote remote;
@@ -378,8 +379,8 @@ struct vxc_replica {
     struct vxc_replica_topology topology;
     struct vxc_buffer outgoing; /* payloads read from disk for the last outgoing append */
     struct vxc_engine_entry outgoing_entries[VXC_PEER_ENTRIES_MAX];
-    uint64_t held_index; /* the log keeps the entries after this one; UINT64_MAX = no hold */
-    bool install_asked;  /* on_install has yet to be called */
+    uint64_t held_index;  /* the log keeps the entries after this one; UINT64_MAX = no hold */
+    bool install_pending; /* on_install has yet to be called */
     uint64_t install_from;
     struct vxc_log_base install; /* its configuration points into install_configuration */
     struct vxc_buffer install_configuration;
@@ -391,10 +392,10 @@ struct vxc_replica {
     bool diverged;
 
     /* checkpoints */
-    uint64_t checkpoint_told; /* the last checkpoint whose digest was sent */
-    uint64_t checkpoint_ms;   /* when the primary proposes the next checkpoint */
-    uint64_t changed_index;   /* the last applied entry that was more than a tick */
-    uint64_t checkpoint_seen; /* entry of the last checkpoint that this node proposed */
+    uint64_t digest_sent_index;         /* the last checkpoint whose digest was sent */
+    uint64_t checkpoint_ms;             /* when the primary proposes the next checkpoint */
+    uint64_t changed_index;             /* the last applied entry that was more than a tick */
+    uint64_t proposed_checkpoint_index; /* entry of the last checkpoint that this node proposed */
 
     uint64_t turns_total, entries_total, commands_total;
     struct vxc_latency applies; /* apply time per turn */
@@ -414,7 +415,7 @@ static inline uint64_t vxc_replica_now_ns(const struct vxc_replica *replica)
 
 /* Exits the process because an entry or row cannot be read, and none may be skipped. Memory and
  * disk errors are not reported as corruption. */
-_Noreturn void vxc_replica_end_unread(const struct vxc_error *err, const char *doing);
+_Noreturn void vxc_replica_fatal_read_error(const struct vxc_error *err, const char *operation);
 
 /* The engine's store_vote hook. Any other caller must restart the engine afterward. */
 int vxc_replica_store_vote(void *data, uint64_t term, uint64_t voted_for);
@@ -432,7 +433,7 @@ void vxc_replica_on_lag_result(struct vxc_replica *replica,
 /* Call when `term` has had a primary: discards a lag measured in an older epoch. */
 void vxc_replica_discard_older_lag(struct vxc_replica *replica, uint64_t term);
 /* Call when a quorum has confirmed this read round. */
-void vxc_replica_confirm_lags(struct vxc_replica *replica, uint64_t round);
+void vxc_replica_respond_to_lag_requests(struct vxc_replica *replica, uint64_t round);
 uint64_t vxc_replica_member_lag_ms(const struct vxc_replica *replica, uint64_t id);
 
 /* ---- sites/epoch.c ---- */
@@ -455,7 +456,7 @@ bool vxc_replica_failover_is_incomplete(const struct vxc_replica *replica);
 uint64_t vxc_replica_last_term(const struct vxc_replica *replica);
 bool vxc_replica_share_site(const struct vxc_replica *replica, uint64_t a, uint64_t b);
 /* Whether the newest configuration has a voter outside the site of `member`. */
-bool vxc_replica_other_site_votes(const struct vxc_replica *replica, uint64_t member);
+bool vxc_replica_has_voter_in_other_site(const struct vxc_replica *replica, uint64_t member);
 
 /* ---- sites/sites.c ---- */
 
@@ -476,7 +477,7 @@ int vxc_replica_check_switchover(const struct vxc_replica *replica, const char *
 /* ---- sites/failover.c ---- */
 
 /* Once per turn. Returns ms until the next call. */
-uint64_t vxc_replica_coordinate(struct vxc_replica *replica);
+uint64_t vxc_replica_coordinate_failover(struct vxc_replica *replica);
 void vxc_replica_on_survey_result(struct vxc_replica *replica, uint64_t id,
                                   const struct vxc_peer_survey_result *result);
 void vxc_replica_abort_failover(struct vxc_replica *replica);
@@ -487,13 +488,13 @@ bool vxc_survey_is_more_recent(const struct vxc_peer_survey_result *a,
 /* ---- sites/adopt.c ---- */
 
 void vxc_replica_begin_adoption(struct vxc_replica *replica,
-                                const struct vxc_survey_answer *source);
+                                const struct vxc_survey_response *source);
 /* 0: complete; VXC_EBUSY: in progress; VXC_ECONFLICT: adoption.failure has the reason. */
-int vxc_replica_adopt(struct vxc_replica *replica, uint64_t now_ms);
+int vxc_replica_continue_adoption(struct vxc_replica *replica, uint64_t now_ms);
 void vxc_replica_on_log_entries(struct vxc_replica *replica, uint64_t id,
                                 const struct vxc_engine_message *m);
 /* Fills in a VXC_PEER_LOG that has only its prev_index, just before it is sent. */
-void vxc_replica_fill_log(struct vxc_replica *replica, struct vxc_peer_message *message);
+void vxc_replica_fill_log_message(struct vxc_replica *replica, struct vxc_peer_message *message);
 
 /* ---- sites/promise.c ---- */
 
@@ -501,14 +502,14 @@ struct vxc_peer_survey_result vxc_replica_on_survey(struct vxc_replica *replica,
                                                     uint64_t coordinator,
                                                     const struct vxc_peer_survey *survey);
 void vxc_replica_on_failover(struct vxc_replica *replica, uint64_t coordinator,
-                             const struct vxc_peer_failover *order);
+                             const struct vxc_peer_failover *request);
 /* The command and the configuration that this node would write for the failover request. */
 void vxc_replica_plan_epoch(const struct vxc_replica *replica,
-                            const struct vxc_peer_failover *order, struct vxc_failover *failover,
+                            const struct vxc_peer_failover *request, struct vxc_failover *failover,
                             struct vxc_configuration *next);
 /* Lists the members in the site of member `of`, and returns their number. */
 uint32_t vxc_replica_site_members(const struct vxc_replica *replica, uint64_t of, uint32_t *ids);
-bool vxc_failover_has_voter(const struct vxc_peer_failover *order, uint64_t id);
+bool vxc_failover_has_voter(const struct vxc_peer_failover *request, uint64_t id);
 /* Whether a failover to this node's site removes the member. */
 bool vxc_replica_failover_removes(const struct vxc_replica *replica, uint64_t id);
 bool vxc_replica_can_store(const struct vxc_replica *replica);
@@ -520,16 +521,16 @@ uint64_t vxc_replica_trailing_bytes(const struct vxc_replica *replica);
 
 /* Applies committed, durable entries up to the work limit of a turn. Returns true if more are
  * left. */
-bool vxc_replica_advance(struct vxc_replica *replica);
+bool vxc_replica_apply_committed(struct vxc_replica *replica);
 
 /* The last entry that is applied or paused. It is committed, and its commands may be
  * acknowledged. */
-uint64_t vxc_replica_begun_index(const struct vxc_replica *replica);
+uint64_t vxc_replica_applied_or_paused_index(const struct vxc_replica *replica);
 /* Completes a paused entry without regard to the work limit. */
 void vxc_replica_finish_entry(struct vxc_replica *replica);
 
 /* Routes the state machine's results and events to the replica. */
-void vxc_replica_hook_fsm(struct vxc_replica *replica);
+void vxc_replica_install_fsm_hooks(struct vxc_replica *replica);
 
 /* Sends the digest of a finished checkpoint to the peers, and compares it with theirs. */
 void vxc_replica_compare_digests(struct vxc_replica *replica);
@@ -537,20 +538,20 @@ void vxc_replica_compare_digests(struct vxc_replica *replica);
 /* ---- primary.c ---- */
 
 /* Acts on a change of the engine's role, term or leader, and notifies the owner. */
-void vxc_replica_observe(struct vxc_replica *replica);
+void vxc_replica_update_role(struct vxc_replica *replica);
 /* Takes a new primary's next step toward readiness: the no-op, bootstrapping the state, or expiring
  * overdue deadlines. */
-void vxc_replica_get_ready(struct vxc_replica *replica);
+void vxc_replica_try_become_ready(struct vxc_replica *replica);
 /* Closes and submits what was proposed since the last turn. */
 void vxc_replica_submit_proposed(struct vxc_replica *replica);
 /* Submits an empty entry, unless other entries are open or in flight. */
 void vxc_replica_submit_tick(struct vxc_replica *replica);
-void vxc_replica_keep_checkpoints(struct vxc_replica *replica, uint64_t now_ms);
+void vxc_replica_checkpoint_if_due(struct vxc_replica *replica, uint64_t now_ms);
 /* Sends probes and reports confirmed read rounds. Returns ms until the next call. */
 uint64_t vxc_replica_serve_reads(struct vxc_replica *replica);
 /* Appends an entry to the log and submits it to the engine. The payload is borrowed. Can fail with
  * VXC_ENOSPC or VXC_ENOMEM. */
-int vxc_replica_submit_entry(struct vxc_replica *replica, const struct vxc_engine_next *next,
+int vxc_replica_submit_entry(struct vxc_replica *replica, const struct vxc_engine_next_entry *next,
                              uint16_t type, struct vxc_slice payload);
 void vxc_replica_fail_proposal(void *data, struct vxc_proposal *proposal, int code);
 /* Fails all pending proposals, reads and membership changes. */
@@ -561,27 +562,29 @@ void vxc_replica_fail_all(struct vxc_replica *replica, int open_code);
 /* Whether the member has sent a message within an election timeout. */
 bool vxc_replica_is_up(const struct vxc_replica *replica, uint64_t id);
 /* Whether the member is up and has responded to the roll call, if one is in progress. */
-bool vxc_replica_is_present(const struct vxc_replica *replica, uint64_t id);
+bool vxc_replica_passes_roll_call(const struct vxc_replica *replica, uint64_t id);
 /* 0 if a membership change may begin. */
-int vxc_replica_need_quiet_members(const struct vxc_replica *replica, struct vxc_error *err);
+int vxc_replica_check_change_allowed(const struct vxc_replica *replica, struct vxc_error *err);
 /* `target` is the site of the switchover that makes the change, or "". */
 int vxc_replica_change_members(struct vxc_replica *replica, enum vxc_membership_change kind,
                                uint64_t id, const char *target, struct vxc_proposal *proposal,
                                struct vxc_error *err);
 /* Once per turn: submits or refuses a change that awaits its roll call. Returns ms until the next
  * call. */
-uint64_t vxc_replica_call_roll(struct vxc_replica *replica, uint64_t now_ms);
-void vxc_replica_changed(struct vxc_replica *replica, const struct vxc_log_entry *entry);
+uint64_t vxc_replica_continue_roll_call(struct vxc_replica *replica, uint64_t now_ms);
+void vxc_replica_on_configuration_applied(struct vxc_replica *replica,
+                                          const struct vxc_log_entry *entry);
 /* Fails the pending membership change when this node stops being the primary. */
 void vxc_replica_abort_change(struct vxc_replica *replica);
 
 /* ---- topology.c ---- */
 
 /* Once per turn. */
-void vxc_replica_keep_topology(struct vxc_replica *replica, uint64_t now_ms);
+void vxc_replica_reconcile_topology(struct vxc_replica *replica, uint64_t now_ms);
 /* Records what a change means for the intended topology, before it is submitted. */
-void vxc_replica_intend(struct vxc_replica *replica, enum vxc_membership_change change, uint64_t id,
-                        const char *target);
+void vxc_replica_record_topology_change(struct vxc_replica *replica,
+                                        enum vxc_membership_change change, uint64_t id,
+                                        const char *target);
 /* Proposes the current intended topology. Errors as for vxc_replica_propose(). */
 int vxc_replica_write_topology(struct vxc_replica *replica, struct vxc_proposal *proposal);
 
@@ -597,17 +600,17 @@ uint8_t vxc_replica_entry_flags(const struct vxc_replica *replica);
 /* At startup: continues from the log and the time record. Fails if the log cannot be read. */
 int vxc_replica_resume_time(struct vxc_replica *replica, struct vxc_error *err);
 /* Once per turn. */
-void vxc_replica_count_time(struct vxc_replica *replica);
+void vxc_replica_update_time(struct vxc_replica *replica);
 /* Call before appending a command entry, except as the primary. */
-void vxc_replica_follow_time(struct vxc_replica *replica, uint64_t index, uint64_t term,
-                             struct vxc_slice payload);
+void vxc_replica_set_time_from_entry(struct vxc_replica *replica, uint64_t index, uint64_t term,
+                                     struct vxc_slice payload);
 /* Whether the log must not be flushed yet, because the stored record does not apply to its last
  * command entry. The replacement is then being written, and its completion causes a turn. */
-bool vxc_replica_awaits_record(struct vxc_replica *replica);
+bool vxc_replica_awaits_time_record(struct vxc_replica *replica);
 /* Replaces the time record synchronously, for a caller that also waits for the log. */
-void vxc_replica_store_time(struct vxc_replica *replica);
+void vxc_replica_store_time_record(struct vxc_replica *replica);
 /* Call when this node has become the primary of `term`. */
-void vxc_replica_take_over_time(struct vxc_replica *replica, uint64_t term);
+void vxc_replica_begin_primary_time(struct vxc_replica *replica, uint64_t term);
 /* The stamp for an entry that this node creates now. */
 uint64_t vxc_replica_take_stamp(struct vxc_replica *replica);
 /* Whether the state has deadlines that passed before this primary's term or during a pause. */
@@ -622,9 +625,9 @@ void vxc_replica_save_time(struct vxc_replica *replica);
 
 /* ---- disk.c ---- */
 
-void vxc_replica_begin_disk_watch(struct vxc_replica *replica);
+void vxc_replica_init_disk_watches(struct vxc_replica *replica);
 /* Records how long storing a vote has blocked the loop. */
-void vxc_replica_stood_still(struct vxc_replica *replica, uint64_t duration_ms);
+void vxc_replica_note_vote_duration(struct vxc_replica *replica, uint64_t duration_ms);
 void vxc_replica_step_down(struct vxc_replica *replica);
 /* Once per turn: checks that the log and the state file make progress. */
 void vxc_replica_watch_disk(struct vxc_replica *replica, uint64_t time_ms);
@@ -633,7 +636,8 @@ void vxc_replica_watch_disk(struct vxc_replica *replica, uint64_t time_ms);
 uint64_t vxc_replica_leader(const struct vxc_replica *replica);
 /* Whether a message must be dropped: it requires storing a term or vote while the disk cannot, or
  * transfers the role to a node whose state file hangs. */
-bool vxc_replica_needs_disk(struct vxc_replica *replica, const struct vxc_peer_message *message);
+bool vxc_replica_disk_blocks_message(struct vxc_replica *replica,
+                                     const struct vxc_peer_message *message);
 
 /* ---- contact.c ---- */
 
@@ -650,7 +654,7 @@ void vxc_replica_measure_queue(struct vxc_replica *replica, uint64_t now_ms);
 /* ---- fitness.c ---- */
 
 /* Once per turn, after apply and the flush. */
-void vxc_replica_assess(struct vxc_replica *replica, uint64_t now_ms);
+void vxc_replica_assess_fitness(struct vxc_replica *replica, uint64_t now_ms);
 bool vxc_replica_lacks_space(const struct vxc_replica *replica); /* on disk or in memory */
 /* Records that this primary has submitted an entry whose commands have this average size. */
 void vxc_replica_note_entry(struct vxc_replica *replica, uint64_t index, uint64_t command_size);
@@ -674,7 +678,7 @@ enum vxc_impairment vxc_replica_resigned_for(const struct vxc_replica *replica);
 
 /* ---- election.c ---- */
 
-void vxc_replica_time_out(struct vxc_replica *replica, uint64_t time_ms);
+void vxc_replica_on_engine_timeout(struct vxc_replica *replica, uint64_t time_ms);
 /* Call before `replica->vote` is updated. */
 void vxc_replica_on_vote_stored(struct vxc_replica *replica, uint64_t term, uint64_t duration_ms);
 /* Call in every turn in which a primary is known. */
@@ -705,7 +709,7 @@ enum vxc_shortage vxc_replica_peer_shortage(const struct vxc_replica_peer *peer,
 
 static inline bool vxc_replica_log_is_blocked(const struct vxc_replica *replica)
 {
-    return replica->admission.log_error != 0 && !replica->admission.log_takes_removals;
+    return replica->admission.log_error != 0 && !replica->admission.log_accepts_removals;
 }
 
 /* Whether a write is waiting for this reason. */
@@ -727,8 +731,8 @@ void vxc_replica_grow_storage(struct vxc_replica *replica);
 /* Whether the log drops every segment as early as possible. */
 bool vxc_replica_keeps_log_short(const struct vxc_replica *replica);
 /* The current measurement and backlog; NULL if the disk is unknown or has ample space. */
-const struct vxc_space *vxc_replica_scarce_disk(struct vxc_replica *replica,
-                                                struct vxc_space_backlog *backlog);
+const struct vxc_space *vxc_replica_space_if_scarce(struct vxc_replica *replica,
+                                                    struct vxc_space_backlog *backlog);
 /* Bytes of the state once all accepted writes are committed, at most. */
 uint64_t vxc_replica_state_bytes(const struct vxc_replica *replica);
 /* Whether the open entry changes as many pages as one commit has disk space for. */
@@ -744,9 +748,10 @@ void vxc_replica_record_refusal(struct vxc_replica *replica, uint64_t size);
 /* ---- sites/remote.c ---- */
 
 /* Once per turn, before the log is trimmed and messages are sent. */
-void vxc_replica_find_remote(struct vxc_replica *replica, uint64_t now_ms);
+void vxc_replica_update_remote_standbys(struct vxc_replica *replica, uint64_t now_ms);
 /* Whether the peer's outbox waits for the next batch. */
-bool vxc_replica_defers(const struct vxc_replica *replica, struct vxc_replica_peer *peer);
+bool vxc_replica_peer_awaits_batch(const struct vxc_replica *replica,
+                                   struct vxc_replica_peer *peer);
 /* Returns ms until a deferred batch is due. */
 uint64_t vxc_replica_batch_wait_ms(const struct vxc_replica *replica, uint64_t now_ms);
 /* The last entry that may leave memory: applied, and not about to be sent in a batch. */
@@ -774,20 +779,21 @@ void vxc_replica_check_retention(struct vxc_replica *replica);
 uint64_t vxc_replica_announced_commit(const struct vxc_replica *replica, uint64_t commit_index);
 /* The engine's send hook. */
 void vxc_replica_send(void *data, const struct vxc_engine_message *message);
-void vxc_replica_push(struct vxc_replica *replica, uint64_t peer, struct vxc_peer_message message);
+void vxc_replica_push_message(struct vxc_replica *replica, uint64_t peer,
+                              struct vxc_peer_message message);
 /* Reads the entries of an append into outgoing_entries, up to bytes_max. Returns their number.
  * Without may_block, it stops before an entry that it would have to read from disk. */
 uint32_t vxc_replica_collect_entries(struct vxc_replica *replica,
                                      const struct vxc_engine_message *append, size_t bytes_max,
                                      bool may_block);
 /* Notifies a peer that entries could not be stored because of `error`. */
-void vxc_replica_tell_lack(struct vxc_replica *replica, uint64_t peer, int lack);
+void vxc_replica_send_shortage(struct vxc_replica *replica, uint64_t peer, int error);
 /* Queues a message for all other members of the newest configuration. */
-void vxc_replica_push_all(struct vxc_replica *replica, const struct vxc_peer_message *message);
+void vxc_replica_broadcast(struct vxc_replica *replica, const struct vxc_peer_message *message);
 /* NULL if the peer is unknown. */
 struct vxc_replica_peer *vxc_replica_peer(const struct vxc_replica *replica, uint64_t id);
 /* Notifies the owner of the peers that need a snapshot. */
-void vxc_replica_tell_snapshots(struct vxc_replica *replica);
+void vxc_replica_request_snapshots(struct vxc_replica *replica);
 void vxc_replica_free_peers(struct vxc_replica *replica);
 
 #endif

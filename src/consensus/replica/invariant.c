@@ -14,23 +14,25 @@
 
 static void check_write_behind(const struct vxc_replica *replica)
 {
-    const struct vxc_write_behind *freeze = &replica->freeze;
+    const struct vxc_write_behind *write_behind = &replica->write_behind;
     const uint64_t first_index = vxc_log_first_index(replica->options.log);
 
     /* After a power cut, the log must still have every entry that the state lacks. */
-    vxc_check(freeze->synced.index == 0 || first_index <= freeze->synced.index + 1);
-    vxc_check(first_index <= freeze->committed.index + 1);
-    vxc_check(freeze->syncing.index == 0 || freeze->synced.index < freeze->syncing.index);
-    vxc_check(freeze->syncing.index <= freeze->committed.index);
-    vxc_check(freeze->synced.index <= freeze->committed.index);
-    vxc_check(freeze->checkpoint_index <= freeze->committed.index);
-    vxc_check(freeze->committed.index == vxc_store_meta(replica->options.store)->applied_index);
-    vxc_check(freeze->committed.index <= replica->applied_index);
-    vxc_check(freeze->configuration_index <= replica->applied_index);
+    vxc_check(write_behind->synced.index == 0 || first_index <= write_behind->synced.index + 1);
+    vxc_check(first_index <= write_behind->committed.index + 1);
+    vxc_check(write_behind->syncing.index == 0 ||
+              write_behind->synced.index < write_behind->syncing.index);
+    vxc_check(write_behind->syncing.index <= write_behind->committed.index);
+    vxc_check(write_behind->synced.index <= write_behind->committed.index);
+    vxc_check(write_behind->checkpoint_index <= write_behind->committed.index);
+    vxc_check(write_behind->committed.index ==
+              vxc_store_meta(replica->options.store)->applied_index);
+    vxc_check(write_behind->committed.index <= replica->applied_index);
+    vxc_check(write_behind->configuration_index <= replica->applied_index);
 
     /* Applied entries that are not in LMDB are being committed, or their age timer is running. */
-    vxc_check(freeze->committed.index == replica->applied_index || freeze->applied_ms != 0 ||
-              vxc_table_freezing(replica->options.table));
+    vxc_check(write_behind->committed.index == replica->applied_index ||
+              write_behind->oldest_ms != 0 || vxc_table_has_frozen_batch(replica->options.table));
 }
 
 static void check_apply(const struct vxc_replica *replica)
@@ -62,15 +64,15 @@ static void check_engine(const struct vxc_replica *replica)
     vxc_check(role == VXC_ENGINE_FOLLOWER || !vxc_replica_is_between_epochs(replica));
 
     /* A deposed primary must stop serving reads. */
-    vxc_check(!replica->told || replica->role == role);
-    vxc_check(!replica->told || replica->term == replica->vote.term);
+    vxc_check(!replica->role_reported || replica->role == role);
+    vxc_check(!replica->role_reported || replica->term == replica->vote.term);
 
-    vxc_check(vxc_replica_begun_index(replica) <= commit_index);
+    vxc_check(vxc_replica_applied_or_paused_index(replica) <= commit_index);
     if (vxc_engine_installing(engine)) {
         vxc_check(role == VXC_ENGINE_FOLLOWER);
         return;
     }
-    vxc_check(vxc_engine_base_index(engine) <= vxc_replica_begun_index(replica));
+    vxc_check(vxc_engine_base_index(engine) <= vxc_replica_applied_or_paused_index(replica));
     vxc_check(commit_index <= vxc_engine_last_index(engine));
     vxc_check(vxc_engine_last_index(engine) == vxc_log_last_index(replica->options.log));
 }
@@ -133,7 +135,7 @@ static void check_primary(const struct vxc_replica *replica)
         vxc_check(!vxc_read_index_is_busy(&replica->reads));
         vxc_check(change->proposal == NULL);
     }
-    vxc_check(change->roll_call < replica->reads.next);
+    vxc_check(change->roll_call < replica->reads.next_round);
     if (change->index != 0) {
         vxc_check(change->roll_call == 0);
         vxc_check(change->term == replica->term);
@@ -170,12 +172,12 @@ static void check_reads(const struct vxc_read_index *reads)
 {
     vxc_check(reads->count <= VXC_READ_ROUNDS_MAX);
     for (uint32_t i = 0; i < reads->count; i++) {
-        vxc_check(reads->rounds[i].round < reads->next);
+        vxc_check(reads->rounds[i].round < reads->next_round);
         vxc_check(i == 0 || reads->rounds[i - 1].round < reads->rounds[i].round);
         vxc_check(i == 0 || reads->rounds[i - 1].begun_ms <= reads->rounds[i].begun_ms);
     }
     for (uint32_t i = 0; i < VXC_CONFIGURATION_MEMBERS_MAX; i++) {
-        vxc_check(reads->answers[i].round < reads->next);
+        vxc_check(reads->responses[i].round < reads->next_round);
     }
 }
 
@@ -188,7 +190,7 @@ static void check_peer(const struct vxc_replica *replica, const struct vxc_repli
 
     vxc_check(peer->id != replica->options.node_id);
     vxc_check(vxc_replica_peer(replica, peer->id) == peer);
-    vxc_check(peer->answered_round < replica->reads.next);
+    vxc_check(peer->answered_round < replica->reads.next_round);
     vxc_check(peer->outbox.count <= VXC_OUTBOX_MESSAGES_MAX);
 
     /* Bytes that belong to no part would keep the window closed forever. */
@@ -209,10 +211,10 @@ static void check_lag(const struct vxc_replica *replica)
     }
 }
 
-static void scan(const struct vxc_replica *replica)
+static void check_expensive_invariants(const struct vxc_replica *replica)
 {
     const struct vxc_log *log = replica->options.log;
-    const struct vxc_log_base *committed = &replica->freeze.committed;
+    const struct vxc_log_base *committed = &replica->write_behind.committed;
     const uint64_t term = vxc_log_term(log, committed->index);
 
     /* Startup rejects a state that is not a prefix of the log. A repaired state can end right
@@ -252,6 +254,6 @@ void vxc_replica_invariant(const struct vxc_replica *replica)
         check_follower(replica);
     }
     if (vxc_scan_is_due(step, vxc_log_last_index(log) - replica->applied_index)) {
-        scan(replica);
+        check_expensive_invariants(replica);
     }
 }

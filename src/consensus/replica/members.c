@@ -18,17 +18,18 @@ bool vxc_replica_is_up(const struct vxc_replica *replica, uint64_t id)
 {
     const struct vxc_replica_peer *peer = vxc_replica_peer(replica, id);
 
-    return peer != NULL && peer->heard &&
-           vxc_replica_now_ms(replica) - peer->heard_ms <= replica->options.election_timeout_ms;
+    return peer != NULL && peer->has_contact &&
+           vxc_replica_now_ms(replica) - peer->last_contact_ms <=
+               replica->options.election_timeout_ms;
 }
 
-bool vxc_replica_is_present(const struct vxc_replica *replica, uint64_t id)
+bool vxc_replica_passes_roll_call(const struct vxc_replica *replica, uint64_t id)
 {
     return vxc_replica_is_up(replica, id) &&
            vxc_replica_peer(replica, id)->answered_round >= replica->change.roll_call;
 }
 
-bool vxc_replica_can_do_without(const struct vxc_replica *replica, uint64_t id)
+bool vxc_replica_member_is_redundant(const struct vxc_replica *replica, uint64_t id)
 {
     struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
     const uint32_t count = vxc_replica_members(replica, members);
@@ -48,13 +49,13 @@ bool vxc_replica_can_do_without(const struct vxc_replica *replica, uint64_t id)
 }
 
 /* Whether the member is responsive and stores entries, so that it can be part of a quorum. */
-static bool is_well(void *data, uint64_t id)
+static bool is_healthy(void *data, uint64_t id)
 {
     const struct vxc_replica *replica = data;
     const struct vxc_replica_peer *peer = vxc_replica_peer(replica, id);
 
-    return vxc_replica_is_present(replica, id) &&
-           vxc_replica_now_ms(replica) - peer->stored_ms < replica->disk.patience_ms;
+    return vxc_replica_passes_roll_call(replica, id) &&
+           vxc_replica_now_ms(replica) - peer->stored_ms < replica->disk.timeout_ms;
 }
 
 static uint64_t match_index(void *data, uint64_t id)
@@ -73,7 +74,7 @@ static uint64_t lag_ms(void *data, uint64_t id)
 
 uint64_t vxc_replica_configuration_index(const struct vxc_replica *replica)
 {
-    return replica->freeze.configuration_index;
+    return replica->write_behind.configuration_index;
 }
 
 bool vxc_replica_is_changing_members(const struct vxc_replica *replica)
@@ -82,7 +83,7 @@ bool vxc_replica_is_changing_members(const struct vxc_replica *replica)
            vxc_engine_pending_configuration(replica->engine) != 0;
 }
 
-int vxc_replica_need_quiet_members(const struct vxc_replica *replica, struct vxc_error *err)
+int vxc_replica_check_change_allowed(const struct vxc_replica *replica, struct vxc_error *err)
 {
     if (replica->stopping || replica->role != VXC_ENGINE_LEADER) {
         return vxc_error_set(err, VXC_ENOTPRIMARY, "only the primary can change the membership");
@@ -99,7 +100,8 @@ int vxc_replica_need_quiet_members(const struct vxc_replica *replica, struct vxc
 }
 
 /* Computes the configuration that replica->change leads to, or returns why it is refused. */
-static int plan(struct vxc_replica *replica, struct vxc_configuration *next, struct vxc_error *err)
+static int plan_change(struct vxc_replica *replica, struct vxc_configuration *next,
+                       struct vxc_error *err)
 {
     const struct vxc_replica_change *change = &replica->change;
     const bool is_switchover = change->target[0] != '\0';
@@ -110,7 +112,7 @@ static int plan(struct vxc_replica *replica, struct vxc_configuration *next, str
         .last_index = vxc_engine_last_index(replica->engine),
         .is_switchover = is_switchover,
         .data = replica,
-        .is_up = is_well,
+        .is_up = is_healthy,
         .match_index = match_index,
         .lag_ms = lag_ms,
     };
@@ -126,30 +128,31 @@ static int plan(struct vxc_replica *replica, struct vxc_configuration *next, str
 
 /* The intended topology precedes the configuration in the log, so that no later primary
  * misinterprets the change. */
-static int submit(struct vxc_replica *replica, const struct vxc_configuration *next,
-                  struct vxc_error *err)
+static int submit_change(struct vxc_replica *replica, const struct vxc_configuration *next,
+                         struct vxc_error *err)
 {
     struct vxc_replica_change *change = &replica->change;
-    struct vxc_engine_next place;
+    struct vxc_engine_next_entry position;
     struct vxc_buffer payload = {0};
     int rv = vxc_configuration_encode(next, &payload);
 
-    rv = rv != 0 ? rv : vxc_engine_next(replica->engine, &place);
+    rv = rv != 0 ? rv : vxc_engine_next_entry(replica->engine, &position);
     if (rv == 0 && change->roll_call != 0) {
-        vxc_replica_intend(replica, change->kind, change->id, change->target);
+        vxc_replica_record_topology_change(replica, change->kind, change->id, change->target);
         vxc_replica_submit_proposed(replica);
-        rv = vxc_engine_next(replica->engine, &place);
+        rv = vxc_engine_next_entry(replica->engine, &position);
     }
     if (rv == 0) {
-        rv = vxc_replica_submit_entry(replica, &place, VXC_LOG_CHANGE, vxc_buffer_slice(&payload));
+        rv = vxc_replica_submit_entry(replica, &position, VXC_LOG_CHANGE,
+                                      vxc_buffer_slice(&payload));
     }
     vxc_buffer_free(&payload);
     if (rv != 0) {
         return vxc_error_set(err, rv, "%s", vxc_strerror(rv));
     }
     change->roll_call = 0;
-    change->index = place.index;
-    change->term = place.term;
+    change->index = position.index;
+    change->term = position.term;
     return 0;
 }
 
@@ -158,9 +161,9 @@ static void probe_members(struct vxc_replica *replica)
     struct vxc_replica_change *change = &replica->change;
 
     change->probed_ms = vxc_replica_now_ms(replica);
-    vxc_replica_push_all(replica, &(struct vxc_peer_message){.type = VXC_PEER_PROBE,
-                                                             .probe = {.round = change->roll_call,
-                                                                       .term = replica->term}});
+    vxc_replica_broadcast(replica, &(struct vxc_peer_message){.type = VXC_PEER_PROBE,
+                                                              .probe = {.round = change->roll_call,
+                                                                        .term = replica->term}});
 }
 
 /* Adding or removing a standby needs no roll call, because the quorum is unchanged. */
@@ -168,18 +171,18 @@ static int begin_change(struct vxc_replica *replica, struct vxc_error *err)
 {
     struct vxc_replica_change *change = &replica->change;
     struct vxc_configuration next;
-    const int rv = plan(replica, &next, err);
+    const int rv = plan_change(replica, &next, err);
 
     if (rv != 0) {
         return rv;
     }
     if (vxc_configuration_voters(&next) == vxc_configuration_voters(&replica->committed)) {
-        return submit(replica, &next, err);
+        return submit_change(replica, &next, err);
     }
     change->roll_call = vxc_read_index_reserve(&replica->reads);
     change->deadline_ms = vxc_replica_now_ms(replica) + replica->options.election_timeout_ms;
     if (VXC_PLANTED(change_without_roll_call)) {
-        return submit(replica, &next, err);
+        return submit_change(replica, &next, err);
     }
     probe_members(replica);
     return 0;
@@ -190,7 +193,7 @@ int vxc_replica_change_members(struct vxc_replica *replica, enum vxc_membership_
                                struct vxc_error *err)
 {
     struct vxc_error refusal = {0};
-    int rv = vxc_replica_need_quiet_members(replica, err);
+    int rv = vxc_replica_check_change_allowed(replica, err);
 
     if (rv != 0) {
         return rv;
@@ -225,14 +228,14 @@ static uint64_t roll_call_deadline_ms(const struct vxc_replica *replica)
     for (uint32_t i = 0; i < newest.count && !VXC_PLANTED(roll_call_ignores_delay); i++) {
         const uint64_t id = newest.members[i].id;
 
-        if (vxc_replica_is_up(replica, id) && !vxc_replica_is_present(replica, id)) {
+        if (vxc_replica_is_up(replica, id) && !vxc_replica_passes_roll_call(replica, id)) {
             return replica->change.deadline_ms + VXC_PROMOTION_LAG_MS_MAX;
         }
     }
     return replica->change.deadline_ms;
 }
 
-uint64_t vxc_replica_call_roll(struct vxc_replica *replica, uint64_t now_ms)
+uint64_t vxc_replica_continue_roll_call(struct vxc_replica *replica, uint64_t now_ms)
 {
     const struct vxc_replica_change *change = &replica->change;
     struct vxc_configuration next;
@@ -244,21 +247,22 @@ uint64_t vxc_replica_call_roll(struct vxc_replica *replica, uint64_t now_ms)
     }
     const uint64_t deadline_ms = roll_call_deadline_ms(replica);
 
-    rv = plan(replica, &next, &err);
+    rv = plan_change(replica, &next, &err);
     if (rv != 0 && now_ms < deadline_ms) {
         if (now_ms >= change->probed_ms + replica->options.heartbeat_ms) {
             probe_members(replica);
         }
         return vxc_min_u64(deadline_ms - now_ms, replica->options.heartbeat_ms);
     }
-    rv = rv != 0 ? rv : submit(replica, &next, &err);
+    rv = rv != 0 ? rv : submit_change(replica, &next, &err);
     if (rv != 0) {
         finish_change(replica, &(struct vxc_result){.code = rv, .text = err.text});
     }
     return UINT64_MAX;
 }
 
-void vxc_replica_changed(struct vxc_replica *replica, const struct vxc_log_entry *entry)
+void vxc_replica_on_configuration_applied(struct vxc_replica *replica,
+                                          const struct vxc_log_entry *entry)
 {
     if (replica->change.index == entry->index && replica->change.term == entry->term) {
         finish_change(replica, &(struct vxc_result){.index = entry->index});
@@ -289,12 +293,12 @@ int vxc_replica_demote(struct vxc_replica *replica, uint64_t id, struct vxc_prop
                        struct vxc_error *err)
 {
     const int at = vxc_configuration_find(&replica->committed, id);
-    int rv = vxc_replica_need_quiet_members(replica, err);
+    int rv = vxc_replica_check_change_allowed(replica, err);
 
     if (rv != 0 || at < 0 || replica->committed.members[at].role == VXC_MEMBER_VOTER) {
         return vxc_replica_change_members(replica, VXC_MEMBER_DEMOTE, id, "", proposal, err);
     }
-    vxc_replica_intend(replica, VXC_MEMBER_DEMOTE, id, "");
+    vxc_replica_record_topology_change(replica, VXC_MEMBER_DEMOTE, id, "");
     rv = vxc_replica_write_topology(replica, proposal);
     return rv == 0 ? 0 : vxc_error_set(err, rv, "%s", vxc_strerror(rv));
 }

@@ -20,12 +20,12 @@ struct vxc_replica_peer *vxc_replica_peer(const struct vxc_replica *replica, uin
 
 static void free_peer(struct vxc_replica_peer *peer)
 {
-    vxc_buffer_free(&peer->image_offered);
+    vxc_buffer_free(&peer->offered_configuration);
     vxc_free(peer);
 }
 
 /* Frees the records of non-members. There are more slots than members. */
-static void forget_strangers(struct vxc_replica *replica)
+static void forget_non_members(struct vxc_replica *replica)
 {
     struct vxc_configuration newest;
     uint32_t kept = 0;
@@ -42,7 +42,7 @@ static void forget_strangers(struct vxc_replica *replica)
 }
 
 /* NULL if the table is full. */
-static struct vxc_replica_peer *need_peer(struct vxc_replica *replica, uint64_t id)
+static struct vxc_replica_peer *get_or_create_peer(struct vxc_replica *replica, uint64_t id)
 {
     struct vxc_replica_peer *peer = vxc_replica_peer(replica, id);
 
@@ -50,7 +50,7 @@ static struct vxc_replica_peer *need_peer(struct vxc_replica *replica, uint64_t 
         return peer;
     }
     if (replica->peers_count == VXC_REPLICA_PEERS_MAX) {
-        forget_strangers(replica);
+        forget_non_members(replica);
     }
     if (replica->peers_count == VXC_REPLICA_PEERS_MAX) {
         return NULL;
@@ -88,7 +88,8 @@ uint32_t vxc_replica_members(const struct vxc_replica *replica, struct vxc_repli
             .id = id,
             .role = newest.members[i].role,
             .match_index = vxc_engine_match_index(replica->engine, id),
-            .heard_ms = peer == NULL || !peer->heard ? UINT64_MAX : now_ms - peer->heard_ms,
+            .since_contact_ms =
+                peer == NULL || !peer->has_contact ? UINT64_MAX : now_ms - peer->last_contact_ms,
             .lag_ms = vxc_replica_member_lag_ms(replica, id),
         };
     }
@@ -97,9 +98,10 @@ uint32_t vxc_replica_members(const struct vxc_replica *replica, struct vxc_repli
 
 /* ---- outgoing messages ---- */
 
-void vxc_replica_push(struct vxc_replica *replica, uint64_t id, struct vxc_peer_message message)
+void vxc_replica_push_message(struct vxc_replica *replica, uint64_t id,
+                              struct vxc_peer_message message)
 {
-    struct vxc_replica_peer *peer = need_peer(replica, id);
+    struct vxc_replica_peer *peer = get_or_create_peer(replica, id);
 
     if (peer != NULL) {
         message.peer = id;
@@ -111,39 +113,39 @@ void vxc_replica_push(struct vxc_replica *replica, uint64_t id, struct vxc_peer_
     }
 }
 
-void vxc_replica_tell_lack(struct vxc_replica *replica, uint64_t id, int lack)
+void vxc_replica_send_shortage(struct vxc_replica *replica, uint64_t id, int error)
 {
-    vxc_replica_push(replica, id,
-                     (struct vxc_peer_message){.type = VXC_PEER_LACK, .lack = {.code = lack}});
+    vxc_replica_push_message(
+        replica, id, (struct vxc_peer_message){.type = VXC_PEER_LACK, .lack = {.code = error}});
 }
 
-void vxc_replica_lack_snapshot(struct vxc_replica *replica, int lack)
+void vxc_replica_set_snapshot_shortage(struct vxc_replica *replica, int error)
 {
-    replica->image_lack = lack;
-    replica->image_lack_ms = 0;
-    replica->lacks_total += lack != 0;
+    replica->snapshot_shortage = error;
+    replica->snapshot_shortage_ms = 0;
+    replica->no_space_total += error != 0;
 }
 
 /* The primary's record of a shortage expires quickly, so the report is repeated while it lasts. */
-static void tell_image_lack(struct vxc_replica *replica, uint64_t peer)
+static void report_snapshot_shortage(struct vxc_replica *replica, uint64_t peer)
 {
     const uint64_t now_ms = vxc_replica_now_ms(replica);
 
-    if (replica->image_lack != 0 && peer == replica->leader &&
-        now_ms - replica->image_lack_ms >= VXC_PEER_LACK_MS / 4) {
-        replica->image_lack_ms = now_ms;
-        vxc_replica_tell_lack(replica, peer, replica->image_lack);
+    if (replica->snapshot_shortage != 0 && peer == replica->leader &&
+        now_ms - replica->snapshot_shortage_ms >= VXC_PEER_LACK_MS / 4) {
+        replica->snapshot_shortage_ms = now_ms;
+        vxc_replica_send_shortage(replica, peer, replica->snapshot_shortage);
     }
 }
 
-void vxc_replica_push_all(struct vxc_replica *replica, const struct vxc_peer_message *message)
+void vxc_replica_broadcast(struct vxc_replica *replica, const struct vxc_peer_message *message)
 {
     struct vxc_configuration newest;
 
     vxc_engine_configuration(replica->engine, &newest);
     for (uint32_t i = 0; i < newest.count; i++) {
         if (newest.members[i].id != replica->options.node_id) {
-            vxc_replica_push(replica, newest.members[i].id, *message);
+            vxc_replica_push_message(replica, newest.members[i].id, *message);
         }
     }
 }
@@ -177,9 +179,9 @@ void vxc_replica_send(void *data, const struct vxc_engine_message *message)
         return; /* the message may refer to something that was not stored */
     }
     if (message->type == VXC_ENGINE_SNAPSHOT) {
-        struct vxc_replica_peer *peer = need_peer(replica, message->peer);
+        struct vxc_replica_peer *peer = get_or_create_peer(replica, message->peer);
         if (peer != NULL) {
-            peer->image_wanted = true; /* the owner is notified after the engine's step */
+            peer->needs_snapshot = true; /* the owner is notified after the engine's step */
         }
         return;
     }
@@ -188,13 +190,14 @@ void vxc_replica_send(void *data, const struct vxc_engine_message *message)
     } else if (sent.type == VXC_ENGINE_APPEND) {
         sent.append.commit_index = vxc_replica_announced_commit(replica, sent.append.commit_index);
     }
-    vxc_replica_push(replica, sent.peer,
-                     (struct vxc_peer_message){.type = VXC_PEER_ENGINE, .engine = sent});
+    vxc_replica_push_message(replica, sent.peer,
+                             (struct vxc_peer_message){.type = VXC_PEER_ENGINE, .engine = sent});
 }
 
 /* Whether a queued append is still valid. The term may have changed, or the log been trimmed or
  * truncated. */
-static bool is_current(const struct vxc_replica *replica, const struct vxc_engine_message *append)
+static bool is_append_current(const struct vxc_replica *replica,
+                              const struct vxc_engine_message *append)
 {
     const struct vxc_log *log = replica->options.log;
     const uint64_t prev = append->append.prev_index;
@@ -242,7 +245,7 @@ uint32_t vxc_replica_collect_entries(struct vxc_replica *replica,
         rv = vxc_log_get(replica->options.log, index, &entry, &err);
         if (rv != 0) {
             (void)vxc_error_prefix(&err, "entry %llu", (unsigned long long)index);
-            vxc_replica_end_unread(&err, "reading the Raft log");
+            vxc_replica_fatal_read_error(&err, "reading the Raft log");
         }
         if (count > 0 && bytes + entry.payload.size > bytes_max) {
             break; /* this entry starts the next message */
@@ -286,7 +289,7 @@ static void fill_append(struct vxc_replica *replica, struct vxc_replica_peer *pe
     *message = *vxc_outbox_first(&peer->outbox);
     message->engine.append.count = count;
     message->engine.append.entries = replica->outgoing_entries;
-    vxc_flow_sent(&peer->flow, first->append.prev_index + count, bytes);
+    vxc_flow_on_sent(&peer->flow, first->append.prev_index + count, bytes);
     if (vxc_flow_is_stalled(&peer->flow, first->term, first->append.prev_index)) {
         /* Less than a heartbeat, so that the engine's next heartbeat is not dropped. */
         peer->flow.stall.retry_ms = vxc_replica_now_ms(replica) + replica->options.heartbeat_ms / 2;
@@ -320,8 +323,8 @@ static bool fill_heartbeat(const struct vxc_replica *replica, struct vxc_replica
 }
 
 /* Takes the outbox's first message, or a part of it. Returns false if it has to wait. */
-static bool take_first(struct vxc_replica *replica, struct vxc_replica_peer *peer, size_t bytes_max,
-                       struct vxc_peer_message *message)
+static bool dequeue_first(struct vxc_replica *replica, struct vxc_replica_peer *peer,
+                          size_t bytes_max, struct vxc_peer_message *message)
 {
     const struct vxc_peer_message *first = vxc_outbox_first(&peer->outbox);
 
@@ -329,7 +332,7 @@ static bool take_first(struct vxc_replica *replica, struct vxc_replica_peer *pee
         *message = *first;
         vxc_outbox_pop(&peer->outbox);
         if (message->type == VXC_PEER_LOG) {
-            vxc_replica_fill_log(replica, message);
+            vxc_replica_fill_log_message(replica, message);
         }
     } else if (vxc_flow_is_open(&peer->flow, first->engine.term) &&
                can_send(replica, first->engine.append.prev_index + 1, false)) {
@@ -360,22 +363,23 @@ static bool limit_retry(const struct vxc_replica *replica, struct vxc_replica_pe
     return vxc_replica_now_ms(replica) >= peer->flow.stall.retry_ms;
 }
 
-bool vxc_replica_next(struct vxc_replica *replica, uint64_t id, size_t bytes_max,
-                      struct vxc_peer_message *message)
+bool vxc_replica_next_message(struct vxc_replica *replica, uint64_t id, size_t bytes_max,
+                              struct vxc_peer_message *message)
 {
     struct vxc_replica_peer *peer = vxc_replica_peer(replica, id);
     struct vxc_peer_message *first;
 
-    if (peer == NULL || peer->outbox.count == 0 || vxc_replica_defers(replica, peer)) {
+    if (peer == NULL || peer->outbox.count == 0 || vxc_replica_peer_awaits_batch(replica, peer)) {
         return false;
     }
     while ((first = vxc_outbox_first(&peer->outbox)) != NULL) {
         if (!vxc_outbox_is_range(first)) {
-            return take_first(replica, peer, bytes_max, message);
+            return dequeue_first(replica, peer, bytes_max, message);
         }
-        if (is_current(replica, &first->engine) && limit_retry(replica, peer, &first->engine)) {
+        if (is_append_current(replica, &first->engine) &&
+            limit_retry(replica, peer, &first->engine)) {
             vxc_replica_shorten_append(replica, peer, &first->engine);
-            return take_first(replica, peer, bytes_max, message);
+            return dequeue_first(replica, peer, bytes_max, message);
         }
         vxc_outbox_pop(&peer->outbox); /* obsolete, or too early for a retry */
     }
@@ -383,7 +387,7 @@ bool vxc_replica_next(struct vxc_replica *replica, uint64_t id, size_t bytes_max
 }
 
 /* Discards the queued messages and forgets those in flight. */
-static void begin_anew(struct vxc_replica_peer *peer)
+static void reset_stream(struct vxc_replica_peer *peer)
 {
     vxc_outbox_clear(&peer->outbox);
     vxc_flow_clear(&peer->flow);
@@ -392,35 +396,35 @@ static void begin_anew(struct vxc_replica_peer *peer)
     peer->report = (struct vxc_peer_report){0};
 }
 
-void vxc_replica_disconnected(struct vxc_replica *replica, uint64_t id)
+void vxc_replica_on_disconnect(struct vxc_replica *replica, uint64_t id)
 {
     struct vxc_replica_peer *peer = vxc_replica_peer(replica, id);
 
     if (peer != NULL) {
-        begin_anew(peer);
+        reset_stream(peer);
     }
 }
 
-void vxc_replica_peer_gone(struct vxc_replica *replica, uint64_t id)
+void vxc_replica_on_peer_closed(struct vxc_replica *replica, uint64_t id)
 {
     replica->later_leader = replica->later_leader == id ? 0 : replica->later_leader;
-    vxc_engine_peer_gone(replica->engine, vxc_replica_now_ms(replica), id);
-    vxc_replica_observe(replica);
+    vxc_engine_on_peer_closed(replica->engine, vxc_replica_now_ms(replica), id);
+    vxc_replica_update_role(replica);
 }
 
 /* ---- incoming messages ---- */
 
-static void answer_probe(struct vxc_replica *replica, const struct vxc_peer_message *probe)
+static void handle_probe(struct vxc_replica *replica, const struct vxc_peer_message *probe)
 {
-    struct vxc_peer_message answer = {
+    struct vxc_peer_message response = {
         .type = VXC_PEER_PROBE_RESULT,
         .probe_result = {.round = probe->probe.round, .term = replica->vote.term},
     };
 
-    vxc_replica_push(replica, probe->peer, answer);
+    vxc_replica_push_message(replica, probe->peer, response);
 }
 
-static void take_probe_result(struct vxc_replica *replica, const struct vxc_peer_message *message)
+static void handle_probe_result(struct vxc_replica *replica, const struct vxc_peer_message *message)
 {
     struct vxc_replica_peer *peer = vxc_replica_peer(replica, message->peer);
 
@@ -430,8 +434,8 @@ static void take_probe_result(struct vxc_replica *replica, const struct vxc_peer
     }
     if (replica->role == VXC_ENGINE_LEADER && replica->ready &&
         message->probe_result.term <= replica->term) {
-        vxc_read_index_answer(&replica->reads, message->peer, message->probe_result.round);
-        if (peer != NULL && message->probe_result.round < replica->reads.next) {
+        vxc_read_index_on_response(&replica->reads, message->peer, message->probe_result.round);
+        if (peer != NULL && message->probe_result.round < replica->reads.next_round) {
             peer->answered_round = vxc_max_u64(peer->answered_round, message->probe_result.round);
         }
     }
@@ -454,7 +458,7 @@ static void note_stored(const struct vxc_replica *replica, const struct vxc_engi
         }
         return;
     }
-    vxc_flow_stored(&peer->flow, index);
+    vxc_flow_on_stored(&peer->flow, index);
     if (index != peer->stored_index || index >= vxc_log_last_index(replica->options.log)) {
         peer->stored_index = index;
         peer->stored_ms = vxc_replica_now_ms(replica);
@@ -470,7 +474,8 @@ static bool lacked_space_for_entries(const struct vxc_replica *replica,
            replica->vote.term == append->term && !VXC_PLANTED(space_failed_append_unanswered);
 }
 
-static int take_engine_message(struct vxc_replica *replica, const struct vxc_peer_message *message)
+static int handle_engine_message(struct vxc_replica *replica,
+                                 const struct vxc_peer_message *message)
 {
     struct vxc_engine_message engine = message->engine;
     int rv;
@@ -498,7 +503,7 @@ static int take_engine_message(struct vxc_replica *replica, const struct vxc_pee
     replica->receiving_from = message->peer;
     rv = vxc_engine_receive(replica->engine, vxc_replica_now_ms(replica), &engine);
     if (rv == 0 && engine.type == VXC_ENGINE_APPEND && lacked_space_for_entries(replica, &engine)) {
-        vxc_replica_observe(replica);
+        vxc_replica_update_role(replica);
         vxc_replica_restart_engine(replica);
         engine.append.count = 0;
         rv = vxc_engine_receive(replica->engine, vxc_replica_now_ms(replica), &engine);
@@ -507,21 +512,21 @@ static int take_engine_message(struct vxc_replica *replica, const struct vxc_pee
     if (engine.type == VXC_ENGINE_APPEND_RESULT) {
         note_stored(replica, &engine);
     }
-    vxc_replica_observe(replica);
+    vxc_replica_update_role(replica);
     if (rv == 0 && engine.type == VXC_ENGINE_APPEND) {
         vxc_replica_on_append(replica, message->peer);
     }
-    tell_image_lack(replica, message->peer);
-    if (replica->install_asked) {
-        replica->install_asked = false;
+    report_snapshot_shortage(replica, message->peer);
+    if (replica->install_pending) {
+        replica->install_pending = false;
         replica->options.on_install(replica->options.data, replica->install_from,
                                     &replica->install);
     }
     return rv;
 }
 
-static int take_site_message(struct vxc_replica *replica, struct vxc_replica_peer *peer,
-                             const struct vxc_peer_message *message)
+static int handle_site_message(struct vxc_replica *replica, struct vxc_replica_peer *peer,
+                               const struct vxc_peer_message *message)
 {
     struct vxc_peer_message response = {.type = VXC_PEER_SURVEY_RESULT};
 
@@ -534,7 +539,7 @@ static int take_site_message(struct vxc_replica *replica, struct vxc_replica_pee
         return 0;
     case VXC_PEER_SURVEY:
         response.survey_result = vxc_replica_on_survey(replica, message->peer, &message->survey);
-        vxc_replica_push(replica, message->peer, response);
+        vxc_replica_push_message(replica, message->peer, response);
         return 0;
     case VXC_PEER_SURVEY_RESULT:
         vxc_replica_on_survey_result(replica, message->peer, &message->survey_result);
@@ -546,7 +551,7 @@ static int take_site_message(struct vxc_replica *replica, struct vxc_replica_pee
         response = (struct vxc_peer_message){
             .type = VXC_PEER_LOG,
             .engine = {.append = {.prev_index = message->log_want.prev_index}}};
-        vxc_replica_push(replica, message->peer, response);
+        vxc_replica_push_message(replica, message->peer, response);
         return 0;
     case VXC_PEER_LOG:
         vxc_replica_on_log_entries(replica, message->peer, &message->engine);
@@ -568,31 +573,31 @@ int vxc_replica_receive(struct vxc_replica *replica, const struct vxc_peer_messa
         return 0; /* dropped: the engine restarts in this turn, or the replica is stopping */
     }
     rv = message->type == VXC_PEER_ENGINE ? vxc_replica_check_epoch(replica, &message->engine) : 0;
-    if (rv == 0 && vxc_replica_needs_disk(replica, message)) {
+    if (rv == 0 && vxc_replica_disk_blocks_message(replica, message)) {
         return 0; /* dropped, as if this node were down */
     }
-    peer = need_peer(replica, message->peer);
+    peer = get_or_create_peer(replica, message->peer);
     if (peer != NULL) {
-        peer->heard = true;
-        peer->heard_ms = vxc_replica_now_ms(replica);
+        peer->has_contact = true;
+        peer->last_contact_ms = vxc_replica_now_ms(replica);
     }
     if (rv != 0) {
         return rv == VXC_ECANCELED ? 0 : rv;
     }
     switch (message->type) {
     case VXC_PEER_ENGINE:
-        return take_engine_message(replica, message);
+        return handle_engine_message(replica, message);
     case VXC_PEER_PROBE:
-        answer_probe(replica, message);
+        handle_probe(replica, message);
         return 0;
     case VXC_PEER_PROBE_RESULT:
-        take_probe_result(replica, message);
+        handle_probe_result(replica, message);
         return 0;
     case VXC_PEER_DIGEST:
         if (peer != NULL) {
             peer->digest_index = message->digest.index;
             peer->digest = message->digest.digest;
-            peer->digest_seen = false;
+            peer->digest_compared = false;
         }
         return 0;
     case VXC_PEER_LACK:
@@ -613,21 +618,21 @@ int vxc_replica_receive(struct vxc_replica *replica, const struct vxc_peer_messa
         }
         return 0;
     default:
-        return peer != NULL ? take_site_message(replica, peer, message) : 0;
+        return peer != NULL ? handle_site_message(replica, peer, message) : 0;
     }
 }
 
 /* ---- snapshots ---- */
 
-void vxc_replica_tell_snapshots(struct vxc_replica *replica)
+void vxc_replica_request_snapshots(struct vxc_replica *replica)
 {
     for (uint32_t i = 0; i < replica->peers_count; i++) {
         struct vxc_replica_peer *peer = replica->peers[i];
 
-        if (peer->image_wanted) {
-            peer->image_wanted = false;
-            if (replica->role == VXC_ENGINE_LEADER && replica->options.on_image_wanted != NULL) {
-                replica->options.on_image_wanted(replica->options.data, peer->id);
+        if (peer->needs_snapshot) {
+            peer->needs_snapshot = false;
+            if (replica->role == VXC_ENGINE_LEADER && replica->options.on_snapshot_needed != NULL) {
+                replica->options.on_snapshot_needed(replica->options.data, peer->id);
             }
         }
     }
@@ -639,26 +644,26 @@ uint64_t vxc_replica_base_index(const struct vxc_replica *replica)
 }
 
 void vxc_replica_offer_snapshot(struct vxc_replica *replica, uint64_t id,
-                                const struct vxc_log_base *image)
+                                const struct vxc_log_base *snapshot)
 {
     struct vxc_replica_peer *peer = vxc_replica_peer(replica, id);
     struct vxc_peer_message message = {.type = VXC_PEER_ENGINE};
 
     if (peer == NULL || replica->role != VXC_ENGINE_LEADER ||
-        image->index < vxc_replica_base_index(replica)) {
+        snapshot->index < vxc_replica_base_index(replica)) {
         return;
     }
-    begin_anew(peer); /* queued messages are obsolete, and may refer to the buffer reused below */
-    vxc_buffer_clear(&peer->image_offered);
-    vxc_need_memory(vxc_buffer_append(&peer->image_offered, image->configuration.data,
-                                      image->configuration.size) == 0,
+    reset_stream(peer); /* queued messages are obsolete, and may refer to the buffer reused below */
+    vxc_buffer_clear(&peer->offered_configuration);
+    vxc_need_memory(vxc_buffer_append(&peer->offered_configuration, snapshot->configuration.data,
+                                      snapshot->configuration.size) == 0,
                     "a Raft configuration");
     message.engine.type = VXC_ENGINE_SNAPSHOT;
     message.engine.peer = id;
     message.engine.term = replica->term;
-    message.engine.image = *image;
-    message.engine.image.configuration = vxc_buffer_slice(&peer->image_offered);
-    vxc_replica_push(replica, id, message);
+    message.engine.snapshot = *snapshot;
+    message.engine.snapshot.configuration = vxc_buffer_slice(&peer->offered_configuration);
+    vxc_replica_push_message(replica, id, message);
 }
 
 void vxc_replica_hold_log(struct vxc_replica *replica, uint64_t index)

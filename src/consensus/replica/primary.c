@@ -20,13 +20,13 @@ void vxc_replica_fail_proposal(void *data, struct vxc_proposal *proposal, int co
 
 /* The entry is appended to the log first, so that the engine never holds one for which there is no
  * space. */
-int vxc_replica_submit_entry(struct vxc_replica *replica, const struct vxc_engine_next *next,
+int vxc_replica_submit_entry(struct vxc_replica *replica, const struct vxc_engine_next_entry *next,
                              uint16_t type, struct vxc_slice payload)
 {
     const struct vxc_engine_entry entry = {.term = next->term, .type = type, .payload = payload};
     int rv = vxc_log_append(replica->options.log, next->index, next->term, type, payload);
 
-    if (vxc_is_lack(rv)) {
+    if (vxc_is_resource_error(rv)) {
         vxc_replica_back_off(replica, rv);
         return rv;
     }
@@ -42,7 +42,7 @@ int vxc_replica_submit_entry(struct vxc_replica *replica, const struct vxc_engin
 }
 
 /* Submits the open entry, even if it is empty. */
-static int submit_open(struct vxc_replica *replica, const struct vxc_engine_next *next)
+static int submit_open_entry(struct vxc_replica *replica, const struct vxc_engine_next_entry *next)
 {
     const uint8_t flags = vxc_replica_entry_flags(replica);
 
@@ -58,7 +58,7 @@ static int submit_open(struct vxc_replica *replica, const struct vxc_engine_next
         }
         replica->commands_total += count;
         vxc_replica_note_entry(replica, next->index, count > 0 ? payload.size / count : 0);
-        vxc_proposals_submitted(&replica->proposals, next->index, next->term);
+        vxc_proposals_on_submitted(&replica->proposals, next->index, next->term);
     }
     return rv;
 }
@@ -66,58 +66,59 @@ static int submit_open(struct vxc_replica *replica, const struct vxc_engine_next
 /* Submits the open entry if admission still accepts it. The log may have run out of space since its
  * commands were accepted. */
 static enum vxc_admission submit_proposals(struct vxc_replica *replica,
-                                           const struct vxc_engine_next *next)
+                                           const struct vxc_engine_next_entry *next)
 {
     const enum vxc_write_class write_class =
         replica->open_grows ? VXC_WRITE_GROWTH : VXC_WRITE_REMOVAL;
     const uint64_t size = replica->proposals.open.size;
     enum vxc_admission decision = vxc_replica_admit_entry(replica, write_class, size);
 
-    if (decision == VXC_ACCEPT && submit_open(replica, next) != 0) {
+    if (decision == VXC_ACCEPT && submit_open_entry(replica, next) != 0) {
         /* decide again, now with the log's error */
         decision = vxc_replica_admit_entry(replica, write_class, size);
-        replica->admission.log_takes_removals = true;
+        replica->admission.log_accepts_removals = true;
     }
     return decision;
 }
 
 /* Whether an entry can be submitted now; *next receives its position. */
-static bool can_submit(const struct vxc_replica *replica, struct vxc_engine_next *next)
+static bool can_submit(const struct vxc_replica *replica, struct vxc_engine_next_entry *next)
 {
-    return !vxc_replica_log_is_blocked(replica) && vxc_proposals_have_room(&replica->proposals) &&
-           vxc_engine_next(replica->engine, next) == 0;
+    return !vxc_replica_log_is_blocked(replica) && vxc_proposals_can_submit(&replica->proposals) &&
+           vxc_engine_next_entry(replica->engine, next) == 0;
 }
 
 static bool needs_new_entry(const struct vxc_replica *replica, const struct vxc_command *command)
 {
     return replica->proposals.open_count > 0 &&
-           (vxc_proposals_overflow(&replica->proposals, command) ||
+           (vxc_proposals_would_overflow(&replica->proposals, command) ||
             vxc_replica_entry_fills_commit(replica) ||
-            vxc_fsm_is_long(replica->options.fsm, command));
+            vxc_fsm_is_long_command(replica->options.fsm, command));
 }
 
 int vxc_replica_propose(struct vxc_replica *replica, const struct vxc_command *command,
                         struct vxc_proposal *proposal)
 {
-    struct vxc_engine_next next;
+    struct vxc_engine_next_entry next;
     enum vxc_write_class write_class;
     enum vxc_admission decision;
-    const int rv = replica->stopping ? VXC_ENOTPRIMARY : vxc_engine_next(replica->engine, &next);
+    const int rv =
+        replica->stopping ? VXC_ENOTPRIMARY : vxc_engine_next_entry(replica->engine, &next);
 
     if (proposal != NULL) {
         proposal->refusal = NULL;
     }
     if (rv != 0) {
-        return vxc_replica_successor(replica) != 0 ? VXC_ENOTPRIMARY : rv;
+        return vxc_replica_remote_transferee(replica) != 0 ? VXC_ENOTPRIMARY : rv;
     }
     if (!replica->ready) {
         return VXC_EBUSY;
     }
     decision = vxc_replica_admit(replica, command, &write_class);
     if (decision == VXC_ACCEPT && needs_new_entry(replica, command) &&
-        vxc_proposals_have_room(&replica->proposals)) {
+        vxc_proposals_can_submit(&replica->proposals)) {
         decision = submit_proposals(replica, &next);
-        replica->admission.totals[decision] += vxc_is_lack(vxc_admissions[decision].code);
+        replica->admission.totals[decision] += vxc_is_resource_error(vxc_admissions[decision].code);
     }
     if (decision != VXC_ACCEPT) {
         if (proposal != NULL) {
@@ -131,10 +132,10 @@ int vxc_replica_propose(struct vxc_replica *replica, const struct vxc_command *c
 }
 
 /* Whether all of the log's write slots are in flight. The open entry then keeps collecting. */
-static bool slots_are_busy(const struct vxc_replica *replica)
+static bool log_slots_are_busy(const struct vxc_replica *replica)
 {
     return replica->flushes >= VXC_LOG_INFLIGHT_MAX &&
-           replica->flushed[replica->flushes % VXC_LOG_INFLIGHT_MAX] >
+           replica->flush_indexes[replica->flushes % VXC_LOG_INFLIGHT_MAX] >
                vxc_log_durable_index(replica->options.log);
 }
 
@@ -156,13 +157,13 @@ static void reject_proposal(void *data, struct vxc_proposal *proposal, int code)
 
 void vxc_replica_submit_proposed(struct vxc_replica *replica)
 {
-    struct vxc_engine_next next;
+    struct vxc_engine_next_entry next;
     enum vxc_admission decision;
 
     if (replica->proposals.open_count == 0 || !can_submit(replica, &next)) {
         return;
     }
-    if (slots_are_busy(replica) && replica->proposals.open.size < VXC_ENTRY_SIZE_TARGET) {
+    if (log_slots_are_busy(replica) && replica->proposals.open.size < VXC_ENTRY_SIZE_TARGET) {
         return;
     }
     replica->awaits_segment =
@@ -179,12 +180,12 @@ void vxc_replica_submit_proposed(struct vxc_replica *replica)
 
 void vxc_replica_submit_tick(struct vxc_replica *replica)
 {
-    struct vxc_engine_next next;
+    struct vxc_engine_next_entry next;
 
     if (replica->proposals.open_count == 0 && vxc_proposals_in_flight(&replica->proposals) == 0 &&
         can_submit(replica, &next) &&
         vxc_replica_admit_entry(replica, VXC_WRITE_REMOVAL, 0) == VXC_ACCEPT) {
-        (void)submit_open(replica, &next); /* without space, a later turn retries */
+        (void)submit_open_entry(replica, &next); /* without space, a later turn retries */
     }
 }
 
@@ -199,9 +200,9 @@ int vxc_replica_read(struct vxc_replica *replica, uint32_t spacing_ms, uint64_t 
     if (!replica->ready) {
         return VXC_EBUSY;
     }
-    if ((!VXC_PLANTED(read_without_probe) && !vxc_engine_is_alone(replica->engine)) ||
+    if ((!VXC_PLANTED(read_without_probe) && !vxc_engine_is_sole_voter(replica->engine)) ||
         vxc_replica_has_overdue(replica)) {
-        *round = vxc_read_index_want(&replica->reads, spacing_ms);
+        *round = vxc_read_index_add_read(&replica->reads, spacing_ms);
     }
     return 0;
 }
@@ -216,9 +217,9 @@ uint64_t vxc_replica_withheld_round(const struct vxc_replica *replica)
 static void probe_voters(struct vxc_replica *replica, const struct vxc_configuration *newest,
                          bool is_retry)
 {
-    const struct vxc_peer_message probe = {
-        .type = VXC_PEER_PROBE,
-        .probe = {.round = replica->reads.next - 1, .term = vxc_engine_term(replica->engine)}};
+    const struct vxc_peer_message probe = {.type = VXC_PEER_PROBE,
+                                           .probe = {.round = replica->reads.next_round - 1,
+                                                     .term = vxc_engine_term(replica->engine)}};
 
     for (uint32_t i = 0; i < newest->count; i++) {
         const uint64_t id = newest->members[i].id;
@@ -228,7 +229,7 @@ static void probe_voters(struct vxc_replica *replica, const struct vxc_configura
             (is_retry || peer == NULL ||
              (peer->probed_round < probe.probe.round &&
               (peer->probes_unanswered < VXC_READ_ROUNDS_MAX || VXC_PLANTED(probes_unbounded))))) {
-            vxc_replica_push(replica, id, probe);
+            vxc_replica_push_message(replica, id, probe);
         }
     }
 }
@@ -236,7 +237,7 @@ static void probe_voters(struct vxc_replica *replica, const struct vxc_configura
 uint64_t vxc_replica_serve_reads(struct vxc_replica *replica)
 {
     const uint64_t retry_ms = replica->options.heartbeat_ms;
-    const uint64_t last_round = replica->reads.next - 1;
+    const uint64_t last_round = replica->reads.next_round - 1;
     struct vxc_configuration newest;
     uint64_t round;
 
@@ -259,7 +260,7 @@ uint64_t vxc_replica_serve_reads(struct vxc_replica *replica)
         replica->reads.withheld = round;
     } else if (round != 0) {
         replica->reads.withheld = 0;
-        vxc_replica_confirm_lags(replica, round);
+        vxc_replica_respond_to_lag_requests(replica, round);
         replica->options.on_reads(replica->options.data, round, 0);
     }
     return vxc_read_index_wait_ms(&replica->reads, now_ms, retry_ms);
@@ -288,18 +289,19 @@ int vxc_replica_checkpoint(struct vxc_replica *replica, struct vxc_proposal *pro
     return vxc_replica_propose(replica, &command, proposal);
 }
 
-void vxc_replica_keep_checkpoints(struct vxc_replica *replica, uint64_t now_ms)
+void vxc_replica_checkpoint_if_due(struct vxc_replica *replica, uint64_t now_ms)
 {
     if (!replica->ready || now_ms < replica->checkpoint_ms) {
         return;
     }
-    if (replica->checkpoint_ms != 0 && replica->changed_index > replica->checkpoint_seen &&
-        !vxc_engine_is_alone(replica->engine)) {
+    if (replica->checkpoint_ms != 0 &&
+        replica->changed_index > replica->proposed_checkpoint_index &&
+        !vxc_engine_is_sole_voter(replica->engine)) {
         if (vxc_replica_checkpoint(replica, NULL) != 0) {
             return; /* the next turn tries again */
         }
         /* the checkpoint's own entry */
-        replica->checkpoint_seen = vxc_engine_last_index(replica->engine) + 1;
+        replica->proposed_checkpoint_index = vxc_engine_last_index(replica->engine) + 1;
     }
     replica->checkpoint_ms = now_ms + VXC_CHECKPOINT_MS;
 }
@@ -308,13 +310,13 @@ void vxc_replica_keep_checkpoints(struct vxc_replica *replica, uint64_t now_ms)
 
 static void begin_term(struct vxc_replica *replica, uint64_t term)
 {
-    vxc_replica_take_over_time(replica, term);
+    vxc_replica_begin_primary_time(replica, term);
     replica->noop_index = 0;
     replica->bootstrap_index = 0;
     replica->ready = false;
 }
 
-void vxc_replica_observe(struct vxc_replica *replica)
+void vxc_replica_update_role(struct vxc_replica *replica)
 {
     enum vxc_engine_role role;
     uint64_t term, leader;
@@ -326,11 +328,11 @@ void vxc_replica_observe(struct vxc_replica *replica)
     role = vxc_engine_role(replica->engine);
     term = vxc_engine_term(replica->engine);
     leader = vxc_replica_leader(replica);
-    if (replica->told && role == replica->role && term == replica->term &&
+    if (replica->role_reported && role == replica->role && term == replica->term &&
         leader == replica->leader) {
         return;
     }
-    was_primary = replica->told && replica->role == VXC_ENGINE_LEADER;
+    was_primary = replica->role_reported && replica->role == VXC_ENGINE_LEADER;
     is_primary = role == VXC_ENGINE_LEADER;
     if (was_primary && (!is_primary || term != replica->term)) {
         replica->ready = false;
@@ -341,9 +343,9 @@ void vxc_replica_observe(struct vxc_replica *replica)
     }
     if (!is_primary && leader != 0) {
         /* a follower never becomes ready, so its replay ends here */
-        replica->freeze.replaying = false;
+        replica->write_behind.replaying = false;
     }
-    replica->told = true;
+    replica->role_reported = true;
     replica->role = role;
     replica->term = term;
     replica->leader = leader;
@@ -352,7 +354,7 @@ void vxc_replica_observe(struct vxc_replica *replica)
     }
 }
 
-static void propose_bootstrap(struct vxc_replica *replica, const struct vxc_engine_next *next)
+static void propose_bootstrap(struct vxc_replica *replica, const struct vxc_engine_next_entry *next)
 {
     const struct vxc_clock *clock = replica->options.clock;
     uint8_t cluster_id[16] = {0};
@@ -368,7 +370,7 @@ static void propose_bootstrap(struct vxc_replica *replica, const struct vxc_engi
     command.a = (int64_t)clock->wall_us(clock->data);
     vxc_need_memory(vxc_proposals_add(&replica->proposals, &command, NULL) == 0,
                     "the bootstrap command");
-    rv = submit_open(replica, next);
+    rv = submit_open_entry(replica, next);
     if (rv == 0) {
         replica->bootstrap_index = next->index;
     } else {
@@ -376,30 +378,30 @@ static void propose_bootstrap(struct vxc_replica *replica, const struct vxc_engi
     }
 }
 
-void vxc_replica_get_ready(struct vxc_replica *replica)
+void vxc_replica_try_become_ready(struct vxc_replica *replica)
 {
-    struct vxc_engine_next next;
+    struct vxc_engine_next_entry next;
     bool confirmed;
 
     if (replica->role != VXC_ENGINE_LEADER || replica->ready || replica->stopping) {
         return;
     }
     if (replica->noop_index == 0 && can_submit(replica, &next) &&
-        submit_open(replica, &next) == 0) {
+        submit_open_entry(replica, &next) == 0) {
         replica->noop_index = next.index;
     }
     confirmed = replica->noop_index != 0 && replica->applied_index >= replica->noop_index;
     if (!confirmed) {
         return;
     }
-    vxc_engine_confirmed(replica->engine);
+    vxc_engine_on_own_term_applied(replica->engine);
     if (!vxc_fsm_bootstrapped(replica->options.fsm)) {
         if (replica->bootstrap_index == 0 && can_submit(replica, &next)) {
             propose_bootstrap(replica, &next);
         }
         return;
     }
-    replica->freeze.replaying = false;
+    replica->write_behind.replaying = false;
     if (vxc_replica_expire_overdue(replica) && !VXC_PLANTED(time_ready_precedes_expiry)) {
         return;
     }

@@ -18,8 +18,8 @@ void vxc_replica_measure_queue(struct vxc_replica *replica, uint64_t now_ms)
         q->recent_bytes = q->recent_bytes * delay_ms / (delay_ms + now_ms - q->measured_ms);
         q->measured_ms = now_ms;
     }
-    q->recent_bytes += replica->proposals.done_bytes - q->done_bytes;
-    q->done_bytes = replica->proposals.done_bytes;
+    q->recent_bytes += replica->proposals.applied_bytes - q->applied_bytes;
+    q->applied_bytes = replica->proposals.applied_bytes;
 }
 
 /* A write that will be redirected or rejected must not wait for a queue that may never move. */
@@ -33,7 +33,7 @@ static bool is_congested(const struct vxc_replica *replica)
 {
     const struct vxc_proposals *p = &replica->proposals;
 
-    return vxc_write_behind_is_congested(&replica->freeze, p->submitted_ops + p->open_ops,
+    return vxc_write_behind_is_congested(&replica->write_behind, p->submitted_ops + p->open_ops,
                                          vxc_proposals_bytes(p)) &&
            !VXC_PLANTED(commit_stops_light_writers);
 }
@@ -47,13 +47,13 @@ uint64_t vxc_replica_queue_space(const struct vxc_replica *replica,
                                  enum vxc_write_priority priority)
 {
     /* The highest priority gets twice this limit, and one write of any size may follow. */
-    const uint64_t most = vxc_min_u64(VXC_LOG_UNCOMMITTED_MAX - VXC_ENTRY_SIZE_MAX - VXC_MIB,
-                                      replica->options.budget->inflight) /
-                          2;
+    const uint64_t window_max = vxc_min_u64(VXC_LOG_UNCOMMITTED_MAX - VXC_ENTRY_SIZE_MAX - VXC_MIB,
+                                            replica->options.budget->inflight) /
+                                2;
     const uint64_t window =
         VXC_PLANTED(limited_queue_ignores_delay)
-            ? most
-            : vxc_min_u64(VXC_QUEUE_BYTES_MIN + replica->queue.recent_bytes, most);
+            ? window_max
+            : vxc_min_u64(VXC_QUEUE_BYTES_MIN + replica->queue.recent_bytes, window_max);
     const uint64_t limit = window + window * (uint64_t)priority / VXC_PRIORITY_HIGH;
 
     if (!accepts_writes(replica)) {
@@ -65,9 +65,9 @@ uint64_t vxc_replica_queue_space(const struct vxc_replica *replica,
     return limit - vxc_min_u64(limit, vxc_replica_queue_bytes(replica));
 }
 
-void vxc_replica_await_queue(struct vxc_replica *replica)
+void vxc_replica_note_queue_wait(struct vxc_replica *replica)
 {
-    vxc_replica_record_wait(replica, vxc_write_behind_is_congested(&replica->freeze, 0, 0)
+    vxc_replica_record_wait(replica, vxc_write_behind_is_congested(&replica->write_behind, 0, 0)
                                          ? VXC_WAIT_COMMIT_BACKLOG
                                          : VXC_WAIT_WRITE_QUEUE);
 }

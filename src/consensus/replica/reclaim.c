@@ -58,7 +58,7 @@ static uint64_t window_rows(const struct vxc_replica *replica)
     uint64_t rows = replica->reclaim.window_batches * batch_rows(replica);
 
     while (rows > VXC_EXPIRY_ROWS_PER_ENTRY &&
-           vxc_write_behind_deletes_fill_commit(&replica->freeze, 2 * (2 * rows))) {
+           vxc_write_behind_deletes_fill_commit(&replica->write_behind, 2 * (2 * rows))) {
         rows -= rows / 8;
     }
     return rows;
@@ -69,8 +69,8 @@ static void begin_term(struct vxc_replica *replica)
     replica->reclaim = (struct vxc_replica_reclaim){
         .term = replica->term,
         .window_batches = 1,
-        .seen = vxc_fsm_reclaim_stats(replica->options.fsm),
-        .seen_commands = replica->commands_total,
+        .last_stats = vxc_fsm_reclaim_stats(replica->options.fsm),
+        .credited_commands = replica->commands_total,
     };
     replica->reclaim.budget_rows = window_rows(replica);
 }
@@ -79,14 +79,14 @@ static void update_budget(struct vxc_replica *replica, uint64_t now_ms)
 {
     struct vxc_replica_reclaim *e = &replica->reclaim;
     const struct vxc_reclaim_stats now = vxc_fsm_reclaim_stats(replica->options.fsm);
-    const uint64_t share = (replica->commands_total - e->seen_commands) / COMMANDS_PER_ROW;
+    const uint64_t share = (replica->commands_total - e->credited_commands) / COMMANDS_PER_ROW;
     const uint64_t earned =
-        VXC_PLANTED(expiry_ignores_load) ? 0 : now.added - e->seen.added + share;
+        VXC_PLANTED(expiry_ignores_load) ? 0 : now.added - e->last_stats.added + share;
 
     e->budget_rows += earned;
-    e->budget_rows -= vxc_min_u64(e->budget_rows, now.removed - e->seen.removed);
+    e->budget_rows -= vxc_min_u64(e->budget_rows, now.removed - e->last_stats.removed);
     e->earned_rows += earned;
-    e->seen_commands += share * COMMANDS_PER_ROW;
+    e->credited_commands += share * COMMANDS_PER_ROW;
     /* A steady load needs no checkpoints, but a bulk load must not accumulate budget for its own
      * expiry. */
     if (now_ms - e->period_ms >= CREDIT_MS) {
@@ -101,9 +101,9 @@ static void update_budget(struct vxc_replica *replica, uint64_t now_ms)
         e->period_rows = 0;
     }
     e->period_rows += earned;
-    e->examined_rows += now.examined - e->seen.examined;
-    e->stalled_us += now.stalled_us - e->seen.stalled_us;
-    e->seen = now;
+    e->examined_rows += now.examined - e->last_stats.examined;
+    e->stalled_us += now.stalled_us - e->last_stats.stalled_us;
+    e->last_stats = now;
     e->earned_rows = vxc_min_u64(e->earned_rows, e->budget_rows);
 }
 
@@ -124,14 +124,15 @@ static bool followers_have_committed(const struct vxc_replica *replica)
 
 static void await_checkpoint(struct vxc_replica *replica, uint64_t now_ms)
 {
-    static const struct vxc_duty_cycle cycle = {.pause_ratio = VXC_RECLAIM_PAUSE_TIMES,
+    static const struct vxc_duty_cycle cycle = {.pause_ratio = VXC_RECLAIM_PAUSE_FACTOR,
                                                 .pause_max = VXC_RECLAIM_PAUSE_MS_MAX};
     struct vxc_replica_reclaim *e = &replica->reclaim;
     const uint64_t took_ms = now_ms - e->checkpoint_ms;
 
     /* A commit without disk space may succeed only after further removals. */
-    if (replica->freeze.no_space ? took_ms <= COMMIT_MS_SLOW
-                                 : replica->freeze.committed.index < e->checkpoint_index) {
+    if (replica->write_behind.no_space
+            ? took_ms <= COMMIT_MS_SLOW
+            : replica->write_behind.committed.index < e->checkpoint_index) {
         return;
     }
     if (!followers_have_committed(replica)) {
@@ -181,7 +182,7 @@ static void remove_backlog(struct vxc_replica *replica, uint64_t now_ms)
 }
 
 /* The open entry is dropped if the log has run out of space. */
-static void forget_dropped(struct vxc_replica *replica, uint64_t now_ms)
+static void forget_dropped_proposals(struct vxc_replica *replica, uint64_t now_ms)
 {
     struct vxc_replica_reclaim *e = &replica->reclaim;
     const uint64_t last_index =
@@ -206,7 +207,7 @@ uint64_t vxc_replica_reclaim(struct vxc_replica *replica, uint64_t now_ms)
         begin_term(replica);
     }
     update_budget(replica, now_ms);
-    forget_dropped(replica, now_ms);
+    forget_dropped_proposals(replica, now_ms);
     if (e->checkpoint_index != 0) {
         await_checkpoint(replica, now_ms);
     }

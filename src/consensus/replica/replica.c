@@ -18,15 +18,15 @@ enum {
     TURN_MS_MAX = 500,
 };
 
-_Noreturn void vxc_replica_end_unread(const struct vxc_error *err, const char *doing)
+_Noreturn void vxc_replica_fatal_read_error(const struct vxc_error *err, const char *operation)
 {
     if (err->code == VXC_ENOMEM) {
-        vxc_fatal("%s: %s; out of memory: restart the node with more memory", doing, err->text);
+        vxc_fatal("%s: %s; out of memory: restart the node with more memory", operation, err->text);
     }
     if (err->code == VXC_EIO || err->code == VXC_ENOSPC) {
-        vxc_fatal("%s: %s", doing, err->text);
+        vxc_fatal("%s: %s", operation, err->text);
     }
-    vxc_fatal_corruption("%s: %s", doing, err->text);
+    vxc_fatal_corruption("%s: %s", operation, err->text);
 }
 
 /* ---- the engine's hooks ---- */
@@ -41,7 +41,7 @@ int vxc_replica_store_vote(void *data, uint64_t term, uint64_t voted_for)
     const int rv = vxc_vote_store(replica->options.vote, &vote);
     const uint64_t duration_ms = vxc_replica_now_ms(replica) - begun_ms;
 
-    vxc_replica_stood_still(replica, duration_ms);
+    vxc_replica_note_vote_duration(replica, duration_ms);
     if (rv == 0) {
         vxc_replica_on_vote_stored(replica, term, duration_ms);
         replica->vote = vote;
@@ -93,10 +93,11 @@ static void append_entries(void *data, uint64_t index, const struct vxc_engine_e
         int rv;
 
         if (entries[i].type == VXC_LOG_COMMAND) {
-            vxc_replica_follow_time(replica, index + i, entries[i].term, entries[i].payload);
+            vxc_replica_set_time_from_entry(replica, index + i, entries[i].term,
+                                            entries[i].payload);
         }
         rv = vxc_log_append(log, index + i, entries[i].term, entries[i].type, entries[i].payload);
-        if (vxc_is_lack(rv)) {
+        if (vxc_is_resource_error(rv)) {
             replica->restart_engine = true;
             vxc_replica_back_off(replica, rv);
             return;
@@ -110,7 +111,7 @@ static void append_entries(void *data, uint64_t index, const struct vxc_engine_e
 }
 
 /* The owner is notified after the engine's step. */
-static void install_image(void *data, const struct vxc_log_base *base)
+static void install_snapshot(void *data, const struct vxc_log_base *base)
 {
     struct vxc_replica *replica = data;
 
@@ -129,7 +130,7 @@ static void install_image(void *data, const struct vxc_log_base *base)
     replica->install = *base;
     replica->install.configuration = vxc_buffer_slice(&replica->install_configuration);
     replica->install_from = replica->receiving_from;
-    replica->install_asked = true;
+    replica->install_pending = true;
 }
 
 static int create_engine(struct vxc_replica *replica, struct vxc_error *err)
@@ -141,7 +142,7 @@ static int create_engine(struct vxc_replica *replica, struct vxc_error *err)
         .data = replica,
         .store_vote = vxc_replica_store_vote,
         .append = append_entries,
-        .install = install_image,
+        .install = install_snapshot,
         .send = vxc_replica_send,
     };
 
@@ -153,12 +154,12 @@ static int create_engine(struct vxc_replica *replica, struct vxc_error *err)
 /* Starts the engine, with the applied state as its snapshot. */
 static int start_engine(struct vxc_replica *replica, struct vxc_error *err)
 {
-    const uint64_t index = vxc_replica_begun_index(replica);
+    const uint64_t index = vxc_replica_applied_or_paused_index(replica);
     struct vxc_log_base state = {
         .index = index,
         .term = index == 0 ? 0 : vxc_log_term(replica->options.log, index),
-        .configuration_index = replica->freeze.configuration_index,
-        .configuration = vxc_buffer_slice(&replica->freeze.configuration),
+        .configuration_index = replica->write_behind.configuration_index,
+        .configuration = vxc_buffer_slice(&replica->write_behind.configuration),
     };
 
     if (index != 0 && state.term == 0) {
@@ -174,7 +175,7 @@ void vxc_replica_restart_engine(struct vxc_replica *replica)
     int rv;
 
     replica->restart_engine = false;
-    replica->install_asked = false;
+    replica->install_pending = false;
     vxc_engine_free(replica->engine);
     rv = create_engine(replica, &err);
     if (rv == 0) {
@@ -189,7 +190,7 @@ void vxc_replica_restart_engine(struct vxc_replica *replica)
 
 /* Reports the durable index to the engine and applies committed entries. Returns true if more are
  * left. */
-static bool progress(struct vxc_replica *replica)
+static bool advance_commit_and_apply(struct vxc_replica *replica)
 {
     bool more;
 
@@ -200,18 +201,18 @@ static bool progress(struct vxc_replica *replica)
     replica->durable_index = VXC_PLANTED(reply_before_flush)
                                  ? vxc_log_last_index(replica->options.log)
                                  : vxc_log_durable_index(replica->options.log);
-    vxc_engine_persisted(replica->engine, vxc_replica_now_ms(replica), replica->durable_index);
-    more = vxc_replica_advance(replica);
+    vxc_engine_on_persisted(replica->engine, vxc_replica_now_ms(replica), replica->durable_index);
+    more = vxc_replica_apply_committed(replica);
     if (replica->restart_engine) {
         vxc_replica_restart_engine(replica);
     }
-    vxc_replica_observe(replica);
-    vxc_replica_get_ready(replica);
+    vxc_replica_update_role(replica);
+    vxc_replica_try_become_ready(replica);
     return more;
 }
 
 /* Whether the log's durable index differs from the engine's. A compaction also polls the log. */
-static bool has_news(const struct vxc_replica *replica)
+static bool has_new_durable_entries(const struct vxc_replica *replica)
 {
     return vxc_log_durable_index(replica->options.log) != replica->durable_index;
 }
@@ -221,13 +222,13 @@ static void flush_log(struct vxc_replica *replica)
     struct vxc_log *log = replica->options.log;
     uint64_t bytes = replica->unflushed_bytes + VXC_LOG_BLOCK_SIZE;
 
-    if (replica->unflushed_bytes == 0 || vxc_replica_awaits_record(replica)) {
+    if (replica->unflushed_bytes == 0 || vxc_replica_awaits_time_record(replica)) {
         return;
     }
-    replica->flushed[replica->flushes % VXC_LOG_INFLIGHT_MAX] = vxc_log_last_index(log);
+    replica->flush_indexes[replica->flushes % VXC_LOG_INFLIGHT_MAX] = vxc_log_last_index(log);
     replica->flushes++;
     replica->unflushed_bytes = 0;
-    vxc_write_behind_logged(&replica->freeze, bytes - bytes % VXC_LOG_BLOCK_SIZE);
+    vxc_write_behind_on_logged(&replica->write_behind, bytes - bytes % VXC_LOG_BLOCK_SIZE);
     if (vxc_log_flush(log) == VXC_ENOSPC) {
         /* The entries stay in the log's memory, and are written when there is space. */
         vxc_replica_back_off(replica, VXC_ENOSPC);
@@ -255,7 +256,7 @@ static void note_compaction(struct vxc_replica *replica, int rv, const struct vx
                             uint64_t time_ms)
 {
     replica->base_retry_ms = rv == 0 ? 0 : time_ms + BASE_RETRY_MS;
-    if (rv != 0 && !vxc_is_lack(rv)) {
+    if (rv != 0 && !vxc_is_resource_error(rv)) {
         vxc_fatal("cannot compact the Raft log: %s", err->text);
     }
 }
@@ -277,7 +278,8 @@ static bool finish_compaction(struct vxc_replica *replica, uint64_t time_ms)
     }
     note_compaction(replica, rv, &err, time_ms);
     if (rv == 0) {
-        vxc_engine_trimmed(replica->engine, time_ms, vxc_log_base(log), vxc_log_first_index(log));
+        vxc_engine_on_log_trimmed(replica->engine, time_ms, vxc_log_base(log),
+                                  vxc_log_first_index(log));
     }
     return true;
 }
@@ -308,7 +310,7 @@ static void release_retained(struct vxc_replica *replica, uint64_t time_ms)
         return;
     }
     /* A state that is older than the base is replayed from the trailing log. */
-    if (replica->freeze.synced.index < base.index) {
+    if (replica->write_behind.synced.index < base.index) {
         return;
     }
     replica->retention.release_ms = time_ms + RELEASE_MS;
@@ -323,9 +325,9 @@ static void release_retained(struct vxc_replica *replica, uint64_t time_ms)
 }
 
 /* Makes the synced state the log's base, and trims the engine and the log to it. */
-static void trim(struct vxc_replica *replica, uint64_t time_ms)
+static void trim_log(struct vxc_replica *replica, uint64_t time_ms)
 {
-    const struct vxc_log_base *synced = &replica->freeze.synced;
+    const struct vxc_log_base *synced = &replica->write_behind.synced;
     const struct vxc_log *log = replica->options.log;
 
     if (!finish_compaction(replica, time_ms) || synced->index <= vxc_log_base(log)->index ||
@@ -355,12 +357,12 @@ static void trim(struct vxc_replica *replica, uint64_t time_ms)
 }
 
 /* Exits if a query has hit corruption or a read error. Its client has already received an error. */
-static void stop_on_damage(struct vxc_replica *replica)
+static void exit_on_table_error(struct vxc_replica *replica)
 {
     struct vxc_error err;
 
     if (vxc_table_error(replica->options.table, &err) != 0) {
-        vxc_replica_end_unread(&err, "reading the state");
+        vxc_replica_fatal_read_error(&err, "reading the state");
     }
 }
 
@@ -373,50 +375,50 @@ uint64_t vxc_replica_turn(struct vxc_replica *replica)
 
     vxc_check(!replica->applying);
     replica->turns_total++;
-    stop_on_damage(replica);
-    vxc_replica_count_time(replica);
+    exit_on_table_error(replica);
+    vxc_replica_update_time(replica);
     if (vxc_log_durable_index(log) < vxc_log_last_index(log)) {
         (void)vxc_log_poll(log);
     }
     vxc_replica_watch_disk(replica, time_ms);
     wait_ms = vxc_min_u64(wait_ms, vxc_replica_watch_space(replica, time_ms));
     vxc_replica_update_admission(replica, time_ms);
-    vxc_replica_keep_checkpoints(replica, time_ms);
-    wait_ms = vxc_min_u64(wait_ms, vxc_replica_call_roll(replica, time_ms));
+    vxc_replica_checkpoint_if_due(replica, time_ms);
+    wait_ms = vxc_min_u64(wait_ms, vxc_replica_continue_roll_call(replica, time_ms));
     /* first, so that the disk writes while earlier entries are applied */
     vxc_replica_submit_proposed(replica);
     flush_log(replica);
-    if (progress(replica)) {
+    if (advance_commit_and_apply(replica)) {
         wait_ms = 0;
     }
     if (time_ms >= vxc_engine_timeout_ms(replica->engine)) {
-        vxc_replica_time_out(replica, time_ms);
-        wait_ms = progress(replica) ? 0 : wait_ms;
+        vxc_replica_on_engine_timeout(replica, time_ms);
+        wait_ms = advance_commit_and_apply(replica) ? 0 : wait_ms;
     }
     if (replica->leader != 0) {
         vxc_replica_on_primary_known(replica);
     }
-    vxc_replica_keep_topology(replica, time_ms);
+    vxc_replica_reconcile_topology(replica, time_ms);
     wait_ms = vxc_min_u64(wait_ms, vxc_replica_reclaim(replica, time_ms));
     vxc_replica_submit_proposed(replica); /* proposals that resulted from apply */
     wait_ms = vxc_min_u64(wait_ms, vxc_replica_tick(replica));
     flush_log(replica);
     if (!replica->options.apply_each) {
-        wait_ms = vxc_min_u64(wait_ms, vxc_write_behind_turn(&replica->freeze, time_ms));
+        wait_ms = vxc_min_u64(wait_ms, vxc_write_behind_turn(&replica->write_behind, time_ms));
     } else {
-        (void)vxc_write_behind_turn(&replica->freeze, time_ms); /* only for its syncs */
+        (void)vxc_write_behind_turn(&replica->write_behind, time_ms); /* only for its syncs */
     }
     vxc_replica_measure_queue(replica, time_ms);
-    vxc_replica_assess(replica, time_ms);
+    vxc_replica_assess_fitness(replica, time_ms);
     vxc_replica_hand_over(replica, time_ms);
     wait_ms = vxc_min_u64(wait_ms, vxc_replica_serve_reads(replica));
     wait_ms = vxc_min_u64(wait_ms, vxc_replica_measure_lag(replica, time_ms));
-    wait_ms = vxc_min_u64(wait_ms, vxc_replica_coordinate(replica));
+    wait_ms = vxc_min_u64(wait_ms, vxc_replica_coordinate_failover(replica));
     vxc_replica_compare_digests(replica);
-    vxc_replica_tell_snapshots(replica);
-    vxc_replica_find_remote(replica, time_ms);
+    vxc_replica_request_snapshots(replica);
+    vxc_replica_update_remote_standbys(replica, time_ms);
     wait_ms = vxc_min_u64(wait_ms, vxc_replica_batch_wait_ms(replica, time_ms));
-    trim(replica, time_ms);
+    trim_log(replica, time_ms);
     release_retained(replica, time_ms);
     wait_ms = vxc_min_u64(wait_ms, vxc_log_idle(log, time_ms));
     wait_ms =
@@ -429,7 +431,7 @@ uint64_t vxc_replica_turn(struct vxc_replica *replica)
     if (replica->awaits_segment) {
         wait_ms = vxc_min_u64(wait_ms, SEGMENT_RETRY_MS);
     }
-    return has_news(replica) ? 0 : wait_ms;
+    return has_new_durable_entries(replica) ? 0 : wait_ms;
 }
 
 void vxc_replica_on_log(struct vxc_replica *replica)
@@ -440,7 +442,7 @@ void vxc_replica_on_log(struct vxc_replica *replica)
 
 void vxc_replica_on_store(struct vxc_replica *replica)
 {
-    vxc_write_behind_collect(&replica->freeze);
+    vxc_write_behind_collect(&replica->write_behind);
 }
 
 /* ---- creation and teardown ---- */
@@ -451,7 +453,7 @@ static void free_replica(struct vxc_replica *replica)
     vxc_buffer_free(&replica->outgoing);
     vxc_buffer_free(&replica->install_configuration);
     vxc_engine_free(replica->engine);
-    vxc_write_behind_deinit(&replica->freeze);
+    vxc_write_behind_deinit(&replica->write_behind);
     vxc_proposals_deinit(&replica->proposals);
     vxc_free(replica);
 }
@@ -460,20 +462,21 @@ static int recover(struct vxc_replica *replica, struct vxc_error *err)
 {
     const struct vxc_replica_options *options = &replica->options;
     const struct vxc_store_meta *state = vxc_store_meta(options->store);
-    struct vxc_configuration alone = {.count = 1,
-                                      .members = {{options->node_id, VXC_MEMBER_VOTER}}};
+    struct vxc_configuration single_node = {.count = 1,
+                                            .members = {{options->node_id, VXC_MEMBER_VOTER}}};
     int rv = vxc_recovery_check(options->log, state, &replica->vote, options->joins, err);
 
     if (rv == 0 && !options->joins) {
-        rv = vxc_recovery_bootstrap(options->log, state, options->vote, &replica->vote,
-                                    options->initial != NULL ? options->initial : &alone, err);
+        rv =
+            vxc_recovery_bootstrap(options->log, state, options->vote, &replica->vote,
+                                   options->initial != NULL ? options->initial : &single_node, err);
     }
     if (rv == 0) {
         rv = create_engine(replica, err);
     }
     if (rv == 0) {
         replica->applied_index = state->applied_index;
-        replica->applied_within = state->applied_position;
+        replica->applied_position = state->applied_position;
         if (VXC_PLANTED(committed_tail_cut) &&
             vxc_log_last_index(options->log) > state->applied_index + 1) {
             rv = vxc_log_truncate(options->log, vxc_log_last_index(options->log), err);
@@ -504,20 +507,20 @@ int vxc_replica_start(const struct vxc_replica_options *options, struct vxc_repl
     }
     started->options = *options;
     if (options->budget == NULL) {
-        started->options.budget = &vxc_budget_usual;
+        started->options.budget = &vxc_budget_default;
     }
     if (options->apply_work == 0) {
         started->options.apply_work = VXC_APPLY_WORK_PER_TURN;
     }
     started->vote = options->initial_vote;
     started->held_index = UINT64_MAX;
-    vxc_replica_begin_disk_watch(started);
+    vxc_replica_init_disk_watches(started);
     vxc_read_index_init(&started->reads);
     rv = vxc_proposals_init(&started->proposals);
     if (rv == 0) {
-        rv = vxc_write_behind_init(&started->freeze, options->table, options->store, options->fsm,
-                                   started->options.budget, options->freeze_idle_ms,
-                                   options->sync_log_bytes);
+        rv = vxc_write_behind_init(&started->write_behind, options->table, options->store,
+                                   options->fsm, started->options.budget,
+                                   options->write_behind_idle_ms, options->sync_log_bytes);
     }
     if (rv != 0) {
         (void)vxc_error_set(err, rv, "replica: %s", vxc_strerror(rv));
@@ -528,32 +531,32 @@ int vxc_replica_start(const struct vxc_replica_options *options, struct vxc_repl
         free_replica(started);
         return rv;
     }
-    vxc_replica_hook_fsm(started);
+    vxc_replica_install_fsm_hooks(started);
     *replica = started;
     return 0;
 }
 
-uint64_t vxc_replica_ask_commit(struct vxc_replica *replica)
+uint64_t vxc_replica_request_commit(struct vxc_replica *replica)
 {
-    const uint64_t index = vxc_replica_begun_index(replica);
+    const uint64_t index = vxc_replica_applied_or_paused_index(replica);
 
-    vxc_write_behind_want(&replica->freeze, index);
+    vxc_write_behind_request_commit(&replica->write_behind, index);
     return index;
 }
 
-int vxc_replica_asked_commit(const struct vxc_replica *replica, uint64_t index)
+int vxc_replica_commit_status(const struct vxc_replica *replica, uint64_t index)
 {
-    if (replica->freeze.committed.index >= index) {
+    if (replica->write_behind.committed.index >= index) {
         return 0;
     }
-    return replica->freeze.no_space ? VXC_ENOSPC : VXC_EBUSY;
+    return replica->write_behind.no_space ? VXC_ENOSPC : VXC_EBUSY;
 }
 
-void vxc_replica_settle(struct vxc_replica *replica)
+void vxc_replica_commit_and_wait(struct vxc_replica *replica)
 {
     vxc_replica_finish_entry(replica);
-    (void)vxc_write_behind_settle(
-        &replica->freeze); /* without space, the rows stay in the log and in memory */
+    (void)vxc_write_behind_commit_and_wait(
+        &replica->write_behind); /* without space, the rows stay in the log and in memory */
 }
 
 void vxc_replica_stop(struct vxc_replica *replica)
@@ -566,15 +569,15 @@ void vxc_replica_stop(struct vxc_replica *replica)
     vxc_replica_save_time(replica);
     replica->stopping = true;
     vxc_log_sync(replica->options.log);
-    while (progress(replica)) {
+    while (advance_commit_and_apply(replica)) {
     }
     vxc_replica_fail_all(replica, VXC_EUNKNOWN);
     vxc_replica_abort_failover(replica);
     /* blocks, because the replica is stopping */
     (void)finish_compaction(replica, vxc_replica_now_ms(replica));
-    if (vxc_write_behind_sync(&replica->freeze)) {
-        vxc_replica_find_remote(replica, vxc_replica_now_ms(replica));
-        trim(replica, vxc_replica_now_ms(replica));
+    if (vxc_write_behind_sync(&replica->write_behind)) {
+        vxc_replica_update_remote_standbys(replica, vxc_replica_now_ms(replica));
+        trim_log(replica, vxc_replica_now_ms(replica));
     }
     vxc_table_end_turn(replica->options.table);
     vxc_fsm_set_hooks(replica->options.fsm, &none);
@@ -602,7 +605,7 @@ bool vxc_replica_is_ready(const struct vxc_replica *replica)
 
 bool vxc_replica_is_committing(const struct vxc_replica *replica)
 {
-    return vxc_write_behind_awaits_disk(&replica->freeze);
+    return vxc_write_behind_awaits_disk(&replica->write_behind);
 }
 
 int vxc_replica_admission_percent(const struct vxc_replica *replica)
@@ -614,7 +617,7 @@ int vxc_replica_admission_percent(const struct vxc_replica *replica)
         VXC_LOG_UNCOMMITTED_MAX - VXC_ENTRY_SIZE_TARGET) {
         return 0;
     }
-    return vxc_write_behind_admission_percent(&replica->freeze);
+    return vxc_write_behind_admission_percent(&replica->write_behind);
 }
 
 static const char *role_name(const struct vxc_replica *replica)
@@ -645,20 +648,20 @@ void vxc_replica_status(struct vxc_replica *replica, struct vxc_replica_status *
         .applied_index = replica->applied_index,
         .last_index = vxc_log_last_index(options->log),
         .durable_index = vxc_log_durable_index(options->log),
-        .lmdb_applied_index = vxc_write_behind_rows_index(&replica->freeze),
+        .lmdb_applied_index = vxc_write_behind_rows_index(&replica->write_behind),
         .synced_index = store.synced_index,
-        .unsynced_log_bytes = vxc_write_behind_unsynced_log_bytes(&replica->freeze),
+        .unsynced_log_bytes = vxc_write_behind_unsynced_log_bytes(&replica->write_behind),
         .log_first_index = vxc_log_first_index(options->log),
         .state_digest = vxc_store_digest(options->store),
-        .digest_index = vxc_write_behind_rows_index(&replica->freeze),
-        .checkpoint_index = replica->freeze.checkpoint_index,
-        .checkpoint_digest = replica->freeze.checkpoint_digest,
+        .digest_index = vxc_write_behind_rows_index(&replica->write_behind),
+        .checkpoint_index = replica->write_behind.checkpoint_index,
+        .checkpoint_digest = replica->write_behind.checkpoint_digest,
         .uncommitted_bytes = vxc_proposals_bytes(&replica->proposals),
         .primary_id = vxc_replica_leader(replica),
         .entries_total = replica->entries_total,
         .commands_total = replica->commands_total,
         .applies = replica->applies,
-        .lacks_total = replica->lacks_total,
+        .no_space_total = replica->no_space_total,
         .state_stalled_ms = replica->state_watch.hangs ? replica->state_watch.waiting_ms : 0,
         .headroom_bytes = replica->space.known ? vxc_space_headroom(&disk) : UINT64_MAX,
         .shortfall_bytes = replica->space.known ? vxc_space_shortfall(&replica->space.disk) : 0,

@@ -99,7 +99,7 @@ struct vxc_replica_options {
 
     /* Overrides of the defaults in limits.h and disk/write_behind.h (0 = default), with which tests
      * and the simulator cover hours of operation in seconds. */
-    uint32_t freeze_idle_ms;
+    uint32_t write_behind_idle_ms;
     uint64_t sync_log_bytes; /* log bytes between two syncs of the state */
     uint64_t trailing_bytes; /* log bytes kept below the base */
     uint64_t inflight_bytes; /* entry bytes in flight to one peer */
@@ -108,7 +108,7 @@ struct vxc_replica_options {
     void *data; /* passed to the hooks below */
     /* Returns the --site and --expect of a member. *site is preset to the recorded site and *expect
      * to 0; see struct vxc_placed_member. May be NULL. */
-    void (*options_of)(void *data, uint64_t id, const char **site, uint32_t *expect);
+    void (*get_member_options)(void *data, uint64_t id, const char **site, uint32_t *expect);
     /* Called once for each accepted proposal. result->code is VXC_EUNKNOWN if the node lost the
      * primary role while it was in flight. Slices are borrowed during the call. */
     void (*on_result)(void *data, struct vxc_proposal *proposal, const struct vxc_result *result);
@@ -123,7 +123,7 @@ struct vxc_replica_options {
     /* `peer` needs entries that the log no longer has. The owner creates a snapshot at or above
      * vxc_replica_base_index() and passes it to vxc_replica_offer_snapshot(). May be called again
      * in the meantime. NULL = no snapshots are sent. */
-    void (*on_image_wanted)(void *data, uint64_t peer);
+    void (*on_snapshot_needed)(void *data, uint64_t peer);
     /* `peer`, the primary, offers a snapshot that ends at `base` (borrowed). Apply stops. The owner
      * fetches the snapshot, stops the replica, installs the snapshot and starts a new replica; to
      * give up, it starts one on the old data. If NULL, the process exits. */
@@ -134,7 +134,7 @@ struct vxc_replica_options {
     int (*on_discard)(void *data, uint64_t index, uint64_t epoch);
     /* At a checkpoint, a majority of the voters agrees on a different digest, so the local state is
      * corrupt. If NULL, this is only logged. */
-    void (*on_damaged)(void *data, uint64_t index, uint64_t ours, uint64_t theirs);
+    void (*on_corrupt_state)(void *data, uint64_t index, uint64_t ours, uint64_t theirs);
     /* Called once for each vxc_replica_failover() that returned 0, with either `err` or `failover`.
      * VXC_EUNKNOWN: the failover has started and must be repeated. Any other error has changed
      * nothing. May be NULL. */
@@ -177,7 +177,7 @@ uint64_t vxc_replica_withheld_round(const struct vxc_replica *replica);
 uint64_t vxc_replica_overdue_ms(const struct vxc_replica *replica);
 /* Whether this is a ready primary that can store entries, so that a request may wait for expiry
  * events or removals. */
-bool vxc_replica_advances(const struct vxc_replica *replica);
+bool vxc_replica_can_make_progress(const struct vxc_replica *replica);
 
 /* ---- peers: all other members of the newest configuration ---- */
 
@@ -187,25 +187,25 @@ bool vxc_replica_advances(const struct vxc_replica *replica);
 int vxc_replica_receive(struct vxc_replica *replica, const struct vxc_peer_message *message);
 
 /* Call when part of a message from `peer` has arrived. */
-void vxc_replica_receive_part(struct vxc_replica *replica, uint64_t peer);
+void vxc_replica_on_partial_message(struct vxc_replica *replica, uint64_t peer);
 
 /* Once per turn: takes a message that must not wait behind earlier ones to `peer`, if any. The
  * caller may drop it if there is no second connection. */
-bool vxc_replica_next_urgent(struct vxc_replica *replica, uint64_t peer,
-                             struct vxc_peer_message *message);
+bool vxc_replica_next_urgent_message(struct vxc_replica *replica, uint64_t peer,
+                                     struct vxc_peer_message *message);
 
 /* Takes the next message for `peer`; false if there is none. An append has at least one entry, and
  * more up to bytes_max; the rest comes with the next call. Slices are valid until the next call
  * into the replica. */
-bool vxc_replica_next(struct vxc_replica *replica, uint64_t peer, size_t bytes_max,
-                      struct vxc_peer_message *message);
+bool vxc_replica_next_message(struct vxc_replica *replica, uint64_t peer, size_t bytes_max,
+                              struct vxc_peer_message *message);
 
 /* Call when the connection to `peer` is lost or replaced. Discards the queued messages. */
-void vxc_replica_disconnected(struct vxc_replica *replica, uint64_t peer);
+void vxc_replica_on_disconnect(struct vxc_replica *replica, uint64_t peer);
 
 /* Call when `peer` has closed its sending connection, which means that its process is exiting. If
  * it was the primary, an election starts without waiting for the election timeout. */
-void vxc_replica_peer_gone(struct vxc_replica *replica, uint64_t peer);
+void vxc_replica_on_peer_closed(struct vxc_replica *replica, uint64_t peer);
 
 /* False once the snapshot of on_install must no longer be installed. The engine was restarted, as
  * after a vote that found no disk space, and may have caught up from the log since. */
@@ -213,14 +213,14 @@ bool vxc_replica_awaits_snapshot(const struct vxc_replica *replica);
 
 /* Reports that the offered snapshot cannot be stored (VXC_ENOSPC or VXC_ENOMEM; 0 clears this). The
  * primary then counts this node as unable to store entries. */
-void vxc_replica_lack_snapshot(struct vxc_replica *replica, int lack);
+void vxc_replica_set_snapshot_shortage(struct vxc_replica *replica, int error);
 
 /* The log may lack entries below this index, so a snapshot for a peer must end at or above it. */
 uint64_t vxc_replica_base_index(const struct vxc_replica *replica);
 /* Offers a snapshot to `peer`, if this node is still the primary and the snapshot is recent
  * enough. */
 void vxc_replica_offer_snapshot(struct vxc_replica *replica, uint64_t peer,
-                                const struct vxc_log_base *image);
+                                const struct vxc_log_base *snapshot);
 /* Keeps the entries after `index` in the log, and its base at or below `index`, until the next call
  * (UINT64_MAX releases them) or until writes need the disk space. */
 void vxc_replica_hold_log(struct vxc_replica *replica, uint64_t index);
@@ -233,7 +233,7 @@ struct vxc_replica_member {
     uint64_t id;
     enum vxc_member_role role; /* in the newest configuration */
     uint64_t match_index;      /* known only on the primary; 0 elsewhere */
-    uint64_t heard_ms;         /* time since its last message; UINT64_MAX = none yet */
+    uint64_t since_contact_ms; /* time since its last message; UINT64_MAX = none yet */
     uint64_t lag_ms; /* known for this node, and on the primary for all; else UINT64_MAX */
 };
 /* Fills in at most VXC_CONFIGURATION_MEMBERS_MAX members, and returns their number. */
@@ -241,7 +241,7 @@ uint32_t vxc_replica_members(const struct vxc_replica *replica, struct vxc_repli
 
 /* Whether this node is the primary, and the cluster tolerates a failure without `id`: it is not a
  * voter, and there are at least three voters, all reachable. */
-bool vxc_replica_can_do_without(const struct vxc_replica *replica, uint64_t id);
+bool vxc_replica_member_is_redundant(const struct vxc_replica *replica, uint64_t id);
 
 /* The index of the last applied configuration entry. */
 uint64_t vxc_replica_configuration_index(const struct vxc_replica *replica);
@@ -264,7 +264,8 @@ int vxc_replica_remove(struct vxc_replica *replica, uint64_t id, struct vxc_prop
                        struct vxc_error *err);
 /* The primary's in-memory intended topology, which may not be stored yet; elsewhere, the stored
  * one. */
-const struct vxc_intended *vxc_replica_intended(const struct vxc_replica *replica);
+const struct vxc_intended_topology *
+vxc_replica_intended_topology(const struct vxc_replica *replica);
 /* On the primary: whether the intended topology has a vacancy among the voters for this standby. */
 bool vxc_replica_has_vacancy(struct vxc_replica *replica, uint64_t id);
 /* On the primary: a change is waiting for the members, or is not committed yet. */
@@ -281,10 +282,10 @@ void vxc_replica_note_shutdown(struct vxc_replica *replica);
 
 /* Whether a transfer to another site is in the first of its two round trips, while the target
  * receives the rest of the log. New writes should wait instead of being retried with backoff. */
-bool vxc_replica_prepares_successor(const struct vxc_replica *replica);
+bool vxc_replica_prepares_remote_transfer(const struct vxc_replica *replica);
 /* The target of a transfer to another site while it is being elected; otherwise 0. Proposals then
  * fail with VXC_ENOTPRIMARY, so that clients connect to the target early. */
-uint64_t vxc_replica_successor(const struct vxc_replica *replica);
+uint64_t vxc_replica_remote_transferee(const struct vxc_replica *replica);
 
 /* ---- sites ---- */
 
@@ -351,7 +352,7 @@ uint64_t vxc_replica_queue_space(const struct vxc_replica *replica,
                                  enum vxc_write_priority priority);
 uint64_t vxc_replica_queue_bytes(const struct vxc_replica *replica);
 /* Call in every turn in which writes wait for queue space. */
-void vxc_replica_await_queue(struct vxc_replica *replica);
+void vxc_replica_note_queue_wait(struct vxc_replica *replica);
 
 /* Whether admission delays such a write, so that propose() would return VXC_EBUSY. Call in every
  * turn while the write is held, which speeds up the awaited work. */
@@ -377,7 +378,7 @@ struct vxc_replica_status {
     uint64_t primary_id;                          /* 0 = unknown */
     uint64_t entries_total, commands_total;
     struct vxc_latency applies; /* apply time per turn */
-    uint64_t lacks_total;       /* votes, entries and snapshots that could not be stored */
+    uint64_t no_space_total;    /* votes, entries and snapshots that could not be stored */
     uint64_t state_stalled_ms;  /* how long the state file has been hung; 0 = it is not */
     uint64_t headroom_bytes;    /* how much the state can still grow; UINT64_MAX = unknown */
     uint64_t shortfall_bytes;   /* see vxc_space_shortfall() */
@@ -401,12 +402,12 @@ int vxc_replica_checkpoint(struct vxc_replica *replica, struct vxc_proposal *pro
 
 /* Requests an LMDB commit of everything applied so far, which includes all acknowledged writes, and
  * returns its index. The commit starts in a later turn, at the end of an entry. */
-uint64_t vxc_replica_ask_commit(struct vxc_replica *replica);
+uint64_t vxc_replica_request_commit(struct vxc_replica *replica);
 /* The status of a requested commit: 0 (done), VXC_EBUSY (pending) or VXC_ENOSPC (retried until
  * there is space). */
-int vxc_replica_asked_commit(const struct vxc_replica *replica, uint64_t index);
+int vxc_replica_commit_status(const struct vxc_replica *replica, uint64_t index);
 
 /* Commits everything applied to LMDB now and waits for it (clean stop, snapshot, tests). */
-void vxc_replica_settle(struct vxc_replica *replica);
+void vxc_replica_commit_and_wait(struct vxc_replica *replica);
 
 #endif

@@ -36,7 +36,7 @@ static bool is_cheaper_than_snapshot(const struct vxc_replica *replica, uint64_t
     const struct vxc_log *log = replica->options.log;
 
     return index + 1 >= vxc_log_first_index(log) &&
-           vxc_log_entry_bytes_after(log, index) <= replica->freeze.state_bytes;
+           vxc_log_entry_bytes_after(log, index) <= replica->write_behind.state_bytes;
 }
 
 uint64_t vxc_replica_retain_index(const struct vxc_replica *replica)
@@ -72,7 +72,7 @@ static uint64_t limit_bytes(const struct vxc_replica *replica)
     const struct vxc_replica_space *space = &replica->space;
     uint64_t limit = replica->options.retention_bytes;
 
-    if (space->tight || replica->image_lack != 0) {
+    if (space->tight || replica->snapshot_shortage != 0) {
         return 0; /* writes, or a snapshot from the primary, need the space */
     }
     if (replica->held_index != UINT64_MAX) { /* the log held for a snapshot counts too */

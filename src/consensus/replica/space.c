@@ -40,7 +40,7 @@ static void grow_with_use(struct vxc_replica *replica)
 
     vxc_engine_configuration(replica->engine, &newest);
     if (newest.count != 1 || replica->options.may_roll_back ||
-        replica->freeze.state_bytes >= VXC_STATE_SMALL_BYTES) {
+        replica->write_behind.state_bytes >= VXC_STATE_SMALL_BYTES) {
         vxc_replica_grow_storage(replica);
     } else if (!vxc_log_is_small(replica->options.log)) {
         vxc_store_grow_reserve(replica->options.store);
@@ -76,10 +76,10 @@ static bool has_ample_space(const struct vxc_replica *replica)
 {
     struct vxc_space_backlog backlog = backlog_of(replica);
 
-    backlog.rows += replica->space.disk.state.live / replica->freeze.page_size;
+    backlog.rows += replica->space.disk.state.live / replica->write_behind.page_size;
     backlog.row_bytes += VXC_DIRTY_BYTES_MAX;
     backlog.entry_bytes += VXC_LOG_UNCOMMITTED_MAX;
-    return vxc_space_judge(&replica->space.disk, &backlog, VXC_ENTRY_SIZE_MAX) == VXC_SPACE_FITS;
+    return vxc_space_check(&replica->space.disk, &backlog, VXC_ENTRY_SIZE_MAX) == VXC_SPACE_FITS;
 }
 
 /* Tracks deletes that may soon become free space, here or on a follower. */
@@ -117,14 +117,14 @@ static void measure(struct vxc_replica *replica, uint64_t now_ms)
     uint64_t retained;
 
     s->measured_ms = now_ms;
-    s->measured_index = replica->freeze.committed.index;
+    s->measured_index = replica->write_behind.committed.index;
     s->known = vxc_store_space(replica->options.store, &s->disk.state);
     vxc_log_stats(log, &stats);
     if (!s->known) {
         s->tight = stats.no_space;
         s->trims_early = trims_early(replica, &stats);
         s->recycle_max = VXC_LOG_RECYCLE_BYTES_MAX;
-        replica->freeze.disk_commit_bytes = UINT64_MAX;
+        replica->write_behind.disk_commit_bytes = UINT64_MAX;
         return;
     }
     s->disk.segment = stats.segment_size;
@@ -140,14 +140,14 @@ static void measure(struct vxc_replica *replica, uint64_t now_ms)
     s->disk.log -= retained;
     s->disk.log_dropped += retained;
     s->disk.log_can_shrink =
-        !replica->freeze.no_space && replica->base_retry_ms == 0 && stats.segments > 1;
+        !replica->write_behind.no_space && replica->base_retry_ms == 0 && stats.segments > 1;
     s->disk.log_is_held = replica->held_index != UINT64_MAX;
     s->tight = stats.no_space || vxc_space_is_tight(&s->disk);
     s->recycle_max = vxc_space_recycle_max(&s->disk);
     vxc_store_set_claimed(replica->options.store, vxc_space_claimed(&s->disk));
     s->trims_early = trims_early(replica, &stats);
     s->ample = has_ample_space(replica);
-    replica->freeze.disk_commit_bytes = vxc_space_commit_bytes(&s->disk);
+    replica->write_behind.disk_commit_bytes = vxc_space_commit_bytes(&s->disk);
     if (now_ms >= s->refused_ms + LARGE_REFUSAL_MS) {
         s->refused_size = vxc_min_u64(s->refused_size, ORDINARY_WRITE_BYTES);
     }
@@ -155,12 +155,12 @@ static void measure(struct vxc_replica *replica, uint64_t now_ms)
     track_shrinkage(replica, now_ms);
 }
 
-const struct vxc_space *vxc_replica_scarce_disk(struct vxc_replica *replica,
-                                                struct vxc_space_backlog *backlog)
+const struct vxc_space *vxc_replica_space_if_scarce(struct vxc_replica *replica,
+                                                    struct vxc_space_backlog *backlog)
 {
     const struct vxc_replica_space *s = &replica->space;
 
-    if (s->measured_index != replica->freeze.committed.index) {
+    if (s->measured_index != replica->write_behind.committed.index) {
         measure(replica, vxc_replica_now_ms(replica)); /* the backlog has moved into the file */
     }
     if (!s->known || s->ample) {
@@ -178,11 +178,11 @@ uint64_t vxc_replica_state_bytes(const struct vxc_replica *replica)
 }
 
 /* Whether a write of this size would be rejected once all pending work is done. */
-static bool is_full_for(const struct vxc_replica *replica, uint64_t size)
+static bool is_full_for_write(const struct vxc_replica *replica, uint64_t size)
 {
     const struct vxc_admission_facts facts = {
         .disk = replica->space.known ? &replica->space.disk : NULL,
-        .commit_failed = replica->freeze.no_space,
+        .commit_failed = replica->write_behind.no_space,
     };
     const struct vxc_admission_request request = {.write_class = VXC_WRITE_GROWTH,
                                                   .state_bytes = size};
@@ -202,7 +202,7 @@ bool vxc_replica_needs_held_space(const struct vxc_replica *replica)
 
     return vxc_replica_is_stalled(replica, VXC_WAIT_SNAPSHOT) ||
            (replica->space.known &&
-            vxc_space_judge(&replica->space.disk, &none, 0) == VXC_SPACE_HELD);
+            vxc_space_check(&replica->space.disk, &none, 0) == VXC_SPACE_HELD);
 }
 
 bool vxc_replica_needs_pinned_pages(const struct vxc_replica *replica)
@@ -214,12 +214,12 @@ void vxc_replica_record_refusal(struct vxc_replica *replica, uint64_t size)
 {
     replica->space.refused_size = size;
     replica->space.refused_ms = vxc_replica_now_ms(replica);
-    replica->lacks_total++;
+    replica->no_space_total++;
 }
 
 bool vxc_replica_disk_is_full(const struct vxc_replica *replica)
 {
-    return is_full_for(replica, replica->space.refused_size);
+    return is_full_for_write(replica, replica->space.refused_size);
 }
 
 /* ---- the other members ---- */
@@ -229,17 +229,17 @@ static void report_to_primary(struct vxc_replica *replica, uint64_t now_ms)
     struct vxc_replica_space *s = &replica->space;
 
     if (replica->leader != 0 && now_ms - s->reported_ms >= VXC_PEER_LACK_MS / 4 &&
-        is_full_for(replica, 0)) {
+        is_full_for_write(replica, 0)) {
         s->reported_ms = now_ms;
-        vxc_replica_push(replica, replica->leader,
-                         (struct vxc_peer_message){.type = VXC_PEER_DISK_FULL,
-                                                   .disk_full = {s->disk.state.disk_free}});
+        vxc_replica_push_message(replica, replica->leader,
+                                 (struct vxc_peer_message){.type = VXC_PEER_DISK_FULL,
+                                                           .disk_full = {s->disk.state.disk_free}});
     }
 }
 
 /* A follower that declines entries for lack of space never reaches the deletes after them. Once
  * those have halved the state, a snapshot lets it skip both. */
-static void offer_smaller_state(struct vxc_replica *replica, uint64_t now_ms)
+static void offer_snapshot_if_shrunk(struct vxc_replica *replica, uint64_t now_ms)
 {
     const uint64_t live = replica->space.disk.state.live;
 
@@ -247,22 +247,22 @@ static void offer_smaller_state(struct vxc_replica *replica, uint64_t now_ms)
         struct vxc_replica_peer *peer = replica->peers[i];
 
         peer->live_peak = vxc_max_u64(peer->live_peak, live);
-        if (peer->stored_index >= replica->freeze.committed.index) {
+        if (peer->stored_index >= replica->write_behind.committed.index) {
             peer->live_peak = live;
         } else if (vxc_replica_peer_shortage(peer, now_ms) == VXC_SHORTAGE_LOG &&
                    live < peer->live_peak / 2) {
             peer->live_peak = live;
-            peer->image_wanted = true;
+            peer->needs_snapshot = true;
         }
     }
 }
 
 /* A follower that paused together with the quorum has not fallen behind. */
-static void note_current_followers(struct vxc_replica *replica, uint64_t now_ms)
+static void note_caught_up_followers(struct vxc_replica *replica, uint64_t now_ms)
 {
     for (uint32_t i = 0; i < replica->peers_count; i++) {
         if (replica->peers[i]->stored_index >= vxc_engine_commit_index(replica->engine)) {
-            replica->peers[i]->current_ms = now_ms;
+            replica->peers[i]->caught_up_ms = now_ms;
         }
     }
 }
@@ -272,19 +272,19 @@ uint64_t vxc_replica_watch_space(struct vxc_replica *replica, uint64_t now_ms)
     struct vxc_replica_space *s = &replica->space;
 
     if (now_ms - s->measured_ms >= MEASURE_MS ||
-        s->measured_index != replica->freeze.committed.index) {
+        s->measured_index != replica->write_behind.committed.index) {
         measure(replica, now_ms);
         grow_with_use(replica);
         if (replica->role == VXC_ENGINE_LEADER) {
-            note_current_followers(replica, now_ms);
-            offer_smaller_state(replica, now_ms);
+            note_caught_up_followers(replica, now_ms);
+            offer_snapshot_if_shrunk(replica, now_ms);
         } else {
             report_to_primary(replica, now_ms);
         }
     }
-    replica->freeze.syncs_always = s->trims_early;
+    replica->write_behind.syncs_always = s->trims_early;
     if (s->trims_early) {
-        vxc_write_behind_want(&replica->freeze, replica->applied_index);
+        vxc_write_behind_request_commit(&replica->write_behind, replica->applied_index);
     }
     return s->tight ? VXC_PEER_LACK_MS / 4 : UINT64_MAX;
 }
@@ -296,9 +296,9 @@ bool vxc_replica_follower_needs(const struct vxc_replica *replica, uint64_t inde
     for (uint32_t i = 0; replica->role == VXC_ENGINE_LEADER && i < replica->peers_count; i++) {
         const struct vxc_replica_peer *peer = replica->peers[i];
 
-        if (peer->stored_index < index && peer->heard &&
+        if (peer->stored_index < index && peer->has_contact &&
             !vxc_replica_is_remote_standby(replica, peer->id) &&
-            now_ms - vxc_max_u64(peer->stored_ms, peer->current_ms) <
+            now_ms - vxc_max_u64(peer->stored_ms, peer->caught_up_ms) <
                 replica->options.election_timeout_ms) {
             return true;
         }
@@ -310,8 +310,8 @@ bool vxc_replica_follower_needs(const struct vxc_replica *replica, uint64_t inde
 
 bool vxc_replica_entry_fills_commit(const struct vxc_replica *replica)
 {
-    return replica->proposals.open_ops * replica->freeze.page_size >=
-           replica->freeze.disk_commit_bytes;
+    return replica->proposals.open_ops * replica->write_behind.page_size >=
+           replica->write_behind.disk_commit_bytes;
 }
 
 /* ---- a follower ---- */
@@ -348,7 +348,8 @@ static uint32_t first_without_space(const struct vxc_replica *replica,
 
         size += entry->payload.size;
         if (message->append.prev_index + 1 + i > last_index &&
-            !vxc_space_can_follow(&replica->space.disk, &backlog, size) && entry_grows(entry)) {
+            !vxc_space_follower_can_store(&replica->space.disk, &backlog, size) &&
+            entry_grows(entry)) {
             return i;
         }
     }
@@ -379,10 +380,10 @@ void vxc_replica_limit_append(struct vxc_replica *replica, struct vxc_engine_mes
             return; /* the majority needs this node, and every delete waits behind the entry */
         }
     } else if (now_ms - s->declined_ms >= QUORUM_WAIT_MS &&
-               is_full_for(replica, message->append.entries[count].payload.size)) {
+               is_full_for_write(replica, message->append.entries[count].payload.size)) {
         vxc_replica_record_refusal(replica, message->append.entries[count].payload.size);
-        vxc_replica_tell_lack(replica, message->peer, VXC_ENOSPC);
+        vxc_replica_send_shortage(replica, message->peer, VXC_ENOSPC);
     }
-    vxc_write_behind_want(&replica->freeze, replica->applied_index);
+    vxc_write_behind_request_commit(&replica->write_behind, replica->applied_index);
     message->append.count = count;
 }

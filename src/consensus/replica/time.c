@@ -41,7 +41,7 @@ static void store_record(struct vxc_replica *replica, bool wait)
     if (time->stamp.boot_ns != VXC_STAMP_STOPPED) {
         record.reading = read_clocks(replica);
         record.time_ms = vxc_stamp_at(&time->stamp, record.reading.boot_ns);
-        record.entry = time->followed;
+        record.entry = time->last_entry;
         record.primary_term = time->primary_term;
         record.preceding = time->preceding;
     }
@@ -52,7 +52,7 @@ static void store_record(struct vxc_replica *replica, bool wait)
     }
 }
 
-void vxc_replica_store_time(struct vxc_replica *replica)
+void vxc_replica_store_time_record(struct vxc_replica *replica)
 {
     store_record(replica, true);
 }
@@ -64,7 +64,7 @@ static void refresh_record(struct vxc_replica *replica, const struct vxc_clock_r
     struct vxc_replica_time *time = &replica->time;
 
     if (time->stamp.boot_ns != VXC_STAMP_STOPPED &&
-        vxc_time_record_is_due(&time->record, &time->followed, now)) {
+        vxc_time_record_is_due(&time->record, &time->last_entry, now)) {
         store_record(replica, false);
     }
     time->is_storing = time->is_storing && options->is_storing(options->data);
@@ -73,10 +73,10 @@ static void refresh_record(struct vxc_replica *replica, const struct vxc_clock_r
 static bool stored_record_applies(const struct vxc_replica_time *time)
 {
     return vxc_time_record_applies(time->is_storing ? &time->previous_record : &time->record,
-                                   &time->followed);
+                                   &time->last_entry);
 }
 
-bool vxc_replica_awaits_record(struct vxc_replica *replica)
+bool vxc_replica_awaits_time_record(struct vxc_replica *replica)
 {
     const struct vxc_replica_time *time = &replica->time;
     struct vxc_clock_reading now;
@@ -150,42 +150,42 @@ int vxc_replica_resume_time(struct vxc_replica *replica, struct vxc_error *err)
     struct vxc_replica_time *time = &replica->time;
     struct vxc_clock_reading now;
     bool is_new;
-    const int rv = find_last_command(replica, &time->followed, &is_new, err);
+    const int rv = find_last_command(replica, &time->last_entry, &is_new, err);
 
     if (rv != 0) {
         return rv;
     }
     now = read_clocks(replica);
-    time->stamp.time_ms =
-        vxc_time_record_resume(&options->record, &time->followed, &now, options->trust_wall_clock);
+    time->stamp.time_ms = vxc_time_record_resume(&options->record, &time->last_entry, &now,
+                                                 options->trust_wall_clock);
     /* The TTLs of a restored cluster wait for its first primary. */
     time->stamp.boot_ns = is_new ? VXC_STAMP_STOPPED : boot_ns(replica);
-    time->seen_ns = now.boot_ns;
+    time->checked_ns = now.boot_ns;
     store_record(replica, true);
     return 0;
 }
 
 /* ---- counting ---- */
 
-void vxc_replica_follow_time(struct vxc_replica *replica, uint64_t index, uint64_t term,
-                             struct vxc_slice payload)
+void vxc_replica_set_time_from_entry(struct vxc_replica *replica, uint64_t index, uint64_t term,
+                                     struct vxc_slice payload)
 {
     struct vxc_replica_time *time = &replica->time;
     struct vxc_entry_head head;
     struct vxc_slice commands;
 
-    if ((term == time->followed.term && index <= time->followed.index) ||
+    if ((term == time->last_entry.term && index <= time->last_entry.index) ||
         vxc_entry_read_head(payload, &head, &commands) != 0) {
         return; /* already seen, or invalid, which stops the node when it is applied */
     }
-    if (term != time->followed.term || time->primary_term != 0) {
+    if (term != time->last_entry.term || time->primary_term != 0) {
         time->preceding = last_command(replica->options.log);
     }
-    time->followed = (struct vxc_stamped_entry){index, term, head.stamp_ms, false};
+    time->last_entry = (struct vxc_stamped_entry){index, term, head.stamp_ms, false};
     time->stamp = (struct vxc_stamp){head.stamp_ms, boot_ns(replica)};
     time->primary_term = 0;
-    if ((vxc_time_record_forbids(&time->record, &time->followed, time->stamp.boot_ns) ||
-         vxc_time_record_forbids(&time->previous_record, &time->followed, time->stamp.boot_ns)) &&
+    if ((vxc_time_record_forbids(&time->record, &time->last_entry, time->stamp.boot_ns) ||
+         vxc_time_record_forbids(&time->previous_record, &time->last_entry, time->stamp.boot_ns)) &&
         !VXC_PLANTED(time_record_outlives_late_entry)) {
         store_record(replica, true);
     }
@@ -203,7 +203,7 @@ uint64_t vxc_replica_take_stamp(struct vxc_replica *replica)
     return time->stamped_ms;
 }
 
-void vxc_replica_take_over_time(struct vxc_replica *replica, uint64_t term)
+void vxc_replica_begin_primary_time(struct vxc_replica *replica, uint64_t term)
 {
     struct vxc_replica_time *time = &replica->time;
 
@@ -215,13 +215,13 @@ void vxc_replica_take_over_time(struct vxc_replica *replica, uint64_t term)
 
 static void detect_pause(struct vxc_replica_time *time, uint64_t now_ns)
 {
-    if (vxc_loop_gap_pause(time->seen_ns, now_ns, (uint64_t)VXC_PAUSE_MS_MIN * 1000000) != 0) {
+    if (vxc_loop_gap_pause(time->checked_ns, now_ns, (uint64_t)VXC_PAUSE_MS_MIN * 1000000) != 0) {
         time->overdue_ms = vxc_stamp_at(&time->stamp, now_ns);
     }
-    time->seen_ns = now_ns;
+    time->checked_ns = now_ns;
 }
 
-void vxc_replica_count_time(struct vxc_replica *replica)
+void vxc_replica_update_time(struct vxc_replica *replica)
 {
     const struct vxc_clock_reading now = read_clocks(replica);
 
@@ -246,7 +246,7 @@ static bool cannot_store(const struct vxc_replica *replica)
            replica->admission.quorum >= VXC_SHORTAGE_MEMORY || replica->disk.hangs;
 }
 
-bool vxc_replica_advances(const struct vxc_replica *replica)
+bool vxc_replica_can_make_progress(const struct vxc_replica *replica)
 {
     return replica->ready && !cannot_store(replica);
 }
@@ -303,7 +303,7 @@ uint64_t vxc_replica_tick(struct vxc_replica *replica)
 
 void vxc_replica_save_time(struct vxc_replica *replica)
 {
-    if (replica->ready && vxc_engine_is_alone(replica->engine) &&
+    if (replica->ready && vxc_engine_is_sole_voter(replica->engine) &&
         vxc_fsm_next_deadline_ms(replica->options.fsm) != UINT64_MAX) {
         vxc_replica_submit_tick(replica);
     }

@@ -11,7 +11,7 @@ enum {
     RETRY_MS = 1000,    /* between attempts of a proposal, which can fail for lack of disk space */
 };
 
-static void gather(const struct vxc_replica *replica, struct vxc_placement *placement)
+static void collect_members(const struct vxc_replica *replica, struct vxc_placement *placement)
 {
     const struct vxc_replica_options *o = &replica->options;
     struct vxc_configuration newest;
@@ -26,22 +26,23 @@ static void gather(const struct vxc_replica *replica, struct vxc_placement *plac
                                         .is_voter = newest.members[i].role == VXC_MEMBER_VOTER,
                                         .is_up = id == o->node_id || vxc_replica_is_up(replica, id),
                                         .site = vxc_fsm_member_site(o->fsm, id)};
-        if (o->options_of != NULL) {
-            o->options_of(o->data, id, &m->site, &m->expect);
+        if (o->get_member_options != NULL) {
+            o->get_member_options(o->data, id, &m->site, &m->expect);
         }
     }
 }
 
 /* Gathers the members, and updates the record unless they are changing. */
-static struct vxc_intended *reconcile(struct vxc_replica *replica, struct vxc_placement *placement)
+static struct vxc_intended_topology *reconcile(struct vxc_replica *replica,
+                                               struct vxc_placement *placement)
 {
     struct vxc_replica_topology *t = &replica->topology;
 
     if (t->term != replica->term) {
-        *t = (struct vxc_replica_topology){.term = replica->term,
-                                           .intended = *vxc_fsm_intended(replica->options.fsm)};
+        *t = (struct vxc_replica_topology){
+            .term = replica->term, .intended = *vxc_fsm_intended_topology(replica->options.fsm)};
     }
-    gather(replica, placement);
+    collect_members(replica, placement);
     if (replica->change.index == 0 && vxc_engine_pending_configuration(replica->engine) == 0) {
         if (VXC_PLANTED(topology_from_present_voters)) {
             t->intended.site_count = 0;
@@ -69,11 +70,11 @@ int vxc_replica_write_topology(struct vxc_replica *replica, struct vxc_proposal 
 static void write_if_changed(struct vxc_replica *replica)
 {
     const struct vxc_replica_topology *t = &replica->topology;
-    const struct vxc_intended *stored = vxc_fsm_intended(replica->options.fsm);
+    const struct vxc_intended_topology *stored = vxc_fsm_intended_topology(replica->options.fsm);
     const bool is_in_flight = vxc_replica_now_ms(replica) < t->retry_ms;
     /* A single node has no topology to store. */
     const bool is_single = t->intended.voters == 1 && stored->voters + stored->site_count == 0 &&
-                           t->intended.target[0] == '\0';
+                           t->intended.switchover_target[0] == '\0';
 
     if (vxc_fsm_format(replica->options.fsm) >= VXC_FORMAT_TOPOLOGY && !is_single &&
         !vxc_intended_equal(&t->intended, is_in_flight ? &t->proposed : stored)) {
@@ -81,7 +82,7 @@ static void write_if_changed(struct vxc_replica *replica)
     }
 }
 
-void vxc_replica_keep_topology(struct vxc_replica *replica, uint64_t now_ms)
+void vxc_replica_reconcile_topology(struct vxc_replica *replica, uint64_t now_ms)
 {
     struct vxc_placement placement;
 
@@ -93,11 +94,12 @@ void vxc_replica_keep_topology(struct vxc_replica *replica, uint64_t now_ms)
     }
 }
 
-void vxc_replica_intend(struct vxc_replica *replica, enum vxc_membership_change change, uint64_t id,
-                        const char *target)
+void vxc_replica_record_topology_change(struct vxc_replica *replica,
+                                        enum vxc_membership_change change, uint64_t id,
+                                        const char *target)
 {
     struct vxc_placement placement;
-    struct vxc_intended *intended = reconcile(replica, &placement);
+    struct vxc_intended_topology *intended = reconcile(replica, &placement);
 
     vxc_placement_change(&placement, change, id, target, intended);
     write_if_changed(replica);
@@ -111,9 +113,9 @@ bool vxc_replica_has_vacancy(struct vxc_replica *replica, uint64_t id)
            vxc_placement_has_vacancy(&placement, reconcile(replica, &placement), id);
 }
 
-const struct vxc_intended *vxc_replica_intended(const struct vxc_replica *replica)
+const struct vxc_intended_topology *vxc_replica_intended_topology(const struct vxc_replica *replica)
 {
     return replica->ready && replica->topology.term == replica->term
                ? &replica->topology.intended
-               : vxc_fsm_intended(replica->options.fsm);
+               : vxc_fsm_intended_topology(replica->options.fsm);
 }

@@ -26,7 +26,7 @@ bool vxc_flow_is_open(struct vxc_flow *flow, uint64_t term)
     return flow->bytes < flow->bytes_max;
 }
 
-void vxc_flow_sent(struct vxc_flow *flow, uint64_t last_index, uint64_t bytes)
+void vxc_flow_on_sent(struct vxc_flow *flow, uint64_t last_index, uint64_t bytes)
 {
     uint32_t last = (flow->head + flow->count + VXC_FLOW_PARTS_MAX - 1) % VXC_FLOW_PARTS_MAX;
 
@@ -48,7 +48,7 @@ void vxc_flow_sent(struct vxc_flow *flow, uint64_t last_index, uint64_t bytes)
     flow->bytes += bytes;
 }
 
-void vxc_flow_stored(struct vxc_flow *flow, uint64_t index)
+void vxc_flow_on_stored(struct vxc_flow *flow, uint64_t index)
 {
     while (flow->count > 0 && flow->parts[flow->head].last_index <= index) {
         flow->bytes -= flow->parts[flow->head].bytes;

@@ -45,10 +45,10 @@ void vxc_flow_clear(struct vxc_flow *flow);
 bool vxc_flow_is_open(struct vxc_flow *flow, uint64_t term);
 
 /* Records a send of entries up to last_index. The flow must be open. */
-void vxc_flow_sent(struct vxc_flow *flow, uint64_t last_index, uint64_t bytes);
+void vxc_flow_on_sent(struct vxc_flow *flow, uint64_t last_index, uint64_t bytes);
 
 /* The peer has stored the log up to `index`. */
-void vxc_flow_stored(struct vxc_flow *flow, uint64_t index);
+void vxc_flow_on_stored(struct vxc_flow *flow, uint64_t index);
 
 /* The peer has stored the log up to `index`, and has lost the entries that were sent after it. */
 void vxc_flow_stall(struct vxc_flow *flow, uint64_t term, uint64_t index);

@@ -2,7 +2,7 @@
 
 #include "base/check.h"
 
-static struct vxc_peer_message *at(struct vxc_outbox *outbox, uint32_t position)
+static struct vxc_peer_message *message_at(struct vxc_outbox *outbox, uint32_t position)
 {
     return &outbox->messages[(outbox->head + position) % VXC_OUTBOX_MESSAGES_MAX];
 }
@@ -15,7 +15,7 @@ bool vxc_outbox_is_range(const struct vxc_peer_message *message)
 
 /* Merges an append into the newest queued one if their ranges overlap or touch. Within its term a
  * primary only appends to its log, so both refer to the same entries. */
-static bool join(struct vxc_outbox *outbox, const struct vxc_peer_message *message)
+static bool try_merge(struct vxc_outbox *outbox, const struct vxc_peer_message *message)
 {
     const struct vxc_engine_message *next = &message->engine;
     struct vxc_engine_message *last;
@@ -24,10 +24,10 @@ static bool join(struct vxc_outbox *outbox, const struct vxc_peer_message *messa
     if (outbox->count == 0 || message->type != VXC_PEER_ENGINE || next->type != VXC_ENGINE_APPEND) {
         return false;
     }
-    if (at(outbox, outbox->count - 1)->type != VXC_PEER_ENGINE) {
+    if (message_at(outbox, outbox->count - 1)->type != VXC_PEER_ENGINE) {
         return false;
     }
-    last = &at(outbox, outbox->count - 1)->engine;
+    last = &message_at(outbox, outbox->count - 1)->engine;
     if (last->type != VXC_ENGINE_APPEND || last->term != next->term ||
         next->append.prev_index < last->append.prev_index ||
         next->append.prev_index > last->append.prev_index + last->append.count) {
@@ -45,25 +45,25 @@ void vxc_outbox_push(struct vxc_outbox *outbox, const struct vxc_peer_message *m
 {
     uint32_t position = outbox->count;
 
-    if (join(outbox, message)) {
+    if (try_merge(outbox, message)) {
         return;
     }
     if (outbox->count == VXC_OUTBOX_MESSAGES_MAX) {
         return;
     }
     while (message->type != VXC_PEER_ENGINE && position > 0 &&
-           vxc_outbox_is_range(at(outbox, position - 1))) {
-        *at(outbox, position) = *at(outbox, position - 1);
+           vxc_outbox_is_range(message_at(outbox, position - 1))) {
+        *message_at(outbox, position) = *message_at(outbox, position - 1);
         position--;
     }
-    *at(outbox, position) = *message;
+    *message_at(outbox, position) = *message;
     outbox->count++;
 }
 
 bool vxc_outbox_can_wait(struct vxc_outbox *outbox)
 {
     for (uint32_t i = 0; i < outbox->count; i++) {
-        const struct vxc_peer_message *m = at(outbox, i);
+        const struct vxc_peer_message *m = message_at(outbox, i);
 
         if (m->type != VXC_PEER_ENGINE ||
             (m->engine.type != VXC_ENGINE_APPEND && (m->engine.type != VXC_ENGINE_APPEND_RESULT ||
@@ -76,7 +76,7 @@ bool vxc_outbox_can_wait(struct vxc_outbox *outbox)
 
 struct vxc_peer_message *vxc_outbox_first(struct vxc_outbox *outbox)
 {
-    return outbox->count == 0 ? NULL : at(outbox, 0);
+    return outbox->count == 0 ? NULL : message_at(outbox, 0);
 }
 
 void vxc_outbox_pop(struct vxc_outbox *outbox)

@@ -7,8 +7,8 @@
 
 enum {
     /* upper bound on a command's bytes other than its variable-length fields */
-    COMMAND_HEAD_MOST = 128,
-    OPEN_KEPT = 2 * (int)VXC_ENTRY_SIZE_TARGET, /* a larger buffer is freed after use */
+    COMMAND_HEAD_MAX = 128,
+    OPEN_CAPACITY_MAX = 2 * (int)VXC_ENTRY_SIZE_TARGET, /* a larger buffer is freed after use */
     WAITING_MASK = (int)VXC_PROPOSALS_MAX - 1,
     ENTRIES_MASK = VXC_PROPOSAL_ENTRIES_MAX - 1,
 };
@@ -40,9 +40,9 @@ void vxc_proposals_deinit(struct vxc_proposals *proposals)
     *proposals = (struct vxc_proposals){0};
 }
 
-static uint64_t size_most(const struct vxc_command *command)
+static uint64_t command_size_max(const struct vxc_command *command)
 {
-    return COMMAND_HEAD_MOST + (uint64_t)command->name.size + command->key.size +
+    return COMMAND_HEAD_MAX + (uint64_t)command->name.size + command->key.size +
            command->value.size + command->expect.size + command->fence.lock.size;
 }
 
@@ -55,7 +55,7 @@ static uint32_t list_count(struct vxc_slice list)
 }
 
 /* A transaction runs one of its two branches. */
-static uint64_t ops_of(const struct vxc_command *command)
+static uint64_t operation_count(const struct vxc_command *command)
 {
     return command->op != VXC_OP_TRANSACTION
                ? 1
@@ -72,12 +72,12 @@ uint64_t vxc_proposals_bytes(const struct vxc_proposals *proposals)
     return proposals->submitted_bytes + (proposals->open_count == 0 ? 0 : open_bytes(proposals));
 }
 
-bool vxc_proposals_overflow(const struct vxc_proposals *proposals,
-                            const struct vxc_command *command)
+bool vxc_proposals_would_overflow(const struct vxc_proposals *proposals,
+                                  const struct vxc_command *command)
 {
     return proposals->open_count > 0 &&
-           (proposals->open_ops + ops_of(command) > VXC_ENTRY_OPS_TARGET ||
-            proposals->open.size + size_most(command) > VXC_ENTRY_SIZE_TARGET);
+           (proposals->open_ops + operation_count(command) > VXC_ENTRY_OPS_TARGET ||
+            proposals->open.size + command_size_max(command) > VXC_ENTRY_SIZE_TARGET);
 }
 
 int vxc_proposals_add(struct vxc_proposals *proposals, const struct vxc_command *command,
@@ -85,12 +85,12 @@ int vxc_proposals_add(struct vxc_proposals *proposals, const struct vxc_command 
 {
     int rv;
 
-    if (vxc_proposals_bytes(proposals) + size_most(command) + VXC_PROPOSAL_OVERHEAD >
+    if (vxc_proposals_bytes(proposals) + command_size_max(command) + VXC_PROPOSAL_OVERHEAD >
             VXC_LOG_UNCOMMITTED_MAX &&
         vxc_proposals_bytes(proposals) > 0) {
         return VXC_EBUSY;
     }
-    if (vxc_proposals_overflow(proposals, command)) {
+    if (vxc_proposals_would_overflow(proposals, command)) {
         return VXC_EBUSY; /* the open entry is full and could not be submitted */
     }
     rv = vxc_entry_add(&proposals->open, command);
@@ -101,25 +101,25 @@ int vxc_proposals_add(struct vxc_proposals *proposals, const struct vxc_command 
     proposals->waiting[proposals->waiting_tail & WAITING_MASK] = proposal;
     proposals->waiting_tail++;
     proposals->open_count++;
-    proposals->open_ops += ops_of(command);
+    proposals->open_ops += operation_count(command);
     return 0;
 }
 
-bool vxc_proposals_have_room(const struct vxc_proposals *proposals)
+bool vxc_proposals_can_submit(const struct vxc_proposals *proposals)
 {
     return vxc_proposals_in_flight(proposals) < VXC_PROPOSAL_ENTRIES_MAX;
 }
 
 struct vxc_slice vxc_proposals_close(struct vxc_proposals *proposals, uint64_t stamp_ms)
 {
-    vxc_check(vxc_proposals_have_room(proposals));
+    vxc_check(vxc_proposals_can_submit(proposals));
     vxc_entry_finish(&proposals->open, stamp_ms, proposals->open_count);
     return vxc_buffer_slice(&proposals->open);
 }
 
-static void begin_open(struct vxc_proposals *proposals)
+static void begin_open_entry(struct vxc_proposals *proposals)
 {
-    if (proposals->open.capacity > OPEN_KEPT) {
+    if (proposals->open.capacity > OPEN_CAPACITY_MAX) {
         vxc_buffer_free(&proposals->open);
     }
     vxc_need_memory(vxc_entry_begin(&proposals->open) == 0,
@@ -128,7 +128,7 @@ static void begin_open(struct vxc_proposals *proposals)
     proposals->open_ops = 0;
 }
 
-void vxc_proposals_submitted(struct vxc_proposals *proposals, uint64_t index, uint64_t term)
+void vxc_proposals_on_submitted(struct vxc_proposals *proposals, uint64_t index, uint64_t term)
 {
     uint64_t slot = proposals->entries_tail & ENTRIES_MASK;
     uint64_t bytes = open_bytes(proposals);
@@ -141,10 +141,10 @@ void vxc_proposals_submitted(struct vxc_proposals *proposals, uint64_t index, ui
     proposals->entries_tail++;
     proposals->submitted_ops += proposals->open_ops;
     proposals->submitted_bytes += bytes;
-    begin_open(proposals);
+    begin_open_entry(proposals);
 }
 
-bool vxc_proposals_take(const struct vxc_proposals *proposals, uint64_t index, uint64_t term)
+bool vxc_proposals_is_oldest(const struct vxc_proposals *proposals, uint64_t index, uint64_t term)
 {
     uint64_t slot = proposals->entries_head & ENTRIES_MASK;
 
@@ -152,7 +152,7 @@ bool vxc_proposals_take(const struct vxc_proposals *proposals, uint64_t index, u
            proposals->entries[slot].term == term;
 }
 
-struct vxc_proposal *vxc_proposals_answer(struct vxc_proposals *proposals, uint32_t position)
+struct vxc_proposal *vxc_proposals_take_waiter(struct vxc_proposals *proposals, uint32_t position)
 {
     struct vxc_proposal **slot =
         &proposals->waiting[(proposals->waiting_head + position) & WAITING_MASK];
@@ -164,7 +164,7 @@ struct vxc_proposal *vxc_proposals_answer(struct vxc_proposals *proposals, uint3
     return proposal;
 }
 
-void vxc_proposals_done(struct vxc_proposals *proposals)
+void vxc_proposals_pop_applied(struct vxc_proposals *proposals)
 {
     uint64_t slot = proposals->entries_head & ENTRIES_MASK;
 
@@ -172,7 +172,7 @@ void vxc_proposals_done(struct vxc_proposals *proposals)
     proposals->waiting_head += proposals->entries[slot].count;
     proposals->submitted_bytes -= proposals->entries[slot].bytes;
     proposals->submitted_ops -= proposals->entries[slot].ops;
-    proposals->done_bytes += proposals->entries[slot].bytes;
+    proposals->applied_bytes += proposals->entries[slot].bytes;
     proposals->entries_head++;
     if (proposals->waiting_head == proposals->waiting_tail) {
         /* Restart at the ring's first pages, which are already resident and cached. */
@@ -186,7 +186,7 @@ void vxc_proposals_fail_open(struct vxc_proposals *proposals, int open_code, voi
 {
     uint64_t count = proposals->open_count;
 
-    begin_open(proposals);
+    begin_open_entry(proposals);
     for (uint64_t i = count; i > 0; i--) {
         struct vxc_proposal *proposal =
             proposals->waiting[(proposals->waiting_tail - i) & WAITING_MASK];
@@ -204,12 +204,12 @@ void vxc_proposals_fail(struct vxc_proposals *proposals, int open_code, void *da
         uint32_t count = proposals->entries[proposals->entries_head & ENTRIES_MASK].count;
 
         for (uint32_t i = 0; i < count; i++) {
-            struct vxc_proposal *proposal = vxc_proposals_answer(proposals, i);
+            struct vxc_proposal *proposal = vxc_proposals_take_waiter(proposals, i);
             if (proposal != NULL) {
                 fail(data, proposal, VXC_EUNKNOWN);
             }
         }
-        vxc_proposals_done(proposals);
+        vxc_proposals_pop_applied(proposals);
     }
     vxc_proposals_fail_open(proposals, open_code, data, fail);
 }

@@ -53,7 +53,7 @@ struct vxc_proposals {
     } * entries; /* ring of VXC_PROPOSAL_ENTRIES_MAX */
     uint64_t entries_head, entries_tail;
     uint64_t submitted_bytes, submitted_ops;
-    uint64_t done_bytes; /* total bytes of applied entries */
+    uint64_t applied_bytes; /* total bytes of applied entries */
 };
 
 int vxc_proposals_init(struct vxc_proposals *proposals); /* can fail with VXC_ENOMEM */
@@ -61,29 +61,29 @@ void vxc_proposals_deinit(struct vxc_proposals *proposals);
 
 /* Whether this command would exceed the open entry's target size, so that the entry must be closed
  * first. */
-bool vxc_proposals_overflow(const struct vxc_proposals *proposals,
-                            const struct vxc_command *command);
+bool vxc_proposals_would_overflow(const struct vxc_proposals *proposals,
+                                  const struct vxc_command *command);
 
 /* Nothing is added on error: VXC_EBUSY, VXC_ETOOBIG, VXC_EINVAL or VXC_ENOMEM. */
 int vxc_proposals_add(struct vxc_proposals *proposals, const struct vxc_command *command,
                       struct vxc_proposal *proposal);
 
-bool vxc_proposals_have_room(const struct vxc_proposals *proposals);
+bool vxc_proposals_can_submit(const struct vxc_proposals *proposals);
 
 /* Finishes the open entry, which is empty for a no-op or a tick. The result is borrowed until
  * on_submitted() or add(). */
 struct vxc_slice vxc_proposals_close(struct vxc_proposals *proposals, uint64_t stamp_ms);
 
 /* Records that the closed entry is in the log at (index, term), and begins a new open entry. */
-void vxc_proposals_submitted(struct vxc_proposals *proposals, uint64_t index, uint64_t term);
+void vxc_proposals_on_submitted(struct vxc_proposals *proposals, uint64_t index, uint64_t term);
 
 /* Whether (index, term) is the oldest submitted entry. */
-bool vxc_proposals_take(const struct vxc_proposals *proposals, uint64_t index, uint64_t term);
+bool vxc_proposals_is_oldest(const struct vxc_proposals *proposals, uint64_t index, uint64_t term);
 /* Removes and returns the proposal for command `position` of the oldest entry; NULL if it has
  * none. */
-struct vxc_proposal *vxc_proposals_answer(struct vxc_proposals *proposals, uint32_t position);
+struct vxc_proposal *vxc_proposals_take_waiter(struct vxc_proposals *proposals, uint32_t position);
 /* Removes the oldest entry once it is applied. */
-void vxc_proposals_done(struct vxc_proposals *proposals);
+void vxc_proposals_pop_applied(struct vxc_proposals *proposals);
 
 /* vxc_proposals_fail() empties the queue and passes each waiting proposal to `fail`: submitted ones
  * with VXC_EUNKNOWN, those of the open entry with open_code. `fail` must not add proposals. */

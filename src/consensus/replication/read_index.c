@@ -5,21 +5,21 @@
 
 void vxc_read_index_init(struct vxc_read_index *reads)
 {
-    *reads = (struct vxc_read_index){.next = 1};
+    *reads = (struct vxc_read_index){.next_round = 1};
 }
 
-uint64_t vxc_read_index_want(struct vxc_read_index *reads, uint32_t spacing_ms)
+uint64_t vxc_read_index_add_read(struct vxc_read_index *reads, uint32_t spacing_ms)
 {
-    const uint64_t due_ms = reads->asked_ms + spacing_ms;
+    const uint64_t due_ms = reads->probed_ms + spacing_ms;
 
-    reads->due_ms = reads->wanted ? vxc_min_u64(reads->due_ms, due_ms) : due_ms;
-    reads->wanted = true;
-    return reads->next;
+    reads->due_ms = reads->has_new_reads ? vxc_min_u64(reads->due_ms, due_ms) : due_ms;
+    reads->has_new_reads = true;
+    return reads->next_round;
 }
 
 bool vxc_read_index_is_busy(const struct vxc_read_index *reads)
 {
-    return reads->wanted || reads->count > 0 || reads->withheld != 0;
+    return reads->has_new_reads || reads->count > 0 || reads->withheld != 0;
 }
 
 bool vxc_read_index_is_overdue(const struct vxc_read_index *reads, uint64_t now_ms,
@@ -30,25 +30,25 @@ bool vxc_read_index_is_overdue(const struct vxc_read_index *reads, uint64_t now_
 
 uint64_t vxc_read_index_begin(struct vxc_read_index *reads, uint64_t now_ms, uint64_t retry_ms)
 {
-    bool overdue = reads->count > 0 && now_ms - reads->asked_ms >= retry_ms;
+    bool overdue = reads->count > 0 && now_ms - reads->probed_ms >= retry_ms;
 
-    if (reads->wanted && now_ms >= reads->due_ms && reads->count < VXC_READ_ROUNDS_MAX) {
-        reads->rounds[reads->count].round = reads->next;
+    if (reads->has_new_reads && now_ms >= reads->due_ms && reads->count < VXC_READ_ROUNDS_MAX) {
+        reads->rounds[reads->count].round = reads->next_round;
         reads->rounds[reads->count].begun_ms = now_ms;
         reads->count++;
-        reads->next++;
-        reads->wanted = false;
+        reads->next_round++;
+        reads->has_new_reads = false;
     } else if (!overdue) {
         return 0;
     }
-    reads->asked_ms = now_ms;
-    return reads->next - 1;
+    reads->probed_ms = now_ms;
+    return reads->next_round - 1;
 }
 
 uint64_t vxc_read_index_wait_ms(const struct vxc_read_index *reads, uint64_t now_ms,
                                 uint64_t retry_ms)
 {
-    if (reads->wanted && now_ms < reads->due_ms) {
+    if (reads->has_new_reads && now_ms < reads->due_ms) {
         return vxc_min_u64(reads->due_ms - now_ms, retry_ms);
     }
     return vxc_read_index_is_busy(reads) ? retry_ms : UINT64_MAX;
@@ -56,19 +56,19 @@ uint64_t vxc_read_index_wait_ms(const struct vxc_read_index *reads, uint64_t now
 
 uint64_t vxc_read_index_reserve(struct vxc_read_index *reads)
 {
-    return reads->next++; /* reads that wait for this number are covered by the next round */
+    return reads->next_round++; /* reads that wait for this number are covered by the next round */
 }
 
-void vxc_read_index_answer(struct vxc_read_index *reads, uint64_t id, uint64_t round)
+void vxc_read_index_on_response(struct vxc_read_index *reads, uint64_t id, uint64_t round)
 {
-    if (round >= reads->next) {
+    if (round >= reads->next_round) {
         return; /* this round was never sent */
     }
     for (uint32_t i = 0; i < VXC_CONFIGURATION_MEMBERS_MAX; i++) {
-        if (reads->answers[i].id == id || reads->answers[i].id == 0) {
-            reads->answers[i].id = id;
-            if (round > reads->answers[i].round) {
-                reads->answers[i].round = round;
+        if (reads->responses[i].id == id || reads->responses[i].id == 0) {
+            reads->responses[i].id = id;
+            if (round > reads->responses[i].round) {
+                reads->responses[i].round = round;
             }
             return;
         }
@@ -76,18 +76,18 @@ void vxc_read_index_answer(struct vxc_read_index *reads, uint64_t id, uint64_t r
     /* The table is full after membership changes. Clear it; current voters respond to the next
      * retry. */
     for (uint32_t i = 0; i < VXC_CONFIGURATION_MEMBERS_MAX; i++) {
-        reads->answers[i].id = 0;
-        reads->answers[i].round = 0;
+        reads->responses[i].id = 0;
+        reads->responses[i].round = 0;
     }
-    reads->answers[0].id = id;
-    reads->answers[0].round = round;
+    reads->responses[0].id = id;
+    reads->responses[0].round = round;
 }
 
-static uint64_t answered(const struct vxc_read_index *reads, uint64_t id)
+static uint64_t answered_round(const struct vxc_read_index *reads, uint64_t id)
 {
     for (uint32_t i = 0; i < VXC_CONFIGURATION_MEMBERS_MAX; i++) {
-        if (reads->answers[i].id == id) {
-            return reads->answers[i].round;
+        if (reads->responses[i].id == id) {
+            return reads->responses[i].round;
         }
     }
     return 0;
@@ -98,17 +98,17 @@ static uint64_t answered(const struct vxc_read_index *reads, uint64_t id)
 static bool has_majority(const struct vxc_read_index *reads, uint64_t self, uint64_t round,
                          const struct vxc_configuration *configuration)
 {
-    uint32_t yes = 0;
+    uint32_t confirmed = 0;
 
     for (uint32_t i = 0; i < configuration->count; i++) {
         uint64_t id = configuration->members[i].id;
 
         if (configuration->members[i].role == VXC_MEMBER_VOTER &&
-            (id == self || answered(reads, id) >= round)) {
-            yes++;
+            (id == self || answered_round(reads, id) >= round)) {
+            confirmed++;
         }
     }
-    return yes > vxc_configuration_voters(configuration) / 2;
+    return confirmed > vxc_configuration_voters(configuration) / 2;
 }
 
 uint64_t vxc_read_index_collect(struct vxc_read_index *reads, uint64_t self,
@@ -135,15 +135,15 @@ uint64_t vxc_read_index_collect(struct vxc_read_index *reads, uint64_t self,
 
 uint64_t vxc_read_index_abort(struct vxc_read_index *reads)
 {
-    uint64_t round = !vxc_read_index_is_busy(reads) ? 0 : reads->next;
+    uint64_t round = !vxc_read_index_is_busy(reads) ? 0 : reads->next_round;
 
-    reads->next++; /* later reads must not share a round with the aborted ones */
-    reads->wanted = false;
+    reads->next_round++; /* later reads must not share a round with the aborted ones */
+    reads->has_new_reads = false;
     reads->count = 0;
     reads->withheld = 0;
     for (uint32_t i = 0; i < VXC_CONFIGURATION_MEMBERS_MAX; i++) {
-        reads->answers[i].id = 0;
-        reads->answers[i].round = 0;
+        reads->responses[i].id = 0;
+        reads->responses[i].round = 0;
     }
     return round;
 }

@@ -23,25 +23,25 @@
 enum { VXC_READ_ROUNDS_MAX = 16 };
 
 struct vxc_read_index {
-    uint64_t next;   /* the round that new reads join; starts at 1 and only increases */
-    bool wanted;     /* reads are waiting for next_round to begin */
-    uint64_t due_ms; /* when next_round begins, if reads are waiting */
+    uint64_t next_round; /* the round that new reads join; starts at 1 and only increases */
+    bool has_new_reads;  /* reads are waiting for next_round to begin */
+    uint64_t due_ms;     /* when next_round begins, if reads are waiting */
     struct {
         uint64_t round, begun_ms;
     } rounds[VXC_READ_ROUNDS_MAX]; /* begun but not confirmed, oldest first */
     uint32_t count;
     struct {
         uint64_t id, round; /* the highest round that the voter has answered */
-    } answers[VXC_CONFIGURATION_MEMBERS_MAX];
-    uint64_t asked_ms; /* when the last probes were sent */
-    uint64_t withheld; /* a confirmed round whose reads wait for overdue expiries; 0 = none */
+    } responses[VXC_CONFIGURATION_MEMBERS_MAX];
+    uint64_t probed_ms; /* when the last probes were sent */
+    uint64_t withheld;  /* a confirmed round whose reads wait for overdue expiries; 0 = none */
 };
 
 void vxc_read_index_init(struct vxc_read_index *reads);
 
 /* Returns the round of a new read. It is due `spacing_ms` after the previous round, or sooner for
  * another read. */
-uint64_t vxc_read_index_want(struct vxc_read_index *reads, uint32_t spacing_ms);
+uint64_t vxc_read_index_add_read(struct vxc_read_index *reads, uint32_t spacing_ms);
 
 /* Begins a round if reads are waiting, or repeats the last one if it is unanswered after retry_ms.
  * Returns the round to probe the voters with; 0 = none. */
@@ -56,7 +56,7 @@ uint64_t vxc_read_index_wait_ms(const struct vxc_read_index *reads, uint64_t now
 uint64_t vxc_read_index_reserve(struct vxc_read_index *reads);
 
 /* Records that a voter has responded to `round` with a term that is not above ours. */
-void vxc_read_index_answer(struct vxc_read_index *reads, uint64_t id, uint64_t round);
+void vxc_read_index_on_response(struct vxc_read_index *reads, uint64_t id, uint64_t round);
 
 /* Returns the newest round that majorities of both configurations have confirmed since the last
  * call; 0 = none. */

@@ -14,7 +14,7 @@
 #include "fsm/memory.h"
 #include "fsm/state.h"
 
-uint32_t vxc_intended_find_site(const struct vxc_intended *t, const char *name)
+uint32_t vxc_intended_find_site(const struct vxc_intended_topology *t, const char *name)
 {
     uint32_t at = 0;
 
@@ -24,22 +24,24 @@ uint32_t vxc_intended_find_site(const struct vxc_intended *t, const char *name)
     return at;
 }
 
-void vxc_intended_add_voter(struct vxc_intended *t, const char *site)
+void vxc_intended_add_voter(struct vxc_intended_topology *t, const char *site)
 {
     const uint32_t at = vxc_intended_find_site(t, site);
 
     if (at == t->site_count) {
-        vxc_check(at < VXC_INTENDED_MAX);
+        vxc_check(at < VXC_INTENDED_MEMBERS_MAX);
         t->sites[t->site_count++] = (struct vxc_voting_site){0};
         vxc_site_copy(t->sites[at].name, vxc_slice_of_string(site));
     }
     t->sites[at].voters++;
 }
 
-bool vxc_intended_equal(const struct vxc_intended *a, const struct vxc_intended *b)
+bool vxc_intended_equal(const struct vxc_intended_topology *a,
+                        const struct vxc_intended_topology *b)
 {
     bool is_equal = a->voters == b->voters && a->site_count == b->site_count &&
-                    strcmp(a->target, b->target) == 0 && a->demoted_count == b->demoted_count &&
+                    strcmp(a->switchover_target, b->switchover_target) == 0 &&
+                    a->demoted_count == b->demoted_count &&
                     memcmp(a->demoted, b->demoted, a->demoted_count * sizeof a->demoted[0]) == 0;
 
     for (uint32_t i = 0; is_equal && i < a->site_count; i++) {
@@ -51,7 +53,7 @@ bool vxc_intended_equal(const struct vxc_intended *a, const struct vxc_intended 
 
 /* ---- encoding ---- */
 
-int vxc_intended_encode(const struct vxc_intended *t, struct vxc_buffer *out)
+int vxc_intended_encode(const struct vxc_intended_topology *t, struct vxc_buffer *out)
 {
     int rv = vxc_buffer_put_u32(out, t->voters);
 
@@ -60,7 +62,7 @@ int vxc_intended_encode(const struct vxc_intended *t, struct vxc_buffer *out)
         rv = vxc_buffer_put_bytes(out, vxc_slice_of_string(t->sites[i].name));
         rv = rv != 0 ? rv : vxc_buffer_put_u32(out, t->sites[i].voters);
     }
-    rv = rv != 0 ? rv : vxc_buffer_put_bytes(out, vxc_slice_of_string(t->target));
+    rv = rv != 0 ? rv : vxc_buffer_put_bytes(out, vxc_slice_of_string(t->switchover_target));
     rv = rv != 0 ? rv : vxc_buffer_put_u32(out, t->demoted_count);
     for (uint32_t i = 0; rv == 0 && i < t->demoted_count; i++) {
         rv = vxc_buffer_put_u32(out, t->demoted[i]);
@@ -68,26 +70,26 @@ int vxc_intended_encode(const struct vxc_intended *t, struct vxc_buffer *out)
     return rv;
 }
 
-static bool decode(struct vxc_slice bytes, struct vxc_intended *t)
+static bool decode_topology(struct vxc_slice bytes, struct vxc_intended_topology *t)
 {
     struct vxc_reader reader = vxc_reader(bytes);
 
-    *t = (struct vxc_intended){0};
+    *t = (struct vxc_intended_topology){0};
     t->voters = vxc_reader_u32(&reader);
     t->site_count = vxc_reader_u32(&reader);
-    if (t->voters > VXC_INTENDED_MAX || t->site_count > VXC_INTENDED_MAX) {
+    if (t->voters > VXC_INTENDED_MEMBERS_MAX || t->site_count > VXC_INTENDED_MEMBERS_MAX) {
         return false;
     }
     for (uint32_t i = 0; i < t->site_count; i++) {
         vxc_site_copy(t->sites[i].name, vxc_reader_bytes(&reader));
         t->sites[i].voters = vxc_reader_u32(&reader);
-        if (t->sites[i].name[0] == '\0' || t->sites[i].voters > VXC_INTENDED_MAX) {
+        if (t->sites[i].name[0] == '\0' || t->sites[i].voters > VXC_INTENDED_MEMBERS_MAX) {
             return false;
         }
     }
-    vxc_site_copy(t->target, vxc_reader_bytes(&reader));
+    vxc_site_copy(t->switchover_target, vxc_reader_bytes(&reader));
     t->demoted_count = vxc_reader_u32(&reader);
-    if (t->demoted_count > VXC_INTENDED_MAX) {
+    if (t->demoted_count > VXC_INTENDED_MEMBERS_MAX) {
         return false;
     }
     for (uint32_t i = 0; i < t->demoted_count; i++) {
@@ -98,9 +100,9 @@ static bool decode(struct vxc_slice bytes, struct vxc_intended *t)
 
 int vxc_intended_describe(struct vxc_slice bytes, struct vxc_json *json)
 {
-    struct vxc_intended t;
+    struct vxc_intended_topology t;
 
-    if (!decode(bytes, &t)) {
+    if (!decode_topology(bytes, &t)) {
         return VXC_ECORRUPT;
     }
     vxc_json_u64(json, "intended_voters", t.voters);
@@ -112,8 +114,8 @@ int vxc_intended_describe(struct vxc_slice bytes, struct vxc_json *json)
         vxc_json_item_close(json);
     }
     vxc_json_array_close(json);
-    if (t.target[0] != '\0') {
-        vxc_json_string(json, "switchover_to", t.target);
+    if (t.switchover_target[0] != '\0') {
+        vxc_json_string(json, "switchover_to", t.switchover_target);
     }
     vxc_json_member_ids(json, "demoted", t.demoted, t.demoted_count);
     return json->code;
@@ -129,18 +131,18 @@ int vxc_intended_create(struct vxc_fsm *fsm, struct vxc_error *err)
     if (vxc_table_get(fsm->table, VXC_DB_META, vxc_slice_of_string(VXC_INTENDED_KEY), &body) != 0) {
         return vxc_table_error(fsm->table, err);
     }
-    return decode(body, fsm->intended)
+    return decode_topology(body, fsm->intended)
                ? 0
                : vxc_error_set(err, VXC_ECORRUPT,
                                "row \"" VXC_INTENDED_KEY "\" in database meta is corrupt");
 }
 
-const struct vxc_intended *vxc_fsm_intended(const struct vxc_fsm *fsm)
+const struct vxc_intended_topology *vxc_fsm_intended_topology(const struct vxc_fsm *fsm)
 {
     return fsm->intended;
 }
 
-static void store(struct vxc_fsm *fsm, const struct vxc_intended *next)
+static void store_topology(struct vxc_fsm *fsm, const struct vxc_intended_topology *next)
 {
     struct vxc_buffer body = {0};
 
@@ -157,25 +159,25 @@ static void store(struct vxc_fsm *fsm, const struct vxc_intended *next)
 void vxc_intended_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
                         struct vxc_result *result)
 {
-    struct vxc_intended next;
+    struct vxc_intended_topology next;
 
-    if (!decode(command->value, &next)) {
+    if (!decode_topology(command->value, &next)) {
         vxc_result_fail(result, VXC_EINVAL, "invalid topology record");
     } else {
-        store(fsm, &next);
+        store_topology(fsm, &next);
     }
 }
 
 /* The other voting sites may be lost permanently, so no voters stay reserved for them. */
 void vxc_intended_fail_over(struct vxc_fsm *fsm)
 {
-    struct vxc_intended next = *fsm->intended;
+    struct vxc_intended_topology next = *fsm->intended;
 
     for (uint32_t i = 0; i < next.site_count; i++) {
         next.sites[i].voters = 0;
     }
     if (fsm->format >= VXC_FORMAT_TOPOLOGY) {
-        store(fsm, &next);
+        store_topology(fsm, &next);
     }
 }
 
@@ -183,18 +185,18 @@ void vxc_intended_fail_over(struct vxc_fsm *fsm)
  * or --expect, and member ids start over. */
 void vxc_intended_restore(struct vxc_fsm *fsm, const uint64_t *voters, size_t voter_count)
 {
-    struct vxc_intended next = {.site_count = fsm->intended->site_count};
+    struct vxc_intended_topology next = {.site_count = fsm->intended->site_count};
 
     memcpy(next.sites, fsm->intended->sites, sizeof next.sites);
     /* Unless a voter is missing, the record may lag behind the configuration, so rebuild it. */
     if (fsm->format < VXC_FORMAT_TOPOLOGY || next.site_count == 0 ||
         (fsm->intended->voters != 0 && voter_count >= fsm->intended->voters &&
-         fsm->intended->target[0] == '\0')) {
+         fsm->intended->switchover_target[0] == '\0')) {
         next.site_count = 0;
         for (size_t i = 0; i < voter_count; i++) {
             vxc_intended_add_voter(&next, vxc_fsm_member_site(fsm, voters[i]));
         }
     }
     next.site_count = next.site_count > 1 ? next.site_count : 0;
-    store(fsm, &next);
+    store_topology(fsm, &next);
 }

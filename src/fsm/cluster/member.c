@@ -18,13 +18,13 @@
 #include "fsm/memory.h"
 #include "fsm/state.h"
 
-enum { TAG = 'm', KEY_SIZE = 1 + 8, SYNC_TAG = 's', GONE = 1, CAPACITY_FIRST = 16 };
+enum { TAG = 'm', KEY_SIZE = 1 + 8, SYNC_TAG = 's', FLAG_REMOVED = 1, INITIAL_CAPACITY = 16 };
 
 struct cluster_member {
     uint64_t id;
     uint64_t incarnation;
     uint64_t life;
-    bool gone;
+    bool is_removed;
     struct vxc_slice address; /* owned; empty if removed */
 };
 
@@ -32,7 +32,7 @@ struct vxc_cluster_members {
     struct cluster_member *members; /* sorted by id */
     size_t count;
     size_t capacity;
-    size_t gone_count;
+    size_t removed_count;
 };
 
 /* ---- rows ---- */
@@ -52,7 +52,7 @@ static void row_put(struct vxc_fsm *fsm, const struct cluster_member *member)
     row_key_of(member->id, &key);
     vxc_store_u64(head, member->incarnation);
     vxc_store_u64(head + 8, member->life);
-    head[16] = member->gone ? GONE : 0;
+    head[16] = member->is_removed ? FLAG_REMOVED : 0;
     vxc_table_put(fsm->table, VXC_DB_CLUSTER, vxc_row_key_slice(&key), vxc_slice(head, sizeof head),
                   member->address);
 }
@@ -70,9 +70,9 @@ static int row_decode(struct vxc_slice key, struct vxc_slice body, struct cluste
     member->incarnation = vxc_reader_u64(&reader);
     member->life = vxc_reader_u64(&reader);
     flags = vxc_reader_u8(&reader);
-    member->gone = flags == GONE;
+    member->is_removed = flags == FLAG_REMOVED;
     member->address = vxc_reader_raw(&reader, vxc_reader_left(&reader));
-    return vxc_reader_ok(&reader) && flags <= GONE &&
+    return vxc_reader_ok(&reader) && flags <= FLAG_REMOVED &&
                    member->address.size <= VXC_MEMBER_ADDRESS_SIZE_MAX
                ? 0
                : VXC_ECORRUPT;
@@ -112,14 +112,14 @@ static struct cluster_member *insert(struct vxc_cluster_members *set,
     size_t position = position_of(set, member->id);
 
     if (set->count == set->capacity) {
-        set->capacity = set->capacity == 0 ? CAPACITY_FIRST : set->capacity * 2;
+        set->capacity = set->capacity == 0 ? INITIAL_CAPACITY : set->capacity * 2;
         set->members = vxc_must_realloc(set->members, set->capacity, sizeof *set->members);
     }
     memmove(&set->members[position + 1], &set->members[position],
             (set->count - position) * sizeof *set->members);
     set->members[position] = *member;
     set->count++;
-    set->gone_count += member->gone ? 1 : 0;
+    set->removed_count += member->is_removed ? 1 : 0;
     return &set->members[position];
 }
 
@@ -182,7 +182,7 @@ void vxc_cluster_members_drop(struct vxc_fsm *fsm)
         vxc_slice_free(&set->members[i].address);
     }
     set->count = 0;
-    set->gone_count = 0;
+    set->removed_count = 0;
     vxc_sites_drop(fsm);
 }
 
@@ -198,8 +198,8 @@ static bool id_is_valid(const struct vxc_command *command, struct vxc_result *re
 }
 
 /* Returns `before` (may be NULL) updated with the fields of a MEMBER_SET. */
-static struct cluster_member wanted_of(const struct vxc_command *command,
-                                       const struct cluster_member *before)
+static struct cluster_member updated_member(const struct vxc_command *command,
+                                            const struct cluster_member *before)
 {
     struct cluster_member wanted = {.id = (uint64_t)command->a};
 
@@ -219,14 +219,14 @@ static struct cluster_member wanted_of(const struct vxc_command *command,
 }
 
 /* Whether the update is allowed. If not, *result is the error. */
-static bool may_become(const struct vxc_cluster_members *set, const struct cluster_member *before,
-                       const struct cluster_member *wanted, struct vxc_result *result)
+static bool check_update(const struct vxc_cluster_members *set, const struct cluster_member *before,
+                         const struct cluster_member *wanted, struct vxc_result *result)
 {
     if (before == NULL) {
-        if (set->count - set->gone_count >= VXC_MEMBERS_MAX) {
+        if (set->count - set->removed_count >= VXC_MEMBERS_MAX) {
             vxc_result_fail(result, VXC_ELIMIT, "the cluster has too many members");
         }
-    } else if (before->gone) {
+    } else if (before->is_removed) {
         vxc_result_fail(
             result, VXC_EEXISTS,
             "this id belonged to a removed member and cannot be reused: choose a new node id");
@@ -246,7 +246,7 @@ static void apply_set(struct vxc_fsm *fsm, const struct vxc_command *command,
 {
     struct vxc_cluster_members *set = fsm->cluster_members;
     struct cluster_member *member = find(set, (uint64_t)command->a);
-    struct cluster_member wanted = wanted_of(command, member);
+    struct cluster_member wanted = updated_member(command, member);
 
     if (command->name.size > VXC_MEMBER_ADDRESS_SIZE_MAX ||
         (command->value.size != 0 && command->value.size != 8)) {
@@ -255,14 +255,14 @@ static void apply_set(struct vxc_fsm *fsm, const struct vxc_command *command,
             "invalid member: the address must be at most 299 bytes and the run id 8 bytes");
         return;
     }
-    if (!may_become(set, member, &wanted, result)) {
+    if (!check_update(set, member, &wanted, result)) {
         return;
     }
     if (member == NULL) {
-        struct cluster_member young = wanted;
+        struct cluster_member added = wanted;
 
-        young.address = vxc_must_copy(wanted.address);
-        row_put(fsm, insert(set, &young));
+        added.address = vxc_must_copy(wanted.address);
+        row_put(fsm, insert(set, &added));
         result->found = true;
         return;
     }
@@ -282,21 +282,22 @@ static void apply_forget(struct vxc_fsm *fsm, const struct vxc_command *command,
     struct vxc_cluster_members *set = fsm->cluster_members;
     struct cluster_member *member = find(set, (uint64_t)command->a);
 
-    if (member != NULL && member->gone) {
+    if (member != NULL && member->is_removed) {
         return;
     }
-    if (set->gone_count >= VXC_MEMBERS_FORGOTTEN_MAX) {
+    if (set->removed_count >= VXC_MEMBERS_FORGOTTEN_MAX) {
         vxc_result_fail(result, VXC_ELIMIT,
                         "too many members have been removed: restore a snapshot as a new cluster");
         return;
     }
     if (member == NULL) {
-        const struct cluster_member unknown = {
-            .id = (uint64_t)command->a, .gone = true, .address = vxc_must_copy(vxc_slice(NULL, 0))};
+        const struct cluster_member unknown = {.id = (uint64_t)command->a,
+                                               .is_removed = true,
+                                               .address = vxc_must_copy(vxc_slice(NULL, 0))};
         member = insert(set, &unknown);
     } else {
-        member->gone = true;
-        set->gone_count++;
+        member->is_removed = true;
+        set->removed_count++;
         set_address(member, vxc_slice(NULL, 0));
     }
     row_put(fsm, member);
@@ -324,7 +325,7 @@ static struct vxc_member_view view_of(const struct cluster_member *member)
     return (struct vxc_member_view){.id = member->id,
                                     .incarnation = member->incarnation,
                                     .life = member->life,
-                                    .gone = member->gone,
+                                    .is_removed = member->is_removed,
                                     .address = member->address};
 }
 
@@ -396,6 +397,6 @@ int vxc_cluster_describe_row(struct vxc_slice key, struct vxc_slice body, struct
     vxc_json_bytes(json, "address", member.address);
     vxc_json_hex(json, "incarnation", vxc_slice(incarnation, sizeof incarnation));
     vxc_json_u64(json, "life", member.life);
-    vxc_json_bool(json, "gone", member.gone);
+    vxc_json_bool(json, "gone", member.is_removed);
     return json->code;
 }

@@ -89,7 +89,7 @@ static uint32_t position_of(const struct vxc_sites *sites, uint64_t id)
 }
 
 /* False if the name is invalid or the table is full. */
-static bool keep_site(struct vxc_sites *sites, uint64_t id, struct vxc_slice name)
+static bool set_member_site(struct vxc_sites *sites, uint64_t id, struct vxc_slice name)
 {
     const uint32_t at = position_of(sites, id);
 
@@ -102,7 +102,7 @@ static bool keep_site(struct vxc_sites *sites, uint64_t id, struct vxc_slice nam
     return true;
 }
 
-static void keep_failover(struct vxc_sites *sites, const struct vxc_failover *failover)
+static void append_failover(struct vxc_sites *sites, const struct vxc_failover *failover)
 {
     sites->failovers =
         vxc_must_realloc(sites->failovers, sites->failover_count + 1, sizeof *failover);
@@ -117,13 +117,13 @@ static bool load_row(struct vxc_sites *sites, struct vxc_slice key, struct vxc_s
         return false;
     }
     if (key.data[0] == SITE_TAG) {
-        return keep_site(sites, vxc_load_be64(key.data + 1), body);
+        return set_member_site(sites, vxc_load_be64(key.data + 1), body);
     }
     if (vxc_failover_decode(body, &failover) != 0) {
         return false;
     }
     failover.epoch = vxc_load_be64(key.data + 1);
-    keep_failover(sites, &failover);
+    append_failover(sites, &failover);
     return true;
 }
 
@@ -189,14 +189,14 @@ static void apply_set(struct vxc_fsm *fsm, const struct vxc_command *command,
     struct vxc_member_view member;
     struct vxc_row_key key;
 
-    if (vxc_fsm_member(fsm, id, &member) == 0 && member.gone) {
+    if (vxc_fsm_member(fsm, id, &member) == 0 && member.is_removed) {
         vxc_result_fail(result, VXC_ENOTFOUND, "the member was removed");
         return;
     }
     if (vxc_slice_equal(command->name, vxc_slice_of_string(vxc_fsm_member_site(fsm, id)))) {
         return;
     }
-    if (!keep_site(fsm->sites, id, command->name)) {
+    if (!set_member_site(fsm->sites, id, command->name)) {
         vxc_result_fail(result, VXC_EINVAL, "invalid site name, or too many members");
         return;
     }
@@ -214,7 +214,7 @@ static void record_failover(struct vxc_fsm *fsm, const struct vxc_failover *fail
     vxc_table_put(fsm->table, VXC_DB_CLUSTER, row_key(&key, FAILOVER_TAG, failover->epoch),
                   vxc_buffer_slice(&body), vxc_slice(NULL, 0));
     vxc_buffer_free(&body);
-    keep_failover(fsm->sites, failover);
+    append_failover(fsm->sites, failover);
 }
 
 static void apply_failover(struct vxc_fsm *fsm, const struct vxc_command *command,

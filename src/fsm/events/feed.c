@@ -5,7 +5,7 @@
 
 #include "fsm/memory.h"
 
-enum { HEAP_FIRST = 4 };
+enum { HEAP_CAPACITY_INITIAL = 4 };
 
 struct vxc_feed_link {
     struct vxc_event_record *record;
@@ -40,9 +40,9 @@ struct vxc_subscriber {
     struct vxc_feed_cursor **heap; /* min-heap by (sequence, watch) */
     size_t count;
     size_t capacity;
-    struct vxc_chain own; /* events to the session itself */
-    struct vxc_feed_cursor *own_cursor;
-    struct vxc_held_lists lists;
+    struct vxc_chain session_chain; /* events to the session itself */
+    struct vxc_feed_cursor *session_cursor;
+    struct vxc_coalesced_lists lists;
     bool sending_lists;   /* true until no list is pending */
     uint64_t lists_since; /* sequence of the oldest event coalesced into the pending lists */
     struct vxc_event_record *current; /* the event last pulled */
@@ -116,7 +116,7 @@ static void heap_push(struct vxc_subscriber *subscriber, struct vxc_feed_cursor 
     size_t at = subscriber->count++;
 
     if (at == subscriber->capacity) {
-        subscriber->capacity = at == 0 ? HEAP_FIRST : 2 * at;
+        subscriber->capacity = at == 0 ? HEAP_CAPACITY_INITIAL : 2 * at;
         subscriber->heap = vxc_must_realloc(subscriber->heap, subscriber->capacity,
                                             sizeof(struct vxc_feed_cursor *));
     }
@@ -263,7 +263,7 @@ void vxc_feed_publish(struct vxc_fsm *fsm, struct vxc_chain *chain, struct vxc_e
 
 void vxc_feed_publish_to(struct vxc_subscriber *subscriber, struct vxc_event_record *record)
 {
-    vxc_feed_publish(subscriber->fsm, &subscriber->own, record);
+    vxc_feed_publish(subscriber->fsm, &subscriber->session_chain, record);
     vxc_subscriber_set_ready(subscriber, true);
 }
 
@@ -311,7 +311,7 @@ struct vxc_subscriber *vxc_subscriber_create(struct vxc_fsm *fsm, void *owner)
 
     subscriber->fsm = fsm;
     subscriber->owner = owner;
-    subscriber->own_cursor = cursor_open(subscriber, &subscriber->own, 0);
+    subscriber->session_cursor = cursor_open(subscriber, &subscriber->session_chain, 0);
     TAILQ_INIT(&subscriber->lists.pending);
     return subscriber;
 }
@@ -322,11 +322,11 @@ void vxc_subscriber_free(struct vxc_subscriber *subscriber)
         return;
     }
     vxc_subscriber_stop(subscriber);
-    cursor_close(subscriber->own_cursor);
+    cursor_close(subscriber->session_cursor);
     for (size_t i = 0; i < subscriber->count; i++) {
         cursor_free(subscriber->heap[i]);
     }
-    vxc_held_lists_clear(subscriber->fsm, &subscriber->lists);
+    vxc_coalesced_lists_clear(subscriber->fsm, &subscriber->lists);
     vxc_event_record_release(subscriber->current);
     clear_ready(subscriber);
     vxc_free(subscriber->heap);
@@ -347,7 +347,7 @@ void vxc_subscriber_start(struct vxc_subscriber *subscriber, uint64_t session)
 {
     struct vxc_session_watches *watches;
 
-    vxc_check(vxc_session_live(subscriber->fsm, session));
+    vxc_check(vxc_session_is_live(subscriber->fsm, session));
     vxc_subscriber_stop(subscriber);
     subscriber->session = session;
     watches = watches_of(subscriber);
@@ -450,7 +450,7 @@ static enum vxc_feed_status pull_list(struct vxc_subscriber *subscriber,
                                       struct vxc_delivery *delivery)
 {
     subscriber->current =
-        vxc_held_lists_take(subscriber->fsm, &subscriber->lists, &delivery->watch);
+        vxc_coalesced_lists_take(subscriber->fsm, &subscriber->lists, &delivery->watch);
     subscriber->sending_lists = !TAILQ_EMPTY(&subscriber->lists.pending);
     if (subscriber->current == NULL) {
         return VXC_FEED_WAIT;
@@ -477,7 +477,7 @@ enum vxc_feed_status vxc_subscriber_pull(struct vxc_subscriber *subscriber, uint
     }
     if (!has_event) {
         if (subscriber->count == 0) {
-            vxc_held_lists_clear(subscriber->fsm, &subscriber->lists);
+            vxc_coalesced_lists_clear(subscriber->fsm, &subscriber->lists);
         }
         return VXC_FEED_EMPTY;
     }
@@ -490,8 +490,8 @@ enum vxc_feed_status vxc_subscriber_pull(struct vxc_subscriber *subscriber, uint
         (!subscriber->deltas || event->view.data != NULL)) {
         const uint64_t sequence = subscriber->heap[0]->sequence;
 
-        if (!vxc_held_lists_add(subscriber->fsm, &subscriber->lists, next.record, next.watch,
-                                sequence, subscriber->heap[0]->replay != NULL)) {
+        if (!vxc_coalesced_lists_add(subscriber->fsm, &subscriber->lists, next.record, next.watch,
+                                     sequence, subscriber->heap[0]->replay != NULL)) {
             return pull_list(subscriber, delivery);
         }
         subscriber->lists_since = has_lists ? subscriber->lists_since : sequence;

@@ -11,17 +11,17 @@
 #include "fsm/registry/registration.h"
 #include "fsm/sessions/marked_sessions.h"
 
-struct vxc_held_list {
+struct vxc_coalesced_list {
     struct vxc_event_record *record; /* event of the pending list; NULL if none */
     uint64_t covered;                /* a sent list covers the events up to this sequence */
     bool replayed; /* `record` was replayed, so the client may drop it as a duplicate */
-    TAILQ_ENTRY(vxc_held_list) of_pending;
+    TAILQ_ENTRY(vxc_coalesced_list) of_pending;
     UT_hash_handle hh;
     uint8_t key[]; /* watch id u64, address */
 };
 
-static void drop_record(struct vxc_feed *feed, struct vxc_held_lists *lists,
-                        struct vxc_held_list *list)
+static void drop_record(struct vxc_feed *feed, struct vxc_coalesced_lists *lists,
+                        struct vxc_coalesced_list *list)
 {
     if (list->record != NULL) {
         TAILQ_REMOVE(&lists->pending, list, of_pending);
@@ -30,14 +30,14 @@ static void drop_record(struct vxc_feed *feed, struct vxc_held_lists *lists,
     }
 }
 
-void vxc_held_lists_clear(struct vxc_fsm *fsm, struct vxc_held_lists *lists)
+void vxc_coalesced_lists_clear(struct vxc_fsm *fsm, struct vxc_coalesced_lists *lists)
 {
     struct vxc_feed *feed = &fsm->watches->feed;
-    struct vxc_held_list *list = lists->by_address;
+    struct vxc_coalesced_list *list = lists->by_address;
 
     HASH_CLEAR(hh, lists->by_address);
     while (list != NULL) {
-        struct vxc_held_list *next = list->hh.next;
+        struct vxc_coalesced_list *next = list->hh.next;
 
         drop_record(feed, lists, list);
         feed->stats.bytes -= sizeof *list + list->hh.keylen;
@@ -46,15 +46,15 @@ void vxc_held_lists_clear(struct vxc_fsm *fsm, struct vxc_held_lists *lists)
     }
 }
 
-bool vxc_held_lists_add(struct vxc_fsm *fsm, struct vxc_held_lists *lists,
-                        struct vxc_event_record *record, uint64_t watch, uint64_t sequence,
-                        bool replayed)
+bool vxc_coalesced_lists_add(struct vxc_fsm *fsm, struct vxc_coalesced_lists *lists,
+                             struct vxc_event_record *record, uint64_t watch, uint64_t sequence,
+                             bool replayed)
 {
     struct vxc_feed *feed = &fsm->watches->feed;
     const struct vxc_slice address = record->event.name;
     const size_t key_size = 8 + address.size;
-    struct vxc_held_list *fresh = vxc_must_realloc(NULL, 1, sizeof *fresh + key_size);
-    struct vxc_held_list *list = NULL;
+    struct vxc_coalesced_list *fresh = vxc_must_realloc(NULL, 1, sizeof *fresh + key_size);
+    struct vxc_coalesced_list *list = NULL;
 
     vxc_store_u64(fresh->key, watch);
     memcpy(fresh->key + 8, address.data, address.size);
@@ -64,7 +64,7 @@ bool vxc_held_lists_add(struct vxc_fsm *fsm, struct vxc_held_lists *lists,
             vxc_free(fresh);
             return false;
         }
-        vxc_held_lists_clear(fsm, lists);
+        vxc_coalesced_lists_clear(fsm, lists);
     }
     if (list == NULL) {
         list = fresh;
@@ -85,11 +85,11 @@ bool vxc_held_lists_add(struct vxc_fsm *fsm, struct vxc_held_lists *lists,
     return true;
 }
 
-struct vxc_event_record *vxc_held_lists_take(struct vxc_fsm *fsm, struct vxc_held_lists *lists,
-                                             uint64_t *watch)
+struct vxc_event_record *
+vxc_coalesced_lists_take(struct vxc_fsm *fsm, struct vxc_coalesced_lists *lists, uint64_t *watch)
 {
     struct vxc_feed *feed = &fsm->watches->feed;
-    struct vxc_held_list *list = TAILQ_FIRST(&lists->pending);
+    struct vxc_coalesced_list *list = TAILQ_FIRST(&lists->pending);
     struct vxc_event_record *record = list->record;
 
     if (record->event.view.data == NULL) {

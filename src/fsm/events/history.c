@@ -28,7 +28,7 @@ uint64_t vxc_history_bytes(const struct vxc_fsm *fsm)
 
 /* Whether `index` is the newest old index of its topic or session. If not, records it as
  * expired. */
-static bool retain(struct vxc_history_marks *marks, uint64_t index)
+static bool keep_or_expire_index(struct vxc_history_watermarks *marks, uint64_t index)
 {
     if (index < marks->kept_index) {
         marks->expired_index = vxc_max_u64(marks->expired_index, index);
@@ -47,11 +47,12 @@ static bool keep_event(void *data, const struct vxc_event *event)
     if (event->kind == 0) {
         struct vxc_session *session = vxc_session_find(fsm, event->session);
 
-        return session != NULL && retain(&vxc_session_watches(session)->history, event->index);
+        return session != NULL &&
+               keep_or_expire_index(&vxc_session_watches(session)->history, event->index);
     }
     for (struct vxc_topic *topic = vxc_topic_next(topics, event, NULL); topic != NULL;
          topic = vxc_topic_next(topics, event, topic)) {
-        keep = retain(&topic->history, event->index) || keep;
+        keep = keep_or_expire_index(&topic->history, event->index) || keep;
     }
     return keep;
 }
@@ -65,7 +66,7 @@ static void extend_period(void *data, const struct vxc_session_view *session)
 
 static void begin_period(struct vxc_fsm *fsm, uint64_t now_ms, uint64_t term)
 {
-    uint64_t period_ms = VXC_BACKLOG_PATIENCE_MS; /* a connected watcher may lag this long */
+    uint64_t period_ms = VXC_BACKLOG_THROTTLE_MS_MAX; /* a connected watcher may lag this long */
 
     vxc_fsm_each_session(fsm, extend_period, &period_ms);
     fsm->watches->period = (struct vxc_history_period){
@@ -77,7 +78,7 @@ static bool expire_step(struct vxc_fsm *fsm, uint64_t index)
 {
     struct vxc_watch_set *set = fsm->watches;
     const size_t old =
-        vxc_event_ring_count_before(&set->ring, (struct vxc_event_place){index + 1, 0});
+        vxc_event_ring_count_before(&set->ring, (struct vxc_event_position){index + 1, 0});
     /* Kept events are visited again, since newer ones replace them; doubling amortizes that. */
     const size_t count = (size_t)vxc_min_u64(old, 2 * set->period.kept + STEP_EVENTS);
 

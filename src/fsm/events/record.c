@@ -4,7 +4,7 @@
 
 /* Copies *part to `at` and points it there; a NULL slice stays NULL. Returns the end of the
  * copy. */
-static uint8_t *take_in(struct vxc_slice *part, uint8_t *at)
+static uint8_t *copy_part(struct vxc_slice *part, uint8_t *at)
 {
     if (part->data == NULL) {
         return at;
@@ -27,10 +27,10 @@ struct vxc_event_record *vxc_event_record_create(const struct vxc_event *event)
     record->size = size;
     record->references = 1;
     record->queued = 0;
-    at = take_in(&record->event.name, at);
-    at = take_in(&record->event.key, at);
-    at = take_in(&record->event.value, at);
-    (void)take_in(&record->event.view, at); /* also copies old_value, which shares this field */
+    at = copy_part(&record->event.name, at);
+    at = copy_part(&record->event.key, at);
+    at = copy_part(&record->event.value, at);
+    (void)copy_part(&record->event.view, at); /* also copies old_value, which shares this field */
     return record;
 }
 

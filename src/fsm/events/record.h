@@ -6,7 +6,7 @@
 #include "fsm/fsm.h"
 
 /* Position in the order of events. */
-struct vxc_event_place {
+struct vxc_event_position {
     uint64_t index;
     uint32_t ordinal;
 };
@@ -29,12 +29,12 @@ static inline struct vxc_event_record *vxc_event_record_retain(struct vxc_event_
     return record;
 }
 
-static inline struct vxc_event_place vxc_event_place_of(const struct vxc_event *event)
+static inline struct vxc_event_position vxc_event_position_of(const struct vxc_event *event)
 {
-    return (struct vxc_event_place){event->index, event->ordinal};
+    return (struct vxc_event_position){event->index, event->ordinal};
 }
 
-static inline bool vxc_event_is_before(struct vxc_event_place a, struct vxc_event_place b)
+static inline bool vxc_event_is_before(struct vxc_event_position a, struct vxc_event_position b)
 {
     return a.index != b.index ? a.index < b.index : a.ordinal < b.ordinal;
 }

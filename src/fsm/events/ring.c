@@ -6,7 +6,7 @@
 #include "fsm/memory.h"
 
 enum {
-    CAPACITY_FIRST = 256,
+    CAPACITY_INITIAL = 256,
     RECORD_OVERHEAD = 32, /* bytes: the allocator's header and padding, and up to two slots */
 };
 
@@ -59,7 +59,7 @@ void vxc_event_ring_add(struct vxc_event_ring *ring, struct vxc_event_record *re
     vxc_check(ring->count == 0 ||
               (*slot(ring, ring->count - 1))->event.index <= record->event.index);
     if (ring->count == ring->capacity) {
-        resize(ring, ring->capacity == 0 ? CAPACITY_FIRST : ring->capacity * 2);
+        resize(ring, ring->capacity == 0 ? CAPACITY_INITIAL : ring->capacity * 2);
     }
     ring->count++;
     *slot(ring, ring->count - 1) = vxc_event_record_retain(record);
@@ -87,20 +87,21 @@ size_t vxc_event_ring_filter(struct vxc_event_ring *ring, size_t count, void *da
     }
     ring->head = (ring->head + first_kept) & (ring->capacity - 1);
     ring->count -= first_kept;
-    while (ring->capacity > CAPACITY_FIRST && ring->count < ring->capacity / 4) {
+    while (ring->capacity > CAPACITY_INITIAL && ring->count < ring->capacity / 4) {
         resize(ring, ring->capacity / 2);
     }
     return count - first_kept;
 }
 
-size_t vxc_event_ring_count_before(const struct vxc_event_ring *ring, struct vxc_event_place place)
+size_t vxc_event_ring_count_before(const struct vxc_event_ring *ring,
+                                   struct vxc_event_position position)
 {
     size_t low = 0;
     size_t high = ring->count;
 
     while (low < high) {
         size_t middle = low + (high - low) / 2;
-        if (vxc_event_is_before(vxc_event_place_of(&(*slot(ring, middle))->event), place)) {
+        if (vxc_event_is_before(vxc_event_position_of(&(*slot(ring, middle))->event), position)) {
             low = middle + 1;
         } else {
             high = middle;
@@ -110,7 +111,7 @@ size_t vxc_event_ring_count_before(const struct vxc_event_ring *ring, struct vxc
 }
 
 struct vxc_event_record *vxc_event_ring_find(const struct vxc_event_ring *ring,
-                                             struct vxc_event_place from)
+                                             struct vxc_event_position from)
 {
     const size_t position = vxc_event_ring_count_before(ring, from);
 

@@ -23,7 +23,8 @@ void vxc_event_ring_deinit(struct vxc_event_ring *ring);
 /* Takes its own reference to `record`. */
 void vxc_event_ring_add(struct vxc_event_ring *ring, struct vxc_event_record *record);
 
-size_t vxc_event_ring_count_before(const struct vxc_event_ring *ring, struct vxc_event_place place);
+size_t vxc_event_ring_count_before(const struct vxc_event_ring *ring,
+                                   struct vxc_event_position position);
 
 /* Visits the `count` oldest events, newest first, and removes those that `keep` rejects. The caller
  * must record these gaps. Returns how many it kept. */
@@ -32,6 +33,6 @@ size_t vxc_event_ring_filter(struct vxc_event_ring *ring, size_t count, void *da
 
 /* A new reference to the first event at or after `from`; NULL when there is none. */
 struct vxc_event_record *vxc_event_ring_find(const struct vxc_event_ring *ring,
-                                             struct vxc_event_place from);
+                                             struct vxc_event_position from);
 
 #endif

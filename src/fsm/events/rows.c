@@ -12,29 +12,29 @@
 
 enum {
     EVENT_KEY_SIZE = 8 + 8 + 8,
-    PLACES_FIRST = 64,
+    SLOTS_INITIAL = 64,
 };
 
-enum { GIVEN_KEY = 1, GIVEN_VALUE = 2, GIVEN_VIEW = 4, GIVEN_ALL = 7 };
+enum { PRESENT_KEY = 1, PRESENT_VALUE = 2, PRESENT_VIEW = 4, PRESENT_ALL = 7 };
 
 /* An event's position and size: enough to find its row and enforce the limits. */
-struct place {
+struct slot {
     uint64_t index;
     uint32_t ordinal;
     uint32_t size;
     struct vxc_event_record *unwritten; /* NULL once the row is in the table */
 };
 
-struct vxc_event_space {
+struct vxc_namespace_events {
     uint64_t namespace_id;
     uint64_t dropped_index; /* of the newest dropped event */
     uint64_t bytes;
-    struct place *places; /* circular, oldest first */
-    size_t capacity;      /* a power of two */
+    struct slot *slots; /* circular, oldest first */
+    size_t capacity;    /* a power of two */
     size_t head;
     size_t count;
     bool dirty;
-    LIST_ENTRY(vxc_event_space) of_dirty;
+    LIST_ENTRY(vxc_namespace_events) of_dirty;
     UT_hash_handle hh;
 };
 
@@ -48,13 +48,13 @@ static size_t event_size(const struct vxc_event *event)
 
 static void event_encode(const struct vxc_event *event, struct vxc_buffer *out)
 {
-    unsigned given = (event->key.data != NULL ? GIVEN_KEY : 0u) |
-                     (event->value.data != NULL ? GIVEN_VALUE : 0u) |
-                     (event->view.data != NULL ? GIVEN_VIEW : 0u);
+    unsigned present = (event->key.data != NULL ? PRESENT_KEY : 0u) |
+                       (event->value.data != NULL ? PRESENT_VALUE : 0u) |
+                       (event->view.data != NULL ? PRESENT_VIEW : 0u);
 
     vxc_must(vxc_buffer_put_u8(out, (uint8_t)event->type));
     vxc_must(vxc_buffer_put_u8(out, (uint8_t)event->kind));
-    vxc_must(vxc_buffer_put_u8(out, (uint8_t)given));
+    vxc_must(vxc_buffer_put_u8(out, (uint8_t)present));
     vxc_must(vxc_buffer_put_u64(out, (uint64_t)event->number));
     vxc_must(vxc_buffer_put_bytes(out, event->name));
     vxc_must(vxc_buffer_put_bytes(out, event->key));
@@ -66,147 +66,150 @@ static void event_encode(const struct vxc_event *event, struct vxc_buffer *out)
     }
 }
 
-static struct vxc_slice when(struct vxc_slice part, unsigned given)
+static struct vxc_slice slice_if_present(struct vxc_slice part, unsigned present)
 {
-    return given != 0 ? part : vxc_slice(NULL, 0);
+    return present != 0 ? part : vxc_slice(NULL, 0);
 }
 
 static int event_decode(struct vxc_slice body, struct vxc_event *event)
 {
     struct vxc_reader reader = vxc_reader(body);
-    uint8_t given;
+    uint8_t present;
 
     *event = (struct vxc_event){.type = vxc_reader_u8(&reader)};
     event->kind = vxc_reader_u8(&reader);
-    given = vxc_reader_u8(&reader);
+    present = vxc_reader_u8(&reader);
     event->number = (int64_t)vxc_reader_u64(&reader);
     event->name = vxc_reader_bytes(&reader);
-    event->key = when(vxc_reader_bytes(&reader), given & GIVEN_KEY);
-    event->value = when(vxc_reader_bytes(&reader), given & GIVEN_VALUE);
-    event->view = when(vxc_reader_bytes(&reader), given & GIVEN_VIEW);
+    event->key = slice_if_present(vxc_reader_bytes(&reader), present & PRESENT_KEY);
+    event->value = slice_if_present(vxc_reader_bytes(&reader), present & PRESENT_VALUE);
+    event->view = slice_if_present(vxc_reader_bytes(&reader), present & PRESENT_VIEW);
     if (event->view.data == NULL) {
         event->count = vxc_reader_u32(&reader);
         event->join_order = vxc_reader_u64(&reader);
     }
-    if (!vxc_reader_at_end(&reader) || given > GIVEN_ALL ||
+    if (!vxc_reader_at_end(&reader) || present > PRESENT_ALL ||
         (event->kind != VXC_WATCH_MEMBERS && event->kind != VXC_WATCH_REGISTRATIONS)) {
         return VXC_ECORRUPT;
     }
     return 0;
 }
 
-static void event_key(struct vxc_row_key *key, uint64_t namespace_id, const struct place *place)
+static void event_key(struct vxc_row_key *key, uint64_t namespace_id, const struct slot *slot)
 {
     vxc_row_key_begin(key);
     vxc_row_key_u64(key, namespace_id);
-    vxc_row_key_u64(key, place->index);
-    vxc_row_key_u64(key, place->ordinal);
+    vxc_row_key_u64(key, slot->index);
+    vxc_row_key_u64(key, slot->ordinal);
 }
 
 /* ---- namespaces ---- */
 
-static struct vxc_event_space *find(const struct vxc_event_rows *rows, uint64_t namespace_id)
+static struct vxc_namespace_events *find_namespace(const struct vxc_event_rows *rows,
+                                                   uint64_t namespace_id)
 {
-    struct vxc_event_space *space = NULL;
+    struct vxc_namespace_events *events = NULL;
 
-    HASH_FIND(hh, rows->spaces, &namespace_id, sizeof namespace_id, space);
-    return space;
+    HASH_FIND(hh, rows->by_namespace, &namespace_id, sizeof namespace_id, events);
+    return events;
 }
 
-static struct vxc_event_space *ensure(struct vxc_event_rows *rows, uint64_t namespace_id)
+static struct vxc_namespace_events *ensure_namespace(struct vxc_event_rows *rows,
+                                                     uint64_t namespace_id)
 {
-    struct vxc_event_space *space = find(rows, namespace_id);
+    struct vxc_namespace_events *events = find_namespace(rows, namespace_id);
 
-    if (space == NULL) {
-        space = vxc_must_calloc(1, sizeof *space);
-        space->namespace_id = namespace_id;
-        HASH_ADD(hh, rows->spaces, namespace_id, sizeof space->namespace_id, space);
+    if (events == NULL) {
+        events = vxc_must_calloc(1, sizeof *events);
+        events->namespace_id = namespace_id;
+        HASH_ADD(hh, rows->by_namespace, namespace_id, sizeof events->namespace_id, events);
     }
-    return space;
+    return events;
 }
 
-static struct place *place_at(const struct vxc_event_space *space, size_t position)
+static struct slot *slot_at(const struct vxc_namespace_events *events, size_t position)
 {
-    return &space->places[(space->head + position) & (space->capacity - 1)];
+    return &events->slots[(events->head + position) & (events->capacity - 1)];
 }
 
-static void push(struct vxc_event_space *space, struct place place)
+static void push(struct vxc_namespace_events *events, struct slot slot)
 {
-    if (space->count == space->capacity) {
-        size_t capacity = space->capacity == 0 ? PLACES_FIRST : space->capacity * 2;
-        struct place *places = vxc_must_calloc(capacity, sizeof *places);
-        for (size_t i = 0; i < space->count; i++) {
-            places[i] = *place_at(space, i);
+    if (events->count == events->capacity) {
+        size_t capacity = events->capacity == 0 ? SLOTS_INITIAL : events->capacity * 2;
+        struct slot *slots = vxc_must_calloc(capacity, sizeof *slots);
+        for (size_t i = 0; i < events->count; i++) {
+            slots[i] = *slot_at(events, i);
         }
-        vxc_free(space->places);
-        space->places = places;
-        space->capacity = capacity;
-        space->head = 0;
+        vxc_free(events->slots);
+        events->slots = slots;
+        events->capacity = capacity;
+        events->head = 0;
     }
-    space->count++;
-    *place_at(space, space->count - 1) = place;
-    space->bytes += place.size;
+    events->count++;
+    *slot_at(events, events->count - 1) = slot;
+    events->bytes += slot.size;
 }
 
-static void delete_oldest(struct vxc_fsm *fsm, struct vxc_event_space *space)
+static void delete_oldest(struct vxc_fsm *fsm, struct vxc_namespace_events *events)
 {
-    struct place place = *place_at(space, 0);
+    struct slot slot = *slot_at(events, 0);
     struct vxc_row_key key;
 
-    if (place.unwritten != NULL) {
-        vxc_event_record_release(place.unwritten);
+    if (slot.unwritten != NULL) {
+        vxc_event_record_release(slot.unwritten);
     } else {
-        event_key(&key, space->namespace_id, &place);
+        event_key(&key, events->namespace_id, &slot);
         vxc_table_del(fsm->table, VXC_DB_EVENTS, vxc_row_key_slice(&key));
     }
-    space->dropped_index = place.index;
-    space->bytes -= place.size;
-    space->head = (space->head + 1) & (space->capacity - 1);
-    space->count--;
+    events->dropped_index = slot.index;
+    events->bytes -= slot.size;
+    events->head = (events->head + 1) & (events->capacity - 1);
+    events->count--;
 }
 
-static void space_key(struct vxc_row_key *key, uint64_t namespace_id)
+static void namespace_key(struct vxc_row_key *key, uint64_t namespace_id)
 {
     vxc_row_key_begin(key);
     vxc_row_key_u64(key, namespace_id);
 }
 
-static void space_flush(struct vxc_fsm *fsm, struct vxc_event_space *space, struct vxc_buffer *body)
+static void flush_namespace(struct vxc_fsm *fsm, struct vxc_namespace_events *events,
+                            struct vxc_buffer *body)
 {
     struct vxc_row_key key;
 
-    for (size_t i = space->count; i > 0 && place_at(space, i - 1)->unwritten != NULL; i--) {
-        struct place *place = place_at(space, i - 1);
+    for (size_t i = events->count; i > 0 && slot_at(events, i - 1)->unwritten != NULL; i--) {
+        struct slot *slot = slot_at(events, i - 1);
 
         vxc_buffer_clear(body);
-        event_encode(&place->unwritten->event, body);
-        vxc_check(body->size == place->size);
-        event_key(&key, space->namespace_id, place);
+        event_encode(&slot->unwritten->event, body);
+        vxc_check(body->size == slot->size);
+        event_key(&key, events->namespace_id, slot);
         vxc_table_put(fsm->table, VXC_DB_EVENTS, vxc_row_key_slice(&key), vxc_buffer_slice(body),
                       vxc_slice(NULL, 0));
-        vxc_event_record_release(place->unwritten);
-        place->unwritten = NULL;
+        vxc_event_record_release(slot->unwritten);
+        slot->unwritten = NULL;
     }
-    if (space->dropped_index != 0) {
+    if (events->dropped_index != 0) {
         vxc_buffer_clear(body);
-        vxc_must(vxc_buffer_put_u64(body, space->dropped_index));
-        space_key(&key, space->namespace_id);
+        vxc_must(vxc_buffer_put_u64(body, events->dropped_index));
+        namespace_key(&key, events->namespace_id);
         vxc_table_put(fsm->table, VXC_DB_EVENTS, vxc_row_key_slice(&key), vxc_buffer_slice(body),
                       vxc_slice(NULL, 0));
     }
 }
 
-static void space_free(struct vxc_event_rows *rows, struct vxc_event_space *space)
+static void free_namespace(struct vxc_event_rows *rows, struct vxc_namespace_events *events)
 {
-    for (size_t i = 0; i < space->count; i++) {
-        vxc_event_record_release(place_at(space, i)->unwritten);
+    for (size_t i = 0; i < events->count; i++) {
+        vxc_event_record_release(slot_at(events, i)->unwritten);
     }
-    if (space->dirty) {
-        LIST_REMOVE(space, of_dirty);
+    if (events->dirty) {
+        LIST_REMOVE(events, of_dirty);
     }
-    HASH_DELETE(hh, rows->spaces, space);
-    vxc_free(space->places);
-    vxc_free(space);
+    HASH_DELETE(hh, rows->by_namespace, events);
+    vxc_free(events->slots);
+    vxc_free(events);
 }
 
 /* ---- marks: `id` and `version` are the index and ordinal of the last covered event ---- */
@@ -217,21 +220,21 @@ static bool is_marked(const struct vxc_fsm *fsm, struct vxc_slice key)
                                       ? vxc_mark_find(fsm, VXC_MARK_EVENTS, vxc_slice(key.data, 8))
                                       : NULL;
 
-    return mark != NULL &&
-           !vxc_event_is_before((struct vxc_event_place){mark->id, (uint32_t)mark->version},
-                                (struct vxc_event_place){vxc_load_be64(key.data + 8),
-                                                         (uint32_t)vxc_load_be64(key.data + 16)});
+    return mark != NULL && !vxc_event_is_before(
+                               (struct vxc_event_position){mark->id, (uint32_t)mark->version},
+                               (struct vxc_event_position){vxc_load_be64(key.data + 8),
+                                                           (uint32_t)vxc_load_be64(key.data + 16)});
 }
 
-static void mark_all(struct vxc_fsm *fsm, struct vxc_event_space *space, struct vxc_slice key)
+static void mark_all(struct vxc_fsm *fsm, struct vxc_namespace_events *events, struct vxc_slice key)
 {
-    struct vxc_mark *mark = vxc_mark_add(fsm, VXC_MARK_EVENTS, key, space->namespace_id);
+    struct vxc_mark *mark = vxc_mark_add(fsm, VXC_MARK_EVENTS, key, events->namespace_id);
     struct vxc_buffer body = {0};
 
-    mark->id = place_at(space, space->count - 1)->index;
-    mark->version = place_at(space, space->count - 1)->ordinal;
-    mark->rows += space->count;
-    space_flush(fsm, space, &body); /* members may have flushed different amounts so far */
+    mark->id = slot_at(events, events->count - 1)->index;
+    mark->version = slot_at(events, events->count - 1)->ordinal;
+    mark->rows += events->count;
+    flush_namespace(fsm, events, &body); /* members may have flushed different amounts so far */
     vxc_buffer_free(&body);
 }
 
@@ -257,24 +260,24 @@ bool vxc_events_reclaim(struct vxc_fsm *fsm, struct vxc_mark *mark, uint64_t *it
 static int load_row(struct vxc_fsm *fsm, struct vxc_event_rows *rows, struct vxc_slice key,
                     struct vxc_slice body)
 {
-    struct vxc_event_space *space;
+    struct vxc_namespace_events *events;
     struct vxc_event event;
 
     if (key.size == 8 && body.size == 8) {
-        space = ensure(rows, vxc_load_be64(key.data));
-        space->dropped_index = vxc_load_u64(body.data);
+        events = ensure_namespace(rows, vxc_load_be64(key.data));
+        events->dropped_index = vxc_load_u64(body.data);
         return 0;
     }
     if (key.size != EVENT_KEY_SIZE || body.size > UINT32_MAX || event_decode(body, &event) != 0) {
         return VXC_ECORRUPT;
     }
-    space = ensure(rows, vxc_load_be64(key.data));
-    push(space, (struct place){.index = vxc_load_be64(key.data + 8),
+    events = ensure_namespace(rows, vxc_load_be64(key.data));
+    push(events, (struct slot){.index = vxc_load_be64(key.data + 8),
                                .ordinal = (uint32_t)vxc_load_be64(key.data + 16),
                                .size = (uint32_t)body.size});
     if (event.join_order != 0) {
         vxc_node_list_add_departed(fsm->nodes,
-                                   vxc_node_list_ensure(fsm->nodes, space->namespace_id),
+                                   vxc_node_list_ensure(fsm->nodes, events->namespace_id),
                                    event.join_order, (uint64_t)event.number, event.key);
     }
     return 0;
@@ -297,12 +300,12 @@ int vxc_event_rows_load(struct vxc_fsm *fsm, struct vxc_event_rows *rows, struct
 
 void vxc_event_rows_deinit(struct vxc_event_rows *rows)
 {
-    struct vxc_event_space *space;
-    struct vxc_event_space *next;
+    struct vxc_namespace_events *events;
+    struct vxc_namespace_events *next;
 
-    HASH_ITER(hh, rows->spaces, space, next)
+    HASH_ITER(hh, rows->by_namespace, events, next)
     {
-        space_free(rows, space);
+        free_namespace(rows, events);
     }
 }
 
@@ -311,18 +314,18 @@ void vxc_event_rows_deinit(struct vxc_event_rows *rows)
 void vxc_event_rows_add(struct vxc_fsm *fsm, struct vxc_event_rows *rows,
                         struct vxc_event_record *record)
 {
-    struct vxc_event_space *space = ensure(rows, record->event.namespace_id);
+    struct vxc_namespace_events *events = ensure_namespace(rows, record->event.namespace_id);
 
-    push(space, (struct place){.index = record->event.index,
+    push(events, (struct slot){.index = record->event.index,
                                .ordinal = record->event.ordinal,
                                .size = (uint32_t)event_size(&record->event),
                                .unwritten = vxc_event_record_retain(record)});
-    while (space->count > VXC_EVENT_ROWS_MAX || space->bytes > VXC_EVENT_ROWS_BYTES_MAX) {
-        delete_oldest(fsm, space);
+    while (events->count > VXC_EVENT_ROWS_MAX || events->bytes > VXC_EVENT_ROWS_BYTES_MAX) {
+        delete_oldest(fsm, events);
     }
-    if (!space->dirty) {
-        space->dirty = true;
-        LIST_INSERT_HEAD(&rows->dirty, space, of_dirty);
+    if (!events->dirty) {
+        events->dirty = true;
+        LIST_INSERT_HEAD(&rows->dirty, events, of_dirty);
     }
 }
 
@@ -330,10 +333,10 @@ void vxc_event_rows_flush(struct vxc_fsm *fsm, struct vxc_event_rows *rows)
 {
     struct vxc_buffer body = {0};
 
-    for (struct vxc_event_space *space = LIST_FIRST(&rows->dirty); space != NULL;
-         space = LIST_NEXT(space, of_dirty)) {
-        space_flush(fsm, space, &body);
-        space->dirty = false;
+    for (struct vxc_namespace_events *events = LIST_FIRST(&rows->dirty); events != NULL;
+         events = LIST_NEXT(events, of_dirty)) {
+        flush_namespace(fsm, events, &body);
+        events->dirty = false;
     }
     LIST_INIT(&rows->dirty);
     vxc_buffer_free(&body);
@@ -341,79 +344,80 @@ void vxc_event_rows_flush(struct vxc_fsm *fsm, struct vxc_event_rows *rows)
 
 void vxc_event_rows_drop(struct vxc_fsm *fsm, struct vxc_event_rows *rows, uint64_t namespace_id)
 {
-    struct vxc_event_space *space = find(rows, namespace_id);
+    struct vxc_namespace_events *events = find_namespace(rows, namespace_id);
     struct vxc_row_key key;
 
-    if (space == NULL) {
+    if (events == NULL) {
         return;
     }
-    const bool fits = VXC_PLANTED(events_dropped_at_once) || vxc_removal_fits(fsm, space->count);
+    const bool fits =
+        VXC_PLANTED(events_dropped_at_once) || vxc_removal_try_charge(fsm, events->count);
 
-    space_key(&key, namespace_id);
+    namespace_key(&key, namespace_id);
     if (!fits) {
-        mark_all(fsm, space, vxc_row_key_slice(&key));
+        mark_all(fsm, events, vxc_row_key_slice(&key));
     }
-    if (space->dropped_index != 0) {
+    if (events->dropped_index != 0) {
         vxc_table_del(fsm->table, VXC_DB_EVENTS, vxc_row_key_slice(&key));
     }
-    while (fits && space->count > 0) {
-        delete_oldest(fsm, space);
+    while (fits && events->count > 0) {
+        delete_oldest(fsm, events);
     }
-    space_free(rows, space);
+    free_namespace(rows, events);
 }
 
 /* ---- inspection ---- */
 
 uint64_t vxc_event_rows_complete_after(const struct vxc_event_rows *rows, uint64_t namespace_id)
 {
-    const struct vxc_event_space *space = find(rows, namespace_id);
+    const struct vxc_namespace_events *events = find_namespace(rows, namespace_id);
 
-    return space == NULL ? 0 : space->dropped_index;
+    return events == NULL ? 0 : events->dropped_index;
 }
 
 static struct vxc_event_record *load_record(struct vxc_fsm *fsm, uint64_t namespace_id,
-                                            const struct place *place)
+                                            const struct slot *slot)
 {
     struct vxc_row_key key;
     struct vxc_slice body;
     struct vxc_event event;
 
-    event_key(&key, namespace_id, place);
+    event_key(&key, namespace_id, slot);
     if (vxc_table_get(fsm->table, VXC_DB_EVENTS, vxc_row_key_slice(&key), &body) != 0 ||
         event_decode(body, &event) != 0) {
-        vxc_fsm_corrupt(fsm, VXC_DB_EVENTS, "missing or malformed retained event");
+        vxc_fsm_report_corruption(fsm, VXC_DB_EVENTS, "missing or malformed retained event");
         return NULL;
     }
-    event.index = place->index;
-    event.ordinal = place->ordinal;
+    event.index = slot->index;
+    event.ordinal = slot->ordinal;
     event.namespace_id = namespace_id;
     return vxc_event_record_create(&event);
 }
 
 struct vxc_event_record *vxc_event_rows_find(struct vxc_fsm *fsm, const struct vxc_event_rows *rows,
-                                             uint64_t namespace_id, struct vxc_event_place from)
+                                             uint64_t namespace_id, struct vxc_event_position from)
 {
-    const struct vxc_event_space *space = find(rows, namespace_id);
-    const struct place *place;
+    const struct vxc_namespace_events *events = find_namespace(rows, namespace_id);
+    const struct slot *slot;
     size_t low = 0;
-    size_t high = space == NULL ? 0 : space->count;
+    size_t high = events == NULL ? 0 : events->count;
 
     while (low < high) {
         size_t middle = low + (high - low) / 2;
 
-        place = place_at(space, middle);
-        if (vxc_event_is_before((struct vxc_event_place){place->index, place->ordinal}, from)) {
+        slot = slot_at(events, middle);
+        if (vxc_event_is_before((struct vxc_event_position){slot->index, slot->ordinal}, from)) {
             low = middle + 1;
         } else {
             high = middle;
         }
     }
-    if (space == NULL || low == space->count) {
+    if (events == NULL || low == events->count) {
         return NULL;
     }
-    place = place_at(space, low);
-    return place->unwritten != NULL ? vxc_event_record_retain(place->unwritten)
-                                    : load_record(fsm, namespace_id, place);
+    slot = slot_at(events, low);
+    return slot->unwritten != NULL ? vxc_event_record_retain(slot->unwritten)
+                                   : load_record(fsm, namespace_id, slot);
 }
 
 int vxc_event_describe_row(struct vxc_slice key, struct vxc_slice body, struct vxc_json *json)

@@ -20,11 +20,11 @@
 #define VXC_EVENT_ROWS_MAX       10000u
 #define VXC_EVENT_ROWS_BYTES_MAX (16u * VXC_MIB) /* one event can take 8 MiB */
 
-struct vxc_event_space;
+struct vxc_namespace_events;
 
 struct vxc_event_rows {
-    struct vxc_event_space *spaces;
-    LIST_HEAD(, vxc_event_space) dirty; /* namespaces with unflushed changes */
+    struct vxc_namespace_events *by_namespace;
+    LIST_HEAD(, vxc_namespace_events) dirty; /* namespaces with unflushed changes */
 };
 
 int vxc_event_rows_load(struct vxc_fsm *fsm, struct vxc_event_rows *rows, struct vxc_error *err);
@@ -41,8 +41,8 @@ void vxc_event_rows_drop(struct vxc_fsm *fsm, struct vxc_event_rows *rows, uint6
 uint64_t vxc_event_rows_complete_after(const struct vxc_event_rows *rows, uint64_t namespace_id);
 
 /* A new reference to the first event at or after `from`; NULL when there is none, or when its row
- * is corrupt (vxc_fsm_corrupt). */
+ * is corrupt (vxc_fsm_report_corruption). */
 struct vxc_event_record *vxc_event_rows_find(struct vxc_fsm *fsm, const struct vxc_event_rows *rows,
-                                             uint64_t namespace_id, struct vxc_event_place from);
+                                             uint64_t namespace_id, struct vxc_event_position from);
 
 #endif

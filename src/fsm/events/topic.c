@@ -5,16 +5,16 @@
 
 #include "fsm/memory.h"
 
-enum { BUCKETS_FIRST = 64 };
+enum { BUCKETS_INITIAL = 64 };
 
-struct identity {
+struct topic_id {
     const struct vxc_topic *object;
     enum vxc_watch_kind kind;
     uint64_t namespace_id;
     struct vxc_slice name;
 };
 
-static uint64_t hash_of(const struct identity *id)
+static uint64_t hash_of(const struct topic_id *id)
 {
     const uint64_t seed =
         id->object != NULL ? id->object->hash
@@ -28,7 +28,7 @@ static struct vxc_topic **bucket_of(const struct vxc_topics *topics, uint64_t ha
     return &topics->buckets[hash & (topics->bucket_count - 1)];
 }
 
-static struct vxc_topic *find(const struct vxc_topics *topics, const struct identity *id)
+static struct vxc_topic *find(const struct vxc_topics *topics, const struct topic_id *id)
 {
     const uint64_t hash = hash_of(id);
     struct vxc_topic *topic = topics->count == 0 ? NULL : *bucket_of(topics, hash);
@@ -47,10 +47,10 @@ struct vxc_topic *vxc_topic_find(const struct vxc_topics *topics, enum vxc_watch
     if (topics->objects_of_kind[kind] == 0) {
         return NULL;
     }
-    if (vxc_watch_is_of_state(kind)) {
+    if (vxc_watch_has_stored_events(kind)) {
         name = vxc_slice(NULL, 0);
     }
-    return find(topics, &(struct identity){NULL, kind, namespace_id, name});
+    return find(topics, &(struct topic_id){NULL, kind, namespace_id, name});
 }
 
 struct vxc_topic *vxc_topic_find_key(const struct vxc_topics *topics,
@@ -58,7 +58,7 @@ struct vxc_topic *vxc_topic_find_key(const struct vxc_topics *topics,
 {
     return LIST_EMPTY(&object->keys)
                ? NULL
-               : find(topics, &(struct identity){object, object->kind, object->namespace_id, key});
+               : find(topics, &(struct topic_id){object, object->kind, object->namespace_id, key});
 }
 
 struct vxc_topic *vxc_topic_next(const struct vxc_topics *topics, const struct vxc_event *event,
@@ -90,7 +90,7 @@ static void grow(struct vxc_topics *topics)
     struct vxc_topic **old = topics->buckets;
     const size_t old_count = topics->bucket_count;
 
-    topics->bucket_count = old_count == 0 ? BUCKETS_FIRST : old_count * 2;
+    topics->bucket_count = old_count == 0 ? BUCKETS_INITIAL : old_count * 2;
     topics->buckets = vxc_must_calloc(topics->bucket_count, sizeof(struct vxc_topic *));
     for (size_t i = 0; i < old_count; i++) {
         for (struct vxc_topic *topic = old[i], *next; topic != NULL; topic = next) {
@@ -101,8 +101,8 @@ static void grow(struct vxc_topics *topics)
     vxc_free(old);
 }
 
-static struct vxc_topic *ensure(struct vxc_topics *topics, struct vxc_topic *object,
-                                const struct identity *id)
+static struct vxc_topic *ensure_topic(struct vxc_topics *topics, struct vxc_topic *object,
+                                      const struct topic_id *id)
 {
     struct vxc_topic *topic = find(topics, id);
 
@@ -137,10 +137,10 @@ struct vxc_topic *vxc_topic_acquire(struct vxc_topics *topics, enum vxc_watch_ki
                                     struct vxc_slice key)
 {
     struct vxc_topic *topic =
-        ensure(topics, NULL, &(struct identity){NULL, kind, namespace_id, name});
+        ensure_topic(topics, NULL, &(struct topic_id){NULL, kind, namespace_id, name});
 
     if (key.data != NULL) {
-        topic = ensure(topics, topic, &(struct identity){topic, kind, namespace_id, key});
+        topic = ensure_topic(topics, topic, &(struct topic_id){topic, kind, namespace_id, key});
     }
     topic->references++;
     return topic;

@@ -32,7 +32,7 @@ struct vxc_topic {
     LIST_HEAD(, vxc_topic) keys;     /* an object's key topics */
     LIST_ENTRY(vxc_topic) of_object; /* link in object->keys */
     struct vxc_chain chain;
-    struct vxc_history_marks history;
+    struct vxc_history_watermarks history;
     uint64_t since_ms;          /* whole maps only: watched continuously since this cluster time */
     uint32_t old_value_watches; /* watches that want old values */
     uint64_t old_value_lost_index; /* index of the newest event whose old value was dropped */
@@ -69,7 +69,7 @@ static inline struct vxc_topic *vxc_topic_object(struct vxc_topic *topic)
     return topic->object != NULL ? topic->object : topic;
 }
 
-static inline bool vxc_watch_is_of_state(enum vxc_watch_kind kind)
+static inline bool vxc_watch_has_stored_events(enum vxc_watch_kind kind)
 {
     return kind == VXC_WATCH_MEMBERS || kind == VXC_WATCH_REGISTRATIONS;
 }

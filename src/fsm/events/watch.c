@@ -46,7 +46,7 @@ struct vxc_watch *vxc_watch_find(const struct vxc_watch_set *set, uint64_t id)
 }
 
 struct watch_row {
-    struct vxc_event_place added;
+    struct vxc_event_position added;
     uint64_t namespace_id;
     enum vxc_watch_kind kind;
     struct vxc_slice name;
@@ -73,7 +73,7 @@ static struct vxc_session_watches *watches_of(struct vxc_fsm *fsm, uint64_t sess
 static void attach(struct vxc_fsm *fsm, uint64_t session, uint64_t id, const struct watch_row *row)
 {
     struct vxc_watch_set *set = fsm->watches;
-    struct vxc_session_watches *own = watches_of(fsm, session);
+    struct vxc_session_watches *session_watches = watches_of(fsm, session);
     struct vxc_watch *watch = vxc_must_calloc(1, sizeof *watch);
 
     watch->id = id;
@@ -84,14 +84,14 @@ static void attach(struct vxc_fsm *fsm, uint64_t session, uint64_t id, const str
         vxc_topic_acquire(&set->topics, row->kind, row->namespace_id, row->name, row->filter);
     vxc_topic_object(watch->topic)->since_ms = row->since_ms;
     LIST_INSERT_HEAD(&watch->topic->watches, watch, of_topic);
-    LIST_INSERT_HEAD(&own->list, watch, of_session);
+    LIST_INSERT_HEAD(&session_watches->list, watch, of_session);
     HASH_ADD(hh, set->by_id, id, sizeof watch->id, watch);
     watch->topic->old_value_watches += watch->detail == VXC_DETAIL_OLD_VALUE;
     set->old_value_watches += watch->detail == VXC_DETAIL_OLD_VALUE;
-    own->address_count += is_address(watch->topic);
+    session_watches->address_count += is_address(watch->topic);
     set->name_bytes += resident_bytes(watch->topic);
-    if (own->subscriber != NULL) {
-        vxc_feed_attach(own->subscriber, watch);
+    if (session_watches->subscriber != NULL) {
+        vxc_feed_attach(session_watches->subscriber, watch);
     }
 }
 
@@ -117,14 +117,14 @@ void vxc_watches_mute(struct vxc_fsm *fsm, struct vxc_session_watches *watches)
 static void detach(struct vxc_fsm *fsm, struct vxc_watch *watch)
 {
     struct vxc_watch_set *set = fsm->watches;
-    struct vxc_session_watches *own = watches_of(fsm, watch->session);
+    struct vxc_session_watches *session_watches = watches_of(fsm, watch->session);
 
     mute(watch);
     LIST_REMOVE(watch, of_session);
     HASH_DELETE(hh, set->by_id, watch);
     set->old_value_watches -= watch->detail == VXC_DETAIL_OLD_VALUE;
-    own->address_count -= is_address(watch->topic);
-    own->removals++;
+    session_watches->address_count -= is_address(watch->topic);
+    session_watches->removals++;
     set->name_bytes -= resident_bytes(watch->topic);
     vxc_topic_release(&set->topics, watch->topic);
     vxc_free(watch);
@@ -302,7 +302,7 @@ static int check_add(struct vxc_fsm *fsm, const struct vxc_command *command, con
 {
     bool has_key = command->key.data != NULL;
 
-    if (!vxc_session_live(fsm, command->session)) {
+    if (!vxc_session_is_live(fsm, command->session)) {
         *text = "a watch requires an open session";
         return VXC_ESESSION;
     }
@@ -351,7 +351,7 @@ static void apply_add(struct vxc_fsm *fsm, const struct vxc_command *command,
     if (!vxc_usage_admit(fsm, command->namespace_id, usage, result)) {
         return;
     }
-    vxc_usage_move(fsm, command->namespace_id, usage);
+    vxc_usage_adjust(fsm, command->namespace_id, usage);
     if (row.kind == VXC_WATCH_REGISTRATIONS) {
         row.filter = row.name.size != 0 ? row.name : vxc_slice(NULL, 0);
         row.name = vxc_slice(NULL, 0);
@@ -360,7 +360,7 @@ static void apply_add(struct vxc_fsm *fsm, const struct vxc_command *command,
         !vxc_map_watched_since(fsm, row.namespace_id, row.name, &row.since_ms)) {
         row.since_ms = fsm->stamp_ms;
     }
-    id = vxc_fsm_take_id(fsm);
+    id = vxc_fsm_allocate_id(fsm);
     attach(fsm, command->session, id, &row);
     row_key(&key, command->session, id);
     write_row(fsm, &row, vxc_row_key_slice(&key));
@@ -373,7 +373,7 @@ static void remove_watch(struct vxc_fsm *fsm, struct vxc_watch *watch)
 {
     struct vxc_watch_set *set = fsm->watches;
     uint64_t namespace_id = watch->topic->namespace_id;
-    bool was_state = vxc_watch_is_of_state(watch->topic->kind);
+    bool had_stored_events = vxc_watch_has_stored_events(watch->topic->kind);
     const struct vxc_topic *object = vxc_topic_object(watch->topic);
     struct vxc_slice no_name = {NULL, 0};
     struct vxc_row_key key;
@@ -384,9 +384,9 @@ static void remove_watch(struct vxc_fsm *fsm, struct vxc_watch *watch)
     row_key(&key, watch->session, watch->id);
     vxc_table_del(fsm->table, VXC_DB_WATCHES, vxc_row_key_slice(&key));
     vxc_session_disown(fsm, watch->session, VXC_OWNED_WATCH, vxc_row_key_slice(&key));
-    vxc_usage_move(fsm, namespace_id, -vxc_usage_cost(resident_bytes(watch->topic)));
+    vxc_usage_adjust(fsm, namespace_id, -vxc_usage_cost(resident_bytes(watch->topic)));
     detach(fsm, watch);
-    if (was_state && !vxc_is_watched(fsm, VXC_WATCH_MEMBERS, namespace_id, no_name) &&
+    if (had_stored_events && !vxc_is_watched(fsm, VXC_WATCH_MEMBERS, namespace_id, no_name) &&
         !vxc_is_watched(fsm, VXC_WATCH_REGISTRATIONS, namespace_id, no_name)) {
         vxc_event_rows_drop(fsm, &set->rows, namespace_id);
     }
@@ -408,7 +408,7 @@ static void apply_remove(struct vxc_fsm *fsm, const struct vxc_command *command,
 {
     struct vxc_watch *watch;
 
-    if (!vxc_session_live(fsm, command->session)) {
+    if (!vxc_session_is_live(fsm, command->session)) {
         vxc_result_fail(result, VXC_ESESSION, VXC_TEXT_SESSION);
         return;
     }
@@ -469,7 +469,7 @@ void vxc_watch_query(struct vxc_fsm *fsm, const struct vxc_command *query,
                      struct vxc_result *result)
 {
     struct vxc_page_source source = {
-        .db = VXC_DB_WATCHES, .damaged = "malformed watch", .read = read_row};
+        .db = VXC_DB_WATCHES, .corruption_text = "malformed watch", .read = read_row};
 
     if (query->op != VXC_OP_WATCH_LIST) {
         vxc_result_fail(result, VXC_EUNSUPPORTED, "unknown watch query");
@@ -479,7 +479,7 @@ void vxc_watch_query(struct vxc_fsm *fsm, const struct vxc_command *query,
     if (query->session != 0) {
         vxc_row_key_u64(&source.prefix, query->session);
     }
-    vxc_page_rows(fsm, &source, query->key, query->b, NULL, result);
+    vxc_page_read_rows(fsm, &source, query->key, query->b, NULL, result);
 }
 
 int vxc_watch_describe_row(struct vxc_slice key, struct vxc_slice body, struct vxc_json *json)

@@ -12,7 +12,7 @@ struct vxc_watch {
     uint64_t id;
     uint64_t session;
     struct vxc_topic *topic;
-    struct vxc_event_place added;
+    struct vxc_event_position added;
     enum vxc_watch_detail detail;
     bool muted;                     /* its session is ending; it is not in topic->watches */
     struct vxc_feed_cursor *cursor; /* NULL while its session has no subscriber */
@@ -67,23 +67,23 @@ void vxc_feed_release(struct vxc_feed *feed, struct vxc_event_record *record);
 
 /* ---- feed_lists.c: coalescing for subscribers that receive full lists ---- */
 
-struct vxc_held_list;
+struct vxc_coalesced_list;
 
-struct vxc_held_lists {
-    struct vxc_held_list *by_address;
-    TAILQ_HEAD(, vxc_held_list) pending; /* not yet sent, in the order of their events */
+struct vxc_coalesced_lists {
+    struct vxc_coalesced_list *by_address;
+    TAILQ_HEAD(, vxc_coalesced_list) pending; /* not yet sent, in the order of their events */
 };
 
 /* Schedules sending the list of the event's address; `sequence` is the event's. Returns false if
  * the pending lists must be sent first. */
-bool vxc_held_lists_add(struct vxc_fsm *fsm, struct vxc_held_lists *lists,
-                        struct vxc_event_record *record, uint64_t watch, uint64_t sequence,
-                        bool replayed);
+bool vxc_coalesced_lists_add(struct vxc_fsm *fsm, struct vxc_coalesced_lists *lists,
+                             struct vxc_event_record *record, uint64_t watch, uint64_t sequence,
+                             bool replayed);
 /* Dequeues the first pending list and returns a new reference to its event; NULL while its address
  * is being changed. */
-struct vxc_event_record *vxc_held_lists_take(struct vxc_fsm *fsm, struct vxc_held_lists *lists,
-                                             uint64_t *watch);
-void vxc_held_lists_clear(struct vxc_fsm *fsm, struct vxc_held_lists *lists);
+struct vxc_event_record *
+vxc_coalesced_lists_take(struct vxc_fsm *fsm, struct vxc_coalesced_lists *lists, uint64_t *watch);
+void vxc_coalesced_lists_clear(struct vxc_fsm *fsm, struct vxc_coalesced_lists *lists);
 /* Whether to skip a members event, because it is too far behind to send every list to `readers`
  * watchers. */
 bool vxc_member_list_is_superseded(const struct vxc_fsm *fsm, const struct vxc_event *event,

@@ -70,7 +70,7 @@ static void finish_event(struct vxc_fsm *fsm, struct vxc_event_record *record)
     vxc_event_record_release(record);
 }
 
-static void keep_data_event(struct vxc_fsm *fsm, struct vxc_event_record *record)
+static void add_to_ring(struct vxc_fsm *fsm, struct vxc_event_record *record)
 {
     vxc_event_ring_add(&fsm->watches->ring, record);
     fsm->stats.event_ring_bytes = fsm->watches->ring.bytes;
@@ -122,10 +122,10 @@ void vxc_watch_notify(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_eve
     if (record == NULL) {
         return;
     }
-    if (vxc_watch_is_of_state(event->kind)) {
+    if (vxc_watch_has_stored_events(event->kind)) {
         vxc_event_rows_add(fsm, &set->rows, record);
     } else {
-        keep_data_event(fsm, record);
+        add_to_ring(fsm, record);
     }
     finish_event(fsm, record);
 }
@@ -140,7 +140,7 @@ void vxc_session_notify(struct vxc_fsm *fsm, uint64_t id, struct vxc_event *even
     record = record_event(fsm, event);
     if (session != NULL) {
         vxc_session_set_notified(fsm, session, fsm->index);
-        keep_data_event(fsm, record);
+        add_to_ring(fsm, record);
     }
     if (session != NULL && vxc_session_watches(session)->subscriber != NULL) {
         vxc_feed_publish_to(vxc_session_watches(session)->subscriber, record);

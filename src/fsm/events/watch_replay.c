@@ -19,10 +19,10 @@
 struct source {
     bool is_ring;
     uint64_t namespace_id;
-    uint64_t needed_after;         /* the session needs the events after this index */
-    struct vxc_event_place from;   /* where the search for `next` starts */
-    struct vxc_event_record *next; /* NULL: not yet searched */
-    uint64_t complete_after;       /* the source's value when the replay started */
+    uint64_t needed_after;          /* the session needs the events after this index */
+    struct vxc_event_position from; /* where the search for `next` starts */
+    struct vxc_event_record *next;  /* NULL: not yet searched */
+    uint64_t complete_after;        /* the source's value when the replay started */
 };
 
 struct replay_watch {
@@ -33,8 +33,8 @@ struct replay_watch {
 struct vxc_replay {
     struct vxc_fsm *fsm;
     uint64_t session;
-    uint32_t removals;          /* the session's count of removed watches at the start */
-    struct vxc_event_place end; /* events from here on arrive through the feed */
+    uint32_t removals;             /* the session's count of removed watches at the start */
+    struct vxc_event_position end; /* events from here on arrive through the feed */
     struct source *sources;
     size_t source_count;
     struct replay_watch *watches; /* the session's watches; sorted at the first event */
@@ -56,7 +56,8 @@ static uint64_t complete_after(const struct vxc_replay *replay, const struct sou
 
 /* ---- starting ---- */
 
-static void need(struct vxc_replay *replay, bool is_ring, uint64_t namespace_id, uint64_t after)
+static void require_source(struct vxc_replay *replay, bool is_ring, uint64_t namespace_id,
+                           uint64_t after)
 {
     struct source *source = replay->sources;
 
@@ -84,14 +85,14 @@ static bool add_watches(struct vxc_replay *replay, struct vxc_session *session, 
     replay->recipients = vxc_must_calloc(count, sizeof *replay->recipients);
     for (const struct vxc_watch *watch = LIST_FIRST(&vxc_session_watches(session)->list);
          watch != NULL; watch = LIST_NEXT(watch, of_session)) {
-        const bool is_ring = !vxc_watch_is_of_state(watch->topic->kind);
+        const bool is_ring = !vxc_watch_has_stored_events(watch->topic->kind);
         const uint64_t before = watch->added.index == 0 ? 0 : watch->added.index - 1;
         const uint64_t after = vxc_max_u64(before, last_index);
 
         vxc_check(replay->watch_count < count);
         replay->watches[replay->watch_count++] =
             (struct replay_watch){watch->topic->hash, watch->id};
-        need(replay, is_ring, is_ring ? 0 : watch->topic->namespace_id, after);
+        require_source(replay, is_ring, is_ring ? 0 : watch->topic->namespace_id, after);
         complete =
             complete && watch->topic->history.expired_index <= after &&
             (watch->detail != VXC_DETAIL_OLD_VALUE || watch->topic->old_value_lost_index <= after);
@@ -109,18 +110,18 @@ int vxc_replay_create(struct vxc_fsm *fsm, struct vxc_session *session, uint64_t
     replay->fsm = fsm;
     replay->session = id;
     replay->removals = vxc_session_watches(session)->removals;
-    replay->end = (struct vxc_event_place){fsm->applied_index + 1, fsm->ordinal};
+    replay->end = (struct vxc_event_position){fsm->applied_index + 1, fsm->ordinal};
     fsm->watches->replays++;
     complete = add_watches(replay, session, last_index) && complete;
     if (vxc_session_notified_index(session) > last_index) {
-        need(replay, true, 0, last_index);
+        require_source(replay, true, 0, last_index);
         complete = complete && vxc_session_watches(session)->history.expired_index <= last_index;
     }
     for (size_t i = 0; i < replay->source_count; i++) {
         struct source *source = &replay->sources[i];
 
-        source->from = (struct vxc_event_place){source->needed_after + 1,
-                                                source->is_ring && VXC_PLANTED(lost_watch_event)};
+        source->from = (struct vxc_event_position){
+            source->needed_after + 1, source->is_ring && VXC_PLANTED(lost_watch_event)};
         source->complete_after = complete_after(replay, source);
         complete = complete && source->complete_after <= source->needed_after;
     }
@@ -164,7 +165,7 @@ static void add_recipient(struct vxc_replay *replay, const struct vxc_watch *wat
                           const struct vxc_topic *topic, bool keys)
 {
     if ((watch->topic == topic || (keys && watch->topic->object == topic)) &&
-        !vxc_event_is_before(vxc_event_place_of(&replay->record->event), watch->added)) {
+        !vxc_event_is_before(vxc_event_position_of(&replay->record->event), watch->added)) {
         replay->recipients[replay->recipient_count++] = watch->id;
     }
 }
@@ -217,7 +218,7 @@ static void find_recipients(struct vxc_replay *replay)
 /* ---- reading ---- */
 
 /* Finds the next event of a source. Returns false if it may have been dropped. */
-static bool search(struct vxc_replay *replay, struct source *source)
+static bool find_next_event(struct vxc_replay *replay, struct source *source)
 {
     struct vxc_watch_set *set = replay->fsm->watches;
     const uint64_t now = complete_after(replay, source);
@@ -232,12 +233,12 @@ static bool search(struct vxc_replay *replay, struct source *source)
                                    : vxc_event_rows_find(replay->fsm, &set->rows,
                                                          source->namespace_id, source->from);
     if (source->next == NULL ||
-        !vxc_event_is_before(vxc_event_place_of(&source->next->event), replay->end)) {
+        !vxc_event_is_before(vxc_event_position_of(&source->next->event), replay->end)) {
         vxc_event_record_release(source->next);
         source->next = NULL;
         source->from = replay->end;
     }
-    return replay->fsm->damage.code == 0;
+    return replay->fsm->corruption.code == 0;
 }
 
 /* Reads the next event, merging the sources by position. */
@@ -248,12 +249,12 @@ static enum vxc_feed_status read_next(struct vxc_replay *replay)
     for (size_t i = 0; i < replay->source_count; i++) {
         struct source *source = &replay->sources[i];
 
-        if (!search(replay, source)) {
+        if (!find_next_event(replay, source)) {
             return VXC_FEED_LOST;
         }
         if (source->next != NULL &&
-            (first == NULL || vxc_event_is_before(vxc_event_place_of(&source->next->event),
-                                                  vxc_event_place_of(&first->next->event)))) {
+            (first == NULL || vxc_event_is_before(vxc_event_position_of(&source->next->event),
+                                                  vxc_event_position_of(&first->next->event)))) {
             first = source;
         }
     }
@@ -263,7 +264,7 @@ static enum vxc_feed_status read_next(struct vxc_replay *replay)
     vxc_event_record_release(replay->record);
     replay->record = first->next;
     first->next = NULL;
-    first->from = vxc_event_place_of(&replay->record->event);
+    first->from = vxc_event_position_of(&replay->record->event);
     first->from.ordinal++;
     find_recipients(replay);
     return VXC_FEED_AGAIN;

@@ -68,7 +68,7 @@ bool vxc_deadline_decode(struct vxc_slice key, struct vxc_deadline *deadline)
 bool vxc_deadline_read(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_deadline *deadline)
 {
     if (!vxc_deadline_decode(key, deadline)) {
-        vxc_fsm_corrupt(fsm, VXC_DB_DEADLINES, "invalid row id");
+        vxc_fsm_report_corruption(fsm, VXC_DB_DEADLINES, "invalid row id");
         return false;
     }
     return true;
@@ -98,7 +98,7 @@ void vxc_deadline_add(struct vxc_fsm *fsm, uint64_t due_ms, enum vxc_deadline_ki
 static void remove_row(struct vxc_fsm *fsm, struct vxc_slice key, uint64_t size)
 {
     vxc_check(fsm->deadline_count > 0);
-    vxc_expired_remove(fsm, key, size);
+    vxc_expired_on_removed(fsm, key, size);
     vxc_table_del(fsm->table, VXC_DB_DEADLINES, key);
     fsm->deadline_count--;
     fsm->meta_dirty = true;
@@ -119,7 +119,7 @@ void vxc_deadline_remove(struct vxc_fsm *fsm, uint64_t due_ms, enum vxc_deadline
 /* ---- scans ---- */
 
 /* Scans the deadlines that hold back effective time. */
-static struct vxc_table_scan *scan_ordered(struct vxc_fsm *fsm)
+static struct vxc_table_scan *scan_blocking_deadlines(struct vxc_fsm *fsm)
 {
     static const uint8_t zero[DUE_SIZE];
     const struct vxc_slice prefix =
@@ -152,7 +152,8 @@ struct vxc_table_scan *vxc_deadlines_scan_run(struct vxc_fsm *fsm, uint64_t due_
 }
 
 /* Opens a scan of an EXPIRE command's next run; *rows is how many to remove. */
-static struct vxc_table_scan *scan_run(struct vxc_fsm *fsm, struct vxc_reader *runs, uint64_t *rows)
+static struct vxc_table_scan *scan_next_run(struct vxc_fsm *fsm, struct vxc_reader *runs,
+                                            uint64_t *rows)
 {
     const uint64_t due_ms = vxc_reader_u64(runs);
     const uint64_t map = vxc_reader_u64(runs);
@@ -198,7 +199,7 @@ static uint64_t first_due_ms(struct vxc_fsm *fsm, struct vxc_table_scan *scan)
 void vxc_deadlines_load(struct vxc_fsm *fsm)
 {
     fsm->next_expiry_ms = fsm->uncounted_ms = UINT64_MAX;
-    fsm->next_due_ms = first_due_ms(fsm, scan_ordered(fsm));
+    fsm->next_due_ms = first_due_ms(fsm, scan_blocking_deadlines(fsm));
     if (fsm->format >= VXC_FORMAT_EXPIRY) {
         fsm->uncounted_ms = first_due_ms(fsm, vxc_deadlines_scan(fsm, 0));
         fsm->next_expiry_ms = first_due_ms(fsm, vxc_deadlines_scan(fsm, fsm->stamp_ms + 1));
@@ -217,7 +218,7 @@ bool vxc_deadlines_migrate(struct vxc_fsm *fsm, struct vxc_row_key *waiter)
     if (found) {
         vxc_row_key_set(waiter, key);
         if (vxc_waiter_decode(key, body, &decoded) != 0) {
-            vxc_fsm_corrupt(fsm, VXC_DB_LOCKS, "malformed waiter");
+            vxc_fsm_report_corruption(fsm, VXC_DB_LOCKS, "malformed waiter");
         }
     }
     vxc_table_scan_close(scan);
@@ -246,7 +247,7 @@ static void reap_collected(struct vxc_fsm *fsm)
     while (vxc_list_next(&rest, &key) == 0 && vxc_deadline_decode(key, &deadline)) {
         vxc_buffer_clear(&fsm->scratch);
         if (deadline.kind == VXC_DEADLINE_LOCK_WAIT) {
-            vxc_lock_wait_catch_up(fsm, deadline.row);
+            vxc_lock_release_marked_holder(fsm, deadline.row);
         }
         if (vxc_table_get(fsm->table, VXC_DB_DEADLINES, key, &body) != 0) {
             continue; /* already removed by a grant or an earlier deadline */
@@ -254,10 +255,10 @@ static void reap_collected(struct vxc_fsm *fsm)
         fsm->time_ms = vxc_max_u64(fsm->time_ms, deadline.due_ms);
         if (deadline.kind == VXC_DEADLINE_LOCK_WAIT) {
             remove_row(fsm, key, 0);
-            vxc_lock_wait_due(fsm, deadline.row, deadline.due_ms);
+            vxc_lock_wait_time_out(fsm, deadline.row, deadline.due_ms);
             continue;
         }
-        if (!vxc_map_entry_due(fsm, deadline.row, deadline.due_ms)) {
+        if (!vxc_map_entry_remove_expired(fsm, deadline.row, deadline.due_ms)) {
             remove_row(fsm, key, 0);
         }
         fsm->reclaim.removed++;
@@ -278,7 +279,7 @@ static void reap_map_entries(struct vxc_fsm *fsm)
 void vxc_deadlines_reap(struct vxc_fsm *fsm, uint8_t entry_flags)
 {
     if (fsm->stamp_ms >= fsm->next_due_ms) {
-        fsm->next_due_ms = collect_due(fsm, scan_ordered(fsm), VXC_REAP_ROWS_PER_ENTRY);
+        fsm->next_due_ms = collect_due(fsm, scan_blocking_deadlines(fsm), VXC_REAP_ROWS_PER_ENTRY);
         reap_collected(fsm);
     }
     fsm->time_ms = vxc_max_u64(fsm->time_ms, vxc_min_u64(fsm->next_due_ms, fsm->stamp_ms));
@@ -300,7 +301,7 @@ void vxc_deadlines_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
     }
     while (left > 0 && vxc_reader_left(&runs) > 0) {
         uint64_t rows;
-        struct vxc_table_scan *scan = scan_run(fsm, &runs, &rows);
+        struct vxc_table_scan *scan = scan_next_run(fsm, &runs, &rows);
 
         rows = vxc_min_u64(left, rows);
         (void)collect_due(fsm, scan, rows); /* the rest of the run is already counted */
@@ -343,7 +344,7 @@ static uint32_t sweep(struct vxc_fsm *fsm, struct vxc_row_key *last, uint32_t co
 }
 
 /* Key of the `cluster` row that stores the sweep position; an empty body means the start. */
-static struct vxc_slice position_key(void)
+static struct vxc_slice sweep_position_key(void)
 {
     return vxc_slice_of_string("d");
 }
@@ -353,18 +354,18 @@ void vxc_deadlines_sweep(struct vxc_fsm *fsm, uint32_t count)
     struct vxc_row_key last = {0};
     struct vxc_slice body;
 
-    if (vxc_table_get(fsm->table, VXC_DB_CLUSTER, position_key(), &body) == 0 && body.size != 0 &&
-        body.size <= sizeof last.data) {
+    if (vxc_table_get(fsm->table, VXC_DB_CLUSTER, sweep_position_key(), &body) == 0 &&
+        body.size != 0 && body.size <= sizeof last.data) {
         vxc_row_key_set(&last, body);
     }
     (void)sweep(fsm, &last, count, UINT32_MAX);
-    vxc_table_put(fsm->table, VXC_DB_CLUSTER, position_key(), vxc_row_key_slice(&last),
+    vxc_table_put(fsm->table, VXC_DB_CLUSTER, sweep_position_key(), vxc_row_key_slice(&last),
                   vxc_slice(NULL, 0));
 }
 
 /* In this mark, `version` is the cluster time when it began waiting. `id` counts rows that became
  * obsolete during the running sweep, which may miss them. */
-void vxc_deadlines_mark(struct vxc_fsm *fsm, uint64_t rows)
+void vxc_deadlines_mark_obsolete(struct vxc_fsm *fsm, uint64_t rows)
 {
     struct vxc_mark *mark = vxc_mark_find(fsm, VXC_MARK_DEADLINES, vxc_slice(NULL, 0));
 
@@ -412,11 +413,11 @@ void vxc_deadlines_enable_marks(struct vxc_fsm *fsm)
 {
     struct vxc_slice body;
 
-    if (vxc_table_get(fsm->table, VXC_DB_CLUSTER, position_key(), &body) == 0) {
-        vxc_table_del(fsm->table, VXC_DB_CLUSTER, position_key());
+    if (vxc_table_get(fsm->table, VXC_DB_CLUSTER, sweep_position_key(), &body) == 0) {
+        vxc_table_del(fsm->table, VXC_DB_CLUSTER, sweep_position_key());
     }
     fsm->is_counted_to_horizon = false;
-    vxc_deadlines_mark(fsm, fsm->deadline_count);
+    vxc_deadlines_mark_obsolete(fsm, fsm->deadline_count);
 }
 
 /* ---- prefetching ---- */
@@ -440,7 +441,7 @@ void vxc_deadlines_prefetch_entry(struct vxc_prefetch_step *step, const struct v
     struct vxc_fsm *fsm = step->fsm;
 
     if (head->stamp_ms >= fsm->next_due_ms) {
-        prefetch_due(step, scan_ordered(fsm), VXC_REAP_ROWS_PER_ENTRY, head->stamp_ms);
+        prefetch_due(step, scan_blocking_deadlines(fsm), VXC_REAP_ROWS_PER_ENTRY, head->stamp_ms);
     }
     if ((head->flags & VXC_ENTRY_DEFERS_EXPIRY) == 0 && vxc_fsm_is_cold(fsm) &&
         (head->stamp_ms >= fsm->next_expiry_ms || vxc_fsm_has_expired(fsm))) {
@@ -456,7 +457,7 @@ void vxc_deadlines_prefetch_command(struct vxc_prefetch_step *step,
     while (!step->is_stopped && step->item < VXC_REAP_ROWS_PER_ENTRY &&
            vxc_reader_left(&runs) >= RUN_SIZE) {
         uint64_t rows;
-        struct vxc_table_scan *scan = scan_run(step->fsm, &runs, &rows);
+        struct vxc_table_scan *scan = scan_next_run(step->fsm, &runs, &rows);
 
         prefetch_due(step, scan, rows, step->fsm->stamp_ms);
     }

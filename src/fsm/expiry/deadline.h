@@ -44,7 +44,7 @@ void vxc_deadlines_sweep(struct vxc_fsm *fsm, uint32_t count);
 
 /* From format 7 on: records that up to `rows` deadlines are obsolete, in a mark that a full sweep
  * removes. */
-void vxc_deadlines_mark(struct vxc_fsm *fsm, uint64_t rows);
+void vxc_deadlines_mark_obsolete(struct vxc_fsm *fsm, uint64_t rows);
 /* A sweep that would find few obsolete deadlines is delayed in proportion to its cost. */
 struct vxc_mark;
 bool vxc_deadlines_sweep_is_due(const struct vxc_fsm *fsm, const struct vxc_mark *mark);

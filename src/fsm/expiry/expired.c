@@ -13,7 +13,7 @@
 #include "fsm/objects/element.h"
 
 /* Pseudo namespace for the deadlines of cleared or destroyed maps. */
-#define OBSOLETE UINT64_MAX
+#define OBSOLETE_NAMESPACE UINT64_MAX
 
 enum {
     TURN_DIVISOR = 4, /* counting may read from disk, so it gets a quarter of the work limit */
@@ -43,7 +43,7 @@ struct group {
     UT_hash_handle by_key;
 };
 
-struct vxc_expired {
+struct vxc_expired_backlog {
     struct group root;
     struct group *by_key;
     struct vxc_row_key last;
@@ -53,7 +53,7 @@ struct vxc_expired {
 
 /* ---- groups ---- */
 
-static struct group *find(const struct vxc_expired *expired, struct group_key key)
+static struct group *find_group(const struct vxc_expired_backlog *expired, struct group_key key)
 {
     struct group *group = NULL;
 
@@ -61,33 +61,33 @@ static struct group *find(const struct vxc_expired *expired, struct group_key ke
     return group;
 }
 
-static void attach(struct group *group, struct group *parent)
+static void attach_group(struct group *group, struct group *parent)
 {
     group->parent = parent;
     TAILQ_INSERT_TAIL(&parent->children, group, of_parent);
     parent->child_count++;
 }
 
-static void detach(struct group *group)
+static void detach_group(struct group *group)
 {
     TAILQ_REMOVE(&group->parent->children, group, of_parent);
     group->parent->child_count--;
 }
 
-static struct group *create_group(struct vxc_expired *expired, struct group_key key,
+static struct group *create_group(struct vxc_expired_backlog *expired, struct group_key key,
                                   struct group *parent)
 {
     struct group *group = vxc_must_calloc(1, sizeof *group);
 
     group->key = key;
     TAILQ_INIT(&group->children);
-    attach(group, parent);
+    attach_group(group, parent);
     HASH_ADD(by_key, expired->by_key, key, sizeof key, group);
     expired->bytes += sizeof *group;
     return group;
 }
 
-static void free_group(struct vxc_expired *expired, struct group *group)
+static void free_group(struct vxc_expired_backlog *expired, struct group *group)
 {
     HASH_DELETE(by_key, expired->by_key, group);
     expired->bytes -= sizeof *group + (group->run_count - group->first_run) * sizeof(struct run);
@@ -95,15 +95,15 @@ static void free_group(struct vxc_expired *expired, struct group *group)
     vxc_free(group);
 }
 
-static struct group *ensure_namespace(struct vxc_expired *expired, uint64_t id)
+static struct group *ensure_namespace(struct vxc_expired_backlog *expired, uint64_t id)
 {
     const struct group_key key = {.id = id};
-    struct group *group = find(expired, key);
+    struct group *group = find_group(expired, key);
 
     return group != NULL ? group : create_group(expired, key, &expired->root);
 }
 
-static void add(struct group *group, struct vxc_expired_sum sum)
+static void add_to_group(struct group *group, struct vxc_expired_sum sum)
 {
     for (; group != NULL; group = group->parent) {
         group->sum.rows += sum.rows;
@@ -112,7 +112,8 @@ static void add(struct group *group, struct vxc_expired_sum sum)
 }
 
 /* Subtracts `sum` from the group and its ancestors, freeing emptied groups. */
-static void subtract(struct vxc_expired *expired, struct group *group, struct vxc_expired_sum sum)
+static void subtract_from_group(struct vxc_expired_backlog *expired, struct group *group,
+                                struct vxc_expired_sum sum)
 {
     while (group != NULL) {
         struct group *parent = group->parent;
@@ -121,7 +122,7 @@ static void subtract(struct vxc_expired *expired, struct group *group, struct vx
         group->sum.rows -= sum.rows;
         group->sum.bytes -= sum.bytes;
         if (group->sum.rows == 0 && parent != NULL) {
-            detach(group);
+            detach_group(group);
             free_group(expired, group);
         }
         group = parent;
@@ -156,7 +157,7 @@ void vxc_expired_free(struct vxc_fsm *fsm)
 
 /* ---- runs ---- */
 
-static void add_to_run(struct vxc_expired *expired, struct group *map, uint64_t due_ms,
+static void add_to_run(struct vxc_expired_backlog *expired, struct group *map, uint64_t due_ms,
                        uint64_t bytes)
 {
     if (map->run_count > 0 && map->runs[map->run_count - 1].due_ms == due_ms) {
@@ -185,7 +186,7 @@ static int compare_runs(const void *left, const void *right)
     return (a->due_ms > b->due_ms) - (a->due_ms < b->due_ms);
 }
 
-static void remove_from_run(struct vxc_expired *expired, struct group *map, uint64_t due_ms,
+static void remove_from_run(struct vxc_expired_backlog *expired, struct group *map, uint64_t due_ms,
                             uint64_t bytes)
 {
     struct run *run = bsearch(&(struct run){.due_ms = due_ms}, map->runs + map->first_run,
@@ -210,7 +211,7 @@ static struct group_key map_key_of(const struct vxc_deadline *deadline)
 
 static struct group *ensure_map(struct vxc_fsm *fsm, struct group_key key)
 {
-    struct group *map = find(fsm->expired, key);
+    struct group *map = find_group(fsm->expired, key);
     struct vxc_object_header header;
     bool is_current;
 
@@ -221,12 +222,12 @@ static struct group *ensure_map(struct vxc_fsm *fsm, struct group_key key)
         vxc_object_peek(fsm, VXC_WATCH_MAP, key.id, &header) && header.generation == key.generation;
     return create_group(
         fsm->expired, key,
-        ensure_namespace(fsm->expired, is_current ? header.namespace_id : OBSOLETE));
+        ensure_namespace(fsm->expired, is_current ? header.namespace_id : OBSOLETE_NAMESPACE));
 }
 
 /* Deadlines from before format 6 store no size, so it is read from the map entry. */
-static uint64_t size_of(struct vxc_fsm *fsm, const struct vxc_deadline *deadline,
-                        struct vxc_slice body)
+static uint64_t entry_size_of(struct vxc_fsm *fsm, const struct vxc_deadline *deadline,
+                              struct vxc_slice body)
 {
     return body.size == sizeof(uint32_t) ? vxc_load_u32(body.data)
                                          : vxc_map_entry_size(fsm, deadline->row);
@@ -237,10 +238,10 @@ static void count_row(struct vxc_fsm *fsm, const struct vxc_deadline *deadline,
 {
     struct group *map = ensure_map(fsm, map_key_of(deadline));
     const struct vxc_expired_sum sum = {
-        1, map->parent->key.id != OBSOLETE ? size_of(fsm, deadline, body) : 0};
+        1, map->parent->key.id != OBSOLETE_NAMESPACE ? entry_size_of(fsm, deadline, body) : 0};
 
     add_to_run(fsm->expired, map, deadline->due_ms, sum.bytes);
-    add(map, sum);
+    add_to_group(map, sum);
 }
 
 void vxc_expired_count(struct vxc_fsm *fsm, uint64_t work)
@@ -249,7 +250,7 @@ void vxc_expired_count(struct vxc_fsm *fsm, uint64_t work)
     struct vxc_table_scan *scan;
     struct vxc_deadline deadline;
     struct vxc_slice key, body;
-    uint64_t begun;
+    uint64_t work_start;
 
     if (vxc_expired_is_counted(fsm)) {
         return;
@@ -258,7 +259,7 @@ void vxc_expired_count(struct vxc_fsm *fsm, uint64_t work)
                ? vxc_table_scan_open(fsm->table, VXC_DB_DEADLINES, vxc_slice(NULL, 0),
                                      vxc_row_key_slice(last), true)
                : vxc_deadlines_scan(fsm, fsm->uncounted_ms);
-    begun = vxc_fsm_work(fsm);
+    work_start = vxc_fsm_work(fsm);
     do {
         fsm->uncounted_ms = UINT64_MAX;
         if (vxc_table_scan_next(scan, &key, &body) && vxc_deadline_read(fsm, key, &deadline)) {
@@ -272,7 +273,7 @@ void vxc_expired_count(struct vxc_fsm *fsm, uint64_t work)
         }
         count_row(fsm, &deadline, body);
         vxc_row_key_set(last, key);
-    } while (vxc_fsm_work(fsm) - begun < work);
+    } while (vxc_fsm_work(fsm) - work_start < work);
     vxc_table_scan_close(scan);
 }
 
@@ -305,7 +306,7 @@ static bool op_needs_size(uint16_t op)
            op == VXC_OP_MAP_CREATE || op == VXC_OP_NODE_JOIN;
 }
 
-static bool op_needs_all(uint16_t op)
+static bool op_needs_full_count(uint16_t op)
 {
     return op == VXC_OP_MAP_LIST || op == VXC_OP_NAMESPACE_USAGE || op == VXC_OP_LIMIT_SET ||
            op == VXC_OP_LIMIT_LIST;
@@ -316,7 +317,7 @@ static bool item_needs_count(struct vxc_fsm *fsm, uint64_t namespace_id,
 {
     struct vxc_object *map;
 
-    return op_needs_all(c->op) ||
+    return op_needs_full_count(c->op) ||
            (op_needs_size(c->op) &&
             vxc_object_find(fsm, VXC_WATCH_MAP, namespace_id, c->name, &map) == 0 && map != NULL &&
             is_large_with_ttls(fsm, map->id, &map->header));
@@ -368,7 +369,7 @@ bool vxc_expired_prepare(struct vxc_fsm *fsm, const struct vxc_command *command)
 
 bool vxc_fsm_query_may_await_count(const struct vxc_fsm *fsm, uint16_t op)
 {
-    return !vxc_expired_is_counted(fsm) && (op_needs_all(op) || op_needs_size(op));
+    return !vxc_expired_is_counted(fsm) && (op_needs_full_count(op) || op_needs_size(op));
 }
 
 bool vxc_fsm_query_awaits_count(struct vxc_fsm *fsm, const struct vxc_command *query)
@@ -382,9 +383,9 @@ bool vxc_fsm_query_awaits_count(struct vxc_fsm *fsm, const struct vxc_command *q
 
 /* ---- removal ---- */
 
-void vxc_expired_remove(struct vxc_fsm *fsm, struct vxc_slice key, uint64_t size)
+void vxc_expired_on_removed(struct vxc_fsm *fsm, struct vxc_slice key, uint64_t size)
 {
-    struct vxc_expired *expired = fsm->expired;
+    struct vxc_expired_backlog *expired = fsm->expired;
     struct vxc_deadline deadline;
     struct group *map;
 
@@ -393,27 +394,27 @@ void vxc_expired_remove(struct vxc_fsm *fsm, struct vxc_slice key, uint64_t size
         !vxc_deadline_read(fsm, key, &deadline) || deadline.kind != VXC_DEADLINE_MAP_ENTRY) {
         return;
     }
-    map = find(expired, map_key_of(&deadline));
+    map = find_group(expired, map_key_of(&deadline));
     if (map == NULL) {
-        vxc_fsm_corrupt(fsm, VXC_DB_DEADLINES, "expired map entry without a deadline");
+        vxc_fsm_report_corruption(fsm, VXC_DB_DEADLINES, "expired map entry without a deadline");
         return;
     }
     remove_from_run(expired, map, deadline.due_ms, size);
-    subtract(expired, map, (struct vxc_expired_sum){1, size});
+    subtract_from_group(expired, map, (struct vxc_expired_sum){1, size});
 }
 
 void vxc_expired_discard(struct vxc_fsm *fsm, uint64_t id, uint64_t generation)
 {
-    struct group *map = find(fsm->expired, (struct group_key){id, generation});
+    struct group *map = find_group(fsm->expired, (struct group_key){id, generation});
 
     if (map == NULL) {
         return;
     }
-    detach(map);
-    subtract(fsm->expired, map->parent, map->sum);
+    detach_group(map);
+    subtract_from_group(fsm->expired, map->parent, map->sum);
     map->sum.bytes = 0;
-    attach(map, ensure_namespace(fsm->expired, OBSOLETE));
-    add(map->parent, map->sum);
+    attach_group(map, ensure_namespace(fsm->expired, OBSOLETE_NAMESPACE));
+    add_to_group(map->parent, map->sum);
 }
 
 /* ---- plans ---- */
@@ -460,8 +461,9 @@ static void plan_map(struct plan *plan, struct group *map, uint64_t rows)
 }
 
 /* Divides `rows` equally among the children. Unused shares go to the first that can use them. */
-static void divide(struct plan *plan, struct group *group, uint64_t rows,
-                   void (*take)(struct plan *plan, struct group *child, uint64_t rows))
+static void divide_among_children(struct plan *plan, struct group *group, uint64_t rows,
+                                  void (*plan_child)(struct plan *plan, struct group *child,
+                                                     uint64_t rows))
 {
     const uint64_t served = vxc_min_u64(group->child_count, rows);
     const uint64_t share = VXC_PLANTED(expiry_in_one_queue) ? 0 : rows / vxc_max_u64(served, 1);
@@ -475,15 +477,15 @@ static void divide(struct plan *plan, struct group *group, uint64_t rows,
         child = TAILQ_FIRST(&group->children);
         rows = vxc_min_u64(share + spare, child->sum.rows);
         spare -= rows - vxc_min_u64(share, rows);
-        take(plan, child, rows);
-        detach(child);
-        attach(child, group);
+        plan_child(plan, child, rows);
+        detach_group(child);
+        attach_group(child, group);
     }
 }
 
-static void plan_namespace(struct plan *plan, struct group *space, uint64_t rows)
+static void plan_namespace(struct plan *plan, struct group *namespace_group, uint64_t rows)
 {
-    divide(plan, space, rows, plan_map);
+    divide_among_children(plan, namespace_group, rows, plan_map);
 }
 
 void vxc_expired_plan(struct vxc_fsm *fsm, uint64_t rows, void *data,
@@ -491,7 +493,7 @@ void vxc_expired_plan(struct vxc_fsm *fsm, uint64_t rows, void *data,
 {
     struct plan plan = {.data = data, .propose = propose};
 
-    divide(&plan, &fsm->expired->root, rows, plan_namespace);
+    divide_among_children(&plan, &fsm->expired->root, rows, plan_namespace);
     finish_command(&plan);
     vxc_buffer_free(&plan.runs);
 }
@@ -499,7 +501,7 @@ void vxc_expired_plan(struct vxc_fsm *fsm, uint64_t rows, void *data,
 /* ---- inspection ---- */
 
 /* Sums a map's expired entries by scanning the map. */
-static struct vxc_expired_sum read_expired(struct vxc_fsm *fsm, struct group_key map)
+static struct vxc_expired_sum sum_by_scanning(struct vxc_fsm *fsm, struct group_key map)
 {
     struct vxc_expired_sum sum = {0};
     struct vxc_element entry;
@@ -524,8 +526,8 @@ static struct vxc_expired_sum read_expired(struct vxc_fsm *fsm, struct group_key
 }
 
 /* Sums the rows of a run that precede the map's horizon. */
-static struct vxc_expired_sum read_run(struct vxc_fsm *fsm, struct group_key map,
-                                       const struct vxc_deadline *horizon)
+static struct vxc_expired_sum sum_partial_run(struct vxc_fsm *fsm, struct group_key map,
+                                              const struct vxc_deadline *horizon)
 {
     struct vxc_table_scan *scan =
         vxc_deadlines_scan_run(fsm, horizon->due_ms, map.id, map.generation);
@@ -536,16 +538,16 @@ static struct vxc_expired_sum read_run(struct vxc_fsm *fsm, struct group_key map
     while (vxc_table_scan_next(scan, &key, &body) && vxc_deadline_read(fsm, key, &deadline) &&
            vxc_slice_compare(deadline.row, horizon->row) < 0) {
         sum.rows++;
-        sum.bytes += size_of(fsm, &deadline, body);
+        sum.bytes += entry_size_of(fsm, &deadline, body);
     }
     vxc_table_scan_close(scan);
     return sum;
 }
 
-static struct vxc_expired_sum sum_before(struct vxc_fsm *fsm, const struct group *map,
-                                         const struct vxc_deadline *horizon)
+static struct vxc_expired_sum sum_before_horizon(struct vxc_fsm *fsm, const struct group *map,
+                                                 const struct vxc_deadline *horizon)
 {
-    struct vxc_expired_sum sum = read_run(fsm, map->key, horizon);
+    struct vxc_expired_sum sum = sum_partial_run(fsm, map->key, horizon);
 
     for (size_t i = map->first_run; i < map->run_count && map->runs[i].due_ms < horizon->due_ms;
          i++) {
@@ -566,23 +568,26 @@ struct vxc_expired_sum vxc_expired_of_map(struct vxc_fsm *fsm, uint64_t id,
         return (struct vxc_expired_sum){0};
     }
     if (!vxc_expired_is_counted(fsm) && !is_large_with_ttls(fsm, id, header)) {
-        return read_expired(fsm, key);
+        return sum_by_scanning(fsm, key);
     }
     vxc_expired_count(fsm, UINT64_MAX);
-    map = find(fsm->expired, key);
+    map = find_group(fsm->expired, key);
     if (map == NULL) {
         return (struct vxc_expired_sum){0};
     }
     return fsm->format >= VXC_FORMAT_MARKS && vxc_horizon_of_map(fsm, id, &horizon)
-               ? sum_before(fsm, map, &horizon)
+               ? sum_before_horizon(fsm, map, &horizon)
                : map->sum;
 }
 
 uint64_t vxc_expired_usage(const struct vxc_fsm *fsm, uint64_t namespace_id)
 {
-    const struct group *space = find(fsm->expired, (struct group_key){.id = namespace_id});
+    const struct group *namespace_group =
+        find_group(fsm->expired, (struct group_key){.id = namespace_id});
 
-    return space != NULL ? space->sum.bytes + space->sum.rows * VXC_USAGE_ITEM_BYTES : 0;
+    return namespace_group != NULL
+               ? namespace_group->sum.bytes + namespace_group->sum.rows * VXC_USAGE_ITEM_BYTES
+               : 0;
 }
 
 bool vxc_fsm_has_expired(const struct vxc_fsm *fsm)

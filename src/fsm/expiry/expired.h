@@ -26,7 +26,7 @@ void vxc_expired_count(struct vxc_fsm *fsm, uint64_t work);
 bool vxc_expired_prepare(struct vxc_fsm *fsm, const struct vxc_command *command);
 
 /* Uncounts the removed deadline row `key`, of an entry of `size` bytes. */
-void vxc_expired_remove(struct vxc_fsm *fsm, struct vxc_slice key, uint64_t size);
+void vxc_expired_on_removed(struct vxc_fsm *fsm, struct vxc_slice key, uint64_t size);
 /* Call before this generation of a map is cleared or destroyed. */
 void vxc_expired_discard(struct vxc_fsm *fsm, uint64_t id, uint64_t generation);
 

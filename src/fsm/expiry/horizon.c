@@ -72,7 +72,7 @@ static bool load_position(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_
     struct vxc_deadline deadline;
 
     if (key.size > sizeof position->data || !vxc_deadline_decode(key, &deadline)) {
-        vxc_fsm_corrupt(fsm, VXC_DB_CLUSTER, "malformed expiry horizon");
+        vxc_fsm_report_corruption(fsm, VXC_DB_CLUSTER, "malformed expiry horizon");
         return false;
     }
     vxc_row_key_set(position, key);
@@ -137,7 +137,7 @@ struct map {
 };
 
 /* Loads *map unless it already holds `id`; a map's deadlines are often adjacent. */
-static void look_up(struct vxc_fsm *fsm, struct map *map, uint64_t id)
+static void load_map(struct vxc_fsm *fsm, struct map *map, uint64_t id)
 {
     const struct vxc_object_header *header = &map->header;
 
@@ -151,9 +151,10 @@ static void look_up(struct vxc_fsm *fsm, struct map *map, uint64_t id)
 }
 
 /* Whether the entry stays visible until a horizon passes it. */
-static bool is_held(struct vxc_fsm *fsm, struct map *map, const struct vxc_deadline *deadline)
+static bool awaits_horizon(struct vxc_fsm *fsm, struct map *map,
+                           const struct vxc_deadline *deadline)
 {
-    look_up(fsm, map, vxc_load_be64(deadline->row.data));
+    load_map(fsm, map, vxc_load_be64(deadline->row.data));
     return map->is_watched && deadline->due_ms > map->since_ms &&
            map->header.generation == vxc_load_be64(deadline->row.data + VXC_ROW_OBJECT_ID_SIZE);
 }
@@ -182,7 +183,7 @@ bool vxc_horizon_of_map(struct vxc_fsm *fsm, uint64_t id, struct vxc_deadline *h
     if (fsm->format < VXC_FORMAT_MARKS || VXC_PLANTED(horizon_delays_all_maps)) {
         return true;
     }
-    look_up(fsm, &map, id);
+    load_map(fsm, &map, id);
     if (map.is_watched && horizon->due_ms <= map.since_ms && !VXC_PLANTED(watch_revives_entries)) {
         *horizon = (struct vxc_deadline){.due_ms = map.since_ms + 1, .kind = horizon->kind};
     }
@@ -216,20 +217,20 @@ bool vxc_fsm_expiry_is_behind(const struct vxc_fsm *fsm)
 
 bool vxc_fsm_query_is_late(struct vxc_fsm *fsm, const struct vxc_command *query, uint64_t time_ms)
 {
-    VXC_UNINITIALIZED struct vxc_place place;
+    VXC_UNINITIALIZED struct vxc_element_lookup lookup;
     struct vxc_deadline horizon;
     struct vxc_result unused;
 
     if (query->op == VXC_OP_MAP_GET || query->op == VXC_OP_MAP_CONTAINS) {
-        return vxc_element_locate(fsm, VXC_WATCH_MAP, query, &place, &unused) && place.found &&
-               place.old.expires_at_ms != 0 && place.old.expires_at_ms <= time_ms;
+        return vxc_element_find(fsm, VXC_WATCH_MAP, query, &lookup, &unused) && lookup.found &&
+               lookup.old.expires_at_ms != 0 && lookup.old.expires_at_ms <= time_ms;
     }
     return (query->op == VXC_OP_MAP_SIZE || query->op == VXC_OP_MAP_SCAN) &&
-           vxc_object_find(fsm, VXC_WATCH_MAP, query->namespace_id, query->name, &place.object) ==
+           vxc_object_find(fsm, VXC_WATCH_MAP, query->namespace_id, query->name, &lookup.object) ==
                0 &&
-           place.object != NULL &&
-           vxc_object_may_have_ttls(fsm, place.object->id, &place.object->header) &&
-           vxc_horizon_of_map(fsm, place.object->id, &horizon) && horizon.due_ms <= time_ms;
+           lookup.object != NULL &&
+           vxc_object_may_have_ttls(fsm, lookup.object->id, &lookup.object->header) &&
+           vxc_horizon_of_map(fsm, lookup.object->id, &horizon) && horizon.due_ms <= time_ms;
 }
 
 /* ---- one pass, which changes only its struct and fsm->work ---- */
@@ -253,17 +254,17 @@ struct pass {
     struct {
         uint64_t due_ms, map;
         uint32_t rows;
-    } ignored; /* the latest run of skipped deadlines */
+    } skipped; /* the latest run of skipped deadlines */
 };
 
 static void open_scan(struct pass *p, const struct vxc_row_key *from)
 {
     p->scan = vxc_table_scan_open(p->fsm->table, VXC_DB_DEADLINES, vxc_slice(NULL, 0),
                                   vxc_row_key_slice(from), false);
-    p->ignored.rows = 0;
+    p->skipped.rows = 0;
 }
 
-static bool read_next(struct pass *p)
+static bool read_next_deadline(struct pass *p)
 {
     struct vxc_slice body;
 
@@ -273,7 +274,7 @@ static bool read_next(struct pass *p)
 }
 
 /* Advances past the current deadline of a watched map, collecting its event if it has one. */
-static void take(struct pass *p, struct budget *budget)
+static void expire_deadline(struct pass *p, struct budget *budget)
 {
     const bool sends = has_event(p->fsm, &p->map, p->deadline.row);
 
@@ -287,7 +288,7 @@ static void take(struct pass *p, struct budget *budget)
 
 /* Advances past the current deadline without an event. After enough of one map and millisecond,
  * seeks past the rest of that generation. */
-static void ignore(struct pass *p)
+static void skip_deadline(struct pass *p)
 {
     const uint64_t map = vxc_load_be64(p->deadline.row.data);
     struct vxc_row_key after;
@@ -295,12 +296,12 @@ static void ignore(struct pass *p)
     if (p->step != NULL) {
         vxc_prefetch_deadline(p->step, &p->deadline, false);
     }
-    if (p->ignored.due_ms != p->deadline.due_ms || p->ignored.map != map) {
-        p->ignored.due_ms = p->deadline.due_ms;
-        p->ignored.map = map;
-        p->ignored.rows = 0;
+    if (p->skipped.due_ms != p->deadline.due_ms || p->skipped.map != map) {
+        p->skipped.due_ms = p->deadline.due_ms;
+        p->skipped.map = map;
+        p->skipped.rows = 0;
     }
-    if (++p->ignored.rows == ROWS_BEFORE_SEEK && p->fsm->format >= VXC_FORMAT_MARKS) {
+    if (++p->skipped.rows == ROWS_BEFORE_SEEK && p->fsm->format >= VXC_FORMAT_MARKS) {
         vxc_row_key_begin(&after);
         vxc_row_key_u64(&after, p->deadline.due_ms);
         vxc_row_key_u8(&after, VXC_DEADLINE_MAP_ENTRY);
@@ -312,7 +313,7 @@ static void ignore(struct pass *p)
 }
 
 /* `seen` lists the map id of each watched deadline that this pass has expired. */
-static bool is_busy(const struct vxc_buffer *seen, uint64_t map)
+static bool is_busy_map(const struct vxc_buffer *seen, uint64_t map)
 {
     unsigned count = 0;
 
@@ -324,7 +325,7 @@ static bool is_busy(const struct vxc_buffer *seen, uint64_t map)
 
 /* Leaves the current deadline to its map's lane, creating one for a busy map. False if there is no
  * lane. */
-static bool defer(struct pass *p, struct vxc_buffer *seen)
+static bool defer_to_lane(struct pass *p, struct vxc_buffer *seen)
 {
     struct lane *lane = find_lane(&p->lanes, p->map.id);
 
@@ -332,7 +333,7 @@ static bool defer(struct pass *p, struct vxc_buffer *seen)
         lane->last_ms = p->deadline.due_ms;
         return true;
     }
-    if (lane_count(&p->lanes) < LANES_MAX && is_busy(seen, p->map.id)) {
+    if (lane_count(&p->lanes) < LANES_MAX && is_busy_map(seen, p->map.id)) {
         struct lane added = {.map = p->map.id, .last_ms = p->deadline.due_ms};
 
         vxc_row_key_set(&added.next, p->key);
@@ -352,7 +353,7 @@ static void advance_common(struct pass *p, struct budget *budget, bool has_lanes
 
     p->next_ms = UINT64_MAX;
     p->horizon.size = 0;
-    while (read_next(p)) {
+    while (read_next_deadline(p)) {
         if (p->deadline.due_ms > p->stamp_ms || budget->rows-- == 0 || budget->events == 0) {
             p->next_ms = p->deadline.due_ms;
             if (p->deadline.due_ms <= p->stamp_ms) {
@@ -360,10 +361,11 @@ static void advance_common(struct pass *p, struct budget *budget, bool has_lanes
             }
             break;
         }
-        if (is_held(p->fsm, &p->map, &p->deadline) && !(has_lanes && defer(p, &seen))) {
-            take(p, budget);
+        if (awaits_horizon(p->fsm, &p->map, &p->deadline) &&
+            !(has_lanes && defer_to_lane(p, &seen))) {
+            expire_deadline(p, budget);
         } else {
-            ignore(p);
+            skip_deadline(p);
         }
     }
     vxc_table_scan_close(p->scan);
@@ -375,23 +377,23 @@ static bool advance_lane(struct pass *p, struct lane *lane, struct budget *budge
 {
     bool lags = false;
 
-    look_up(p->fsm, &p->map, lane->map);
+    load_map(p->fsm, &p->map, lane->map);
     if (!p->map.is_watched) {
         return false;
     }
     open_scan(p, &lane->next);
     while (
-        !lags && read_next(p) && p->deadline.due_ms <= lane->last_ms &&
+        !lags && read_next_deadline(p) && p->deadline.due_ms <= lane->last_ms &&
         (p->horizon.size == 0 || vxc_slice_compare(p->key, vxc_row_key_slice(&p->horizon)) < 0)) {
         lags = budget->rows == 0 || budget->events == 0;
         budget->rows -= !lags;
         if (lags) {
             vxc_row_key_set(&lane->next, p->key);
         } else if (vxc_load_be64(p->deadline.row.data) == lane->map &&
-                   is_held(p->fsm, &p->map, &p->deadline)) {
-            take(p, budget);
+                   awaits_horizon(p->fsm, &p->map, &p->deadline)) {
+            expire_deadline(p, budget);
         } else {
-            ignore(p);
+            skip_deadline(p);
         }
     }
     vxc_table_scan_close(p->scan);
@@ -424,7 +426,7 @@ static void advance_lanes(struct pass *p, struct budget left)
     }
 }
 
-static uint32_t share_of(uint32_t limit, uint8_t entry_flags)
+static uint32_t throttled_limit(uint32_t limit, uint8_t entry_flags)
 {
     if ((entry_flags & VXC_ENTRY_HOLDS_EXPIRY) != 0) {
         return 0;
@@ -434,13 +436,13 @@ static uint32_t share_of(uint32_t limit, uint8_t entry_flags)
 
 /* Advances the common horizon, then the lanes, within the entry's budget. The caller frees
  * p->lanes. */
-static void run(struct pass *p, uint8_t entry_flags)
+static void run_pass(struct pass *p, uint8_t entry_flags)
 {
     struct vxc_fsm *fsm = p->fsm;
     const bool has_lanes = fsm->format >= VXC_FORMAT_MARKS && vxc_horizon_lags(fsm) &&
                            !VXC_PLANTED(busy_map_gets_no_lane);
-    struct budget lanes = {share_of(VXC_EXPIRY_SCAN_ROWS_PER_ENTRY, entry_flags),
-                           share_of(VXC_REAP_ROWS_PER_ENTRY, entry_flags)};
+    struct budget lanes = {throttled_limit(VXC_EXPIRY_SCAN_ROWS_PER_ENTRY, entry_flags),
+                           throttled_limit(VXC_REAP_ROWS_PER_ENTRY, entry_flags)};
     struct budget common = {lanes.rows, fsm->lanes.size != 0 ? lanes.events / 2 : lanes.events};
 
     if (fsm->stats.watches == 0) {
@@ -463,7 +465,7 @@ static void run(struct pass *p, uint8_t entry_flags)
 /* ---- log entries ---- */
 
 /* Stores the result of a pass and sends its events. */
-static void commit(struct vxc_fsm *fsm, const struct pass *p)
+static void commit_pass(struct vxc_fsm *fsm, const struct pass *p)
 {
     const bool had_stopped = fsm->horizon.size != 0;
     const bool had_lanes = fsm->lanes.size != 0;
@@ -476,7 +478,7 @@ static void commit(struct vxc_fsm *fsm, const struct pass *p)
     vxc_buffer_free(&fsm->lanes);
     fsm->lanes = p->lanes;
     while (vxc_list_next(&rows, &row) == 0) {
-        vxc_map_entry_announce(fsm, row);
+        vxc_map_entry_notify_expiry(fsm, row);
     }
     store_row(fsm, horizon_key(), vxc_row_key_slice(&fsm->horizon), had_stopped);
     store_lanes(fsm, had_lanes);
@@ -488,7 +490,7 @@ void vxc_horizon_create(struct vxc_fsm *fsm)
 
     vxc_buffer_clear(&fsm->work);
     advance_common(&p, &(struct budget){0}, false);
-    commit(fsm, &p);
+    commit_pass(fsm, &p);
 }
 
 static bool must_advance(const struct vxc_fsm *fsm, uint64_t stamp_ms)
@@ -503,8 +505,8 @@ void vxc_horizon_advance(struct vxc_fsm *fsm, uint8_t entry_flags)
         struct pass p = {.fsm = fsm, .stamp_ms = fsm->stamp_ms};
 
         vxc_buffer_clear(&fsm->work);
-        run(&p, entry_flags);
-        commit(fsm, &p);
+        run_pass(&p, entry_flags);
+        commit_pass(fsm, &p);
     }
 }
 
@@ -513,7 +515,7 @@ void vxc_horizon_prefetch(struct vxc_prefetch_step *step, const struct vxc_entry
     if (step->fsm->stats.watches != 0 && must_advance(step->fsm, head->stamp_ms)) {
         struct pass p = {.fsm = step->fsm, .step = step, .stamp_ms = head->stamp_ms};
 
-        run(&p, head->flags);
+        run_pass(&p, head->flags);
         vxc_buffer_free(&p.lanes);
     }
 }

@@ -15,9 +15,9 @@ enum {
     ID_SIZE = 8,
     /* Removals up to this size never need a mark, which would not be cheaper. Part of state format
      * 7. */
-    SMALL_ITEMS = 16,
+    SMALL_REMOVAL_ITEMS = 16,
     /* Each new mark adds this to the reclaim budget, so that many small marks cannot outrun it. */
-    PAID_ROWS = 4 * SMALL_ITEMS,
+    BUDGET_ROWS_PER_MARK = 4 * SMALL_REMOVAL_ITEMS,
 };
 
 /* ---- rows ---- */
@@ -33,7 +33,7 @@ static void row_key(struct vxc_row_key *key, enum vxc_mark_kind kind, struct vxc
     key->size = (uint16_t)(KEY_HEAD_SIZE + subject.size);
 }
 
-static bool is_subject(enum vxc_mark_kind kind, size_t size)
+static bool is_valid_subject_size(enum vxc_mark_kind kind, size_t size)
 {
     switch (kind) {
     case VXC_MARK_NAMES:
@@ -57,7 +57,7 @@ static bool row_decode(struct vxc_slice key, struct vxc_slice body, struct vxc_m
 {
     struct vxc_reader reader = vxc_reader(body);
 
-    if (key.size < KEY_HEAD_SIZE || !is_subject(key.data[1], key.size - KEY_HEAD_SIZE)) {
+    if (key.size < KEY_HEAD_SIZE || !is_valid_subject_size(key.data[1], key.size - KEY_HEAD_SIZE)) {
         return false;
     }
     *mark = (struct vxc_mark){.kind = key.data[1], .key = key};
@@ -87,15 +87,15 @@ static void write_row(struct vxc_fsm *fsm, const struct vxc_mark *mark)
 
 /* ---- in-memory marks ---- */
 
-static void count(struct vxc_marks *marks, const struct vxc_mark *mark, int change)
+static void adjust_counts(struct vxc_marks *marks, const struct vxc_mark *mark, int change)
 {
     marks->counts[mark->kind] += (uint32_t)change;
     if (mark->kind == VXC_MARK_NAMES) {
-        marks->prefixes[mark->subject.size - ID_SIZE] += (uint32_t)change;
+        marks->prefix_counts[mark->subject.size - ID_SIZE] += (uint32_t)change;
     }
 }
 
-static struct vxc_mark *attach(struct vxc_marks *marks, const struct vxc_mark *fields)
+static struct vxc_mark *attach_mark(struct vxc_marks *marks, const struct vxc_mark *fields)
 {
     struct vxc_mark *mark = vxc_must_calloc(1, sizeof *mark);
 
@@ -105,13 +105,13 @@ static struct vxc_mark *attach(struct vxc_marks *marks, const struct vxc_mark *f
     mark->cursor = vxc_must_copy(fields->cursor);
     HASH_ADD_KEYPTR(by_key, marks->by_key, mark->key.data, mark->key.size, mark);
     TAILQ_INSERT_TAIL(&marks->queue, mark, of_queue);
-    count(marks, mark, 1);
+    adjust_counts(marks, mark, 1);
     return mark;
 }
 
-static void detach(struct vxc_marks *marks, struct vxc_mark *mark)
+static void free_mark(struct vxc_marks *marks, struct vxc_mark *mark)
 {
-    count(marks, mark, -1);
+    adjust_counts(marks, mark, -1);
     if (mark->dirty) {
         LIST_REMOVE(mark, of_dirty);
     }
@@ -141,7 +141,7 @@ int vxc_marks_create(struct vxc_fsm *fsm, struct vxc_error *err)
 
         ok = row_decode(key, body, &mark);
         if (ok) {
-            (void)attach(fsm->marks, &mark);
+            (void)attach_mark(fsm->marks, &mark);
         }
     }
     vxc_table_scan_close(scan);
@@ -158,7 +158,7 @@ void vxc_marks_free(struct vxc_fsm *fsm)
     }
     HASH_ITER(by_key, fsm->marks->by_key, mark, next)
     {
-        detach(fsm->marks, mark);
+        free_mark(fsm->marks, mark);
     }
     vxc_free(fsm->marks);
     fsm->marks = NULL;
@@ -183,12 +183,12 @@ void vxc_fsm_limit_removal(struct vxc_fsm *fsm, uint64_t items)
     fsm->removal_items_max = items;
 }
 
-bool vxc_removal_fits(struct vxc_fsm *fsm, uint64_t items)
+bool vxc_removal_try_charge(struct vxc_fsm *fsm, uint64_t items)
 {
     if (fsm->format < VXC_FORMAT_MARKS || VXC_PLANTED(removal_is_unbounded)) {
         return true;
     }
-    if (items > vxc_min_u64(SMALL_ITEMS, fsm->removal_items_max) &&
+    if (items > vxc_min_u64(SMALL_REMOVAL_ITEMS, fsm->removal_items_max) &&
         fsm->removed_items + items > fsm->removal_items_max) {
         return false;
     }
@@ -196,7 +196,7 @@ bool vxc_removal_fits(struct vxc_fsm *fsm, uint64_t items)
     return true;
 }
 
-struct vxc_mark *vxc_mark_find_row(const struct vxc_fsm *fsm, struct vxc_slice key)
+struct vxc_mark *vxc_mark_find_by_key(const struct vxc_fsm *fsm, struct vxc_slice key)
 {
     struct vxc_mark *mark = NULL;
 
@@ -213,7 +213,7 @@ struct vxc_mark *vxc_mark_find(const struct vxc_fsm *fsm, enum vxc_mark_kind kin
         return NULL;
     }
     row_key(&key, kind, subject);
-    return vxc_mark_find_row(fsm, vxc_row_key_slice(&key));
+    return vxc_mark_find_by_key(fsm, vxc_row_key_slice(&key));
 }
 
 void vxc_mark_changed(struct vxc_fsm *fsm, struct vxc_mark *mark)
@@ -240,8 +240,9 @@ struct vxc_mark *vxc_mark_add(struct vxc_fsm *fsm, enum vxc_mark_kind kind,
     vxc_check(fsm->format >= VXC_FORMAT_MARKS);
     if (mark == NULL) {
         row_key(&key, kind, subject);
-        mark = attach(fsm->marks, &(struct vxc_mark){.kind = kind, .key = vxc_row_key_slice(&key)});
-        fsm->reclaim.added += PAID_ROWS;
+        mark = attach_mark(fsm->marks,
+                           &(struct vxc_mark){.kind = kind, .key = vxc_row_key_slice(&key)});
+        fsm->reclaim.added += BUDGET_ROWS_PER_MARK;
     }
     mark->namespace_id = namespace_id;
     mark->id = fsm->next_id;
@@ -258,7 +259,7 @@ struct vxc_mark *vxc_mark_add(struct vxc_fsm *fsm, enum vxc_mark_kind kind,
 void vxc_mark_remove(struct vxc_fsm *fsm, struct vxc_mark *mark)
 {
     vxc_table_del(fsm->table, VXC_DB_CLUSTER, mark->key);
-    detach(fsm->marks, mark);
+    free_mark(fsm->marks, mark);
 }
 
 void vxc_mark_requeue(struct vxc_fsm *fsm, struct vxc_mark *mark)

@@ -36,9 +36,9 @@ enum vxc_mark_kind {
 };
 
 enum vxc_mark_flags {
-    VXC_MARK_LOCKS = 1,   /* NAMES: also the locks, because the namespace was removed */
-    VXC_MARK_EXPIRED = 2, /* SESSIONS: they expired rather than being closed */
-    VXC_MARK_LEAVES = 4,  /* REGISTRATIONS: also the session's node entry */
+    VXC_MARK_LOCKS = 1,      /* NAMES: also the locks, because the namespace was removed */
+    VXC_MARK_EXPIRED = 2,    /* SESSIONS: they expired rather than being closed */
+    VXC_MARK_NODE_ENTRY = 4, /* REGISTRATIONS: also the session's node entry */
 };
 
 struct vxc_mark {
@@ -66,7 +66,7 @@ struct vxc_marks {
     LIST_HEAD(, vxc_mark) dirty;
     uint32_t counts[VXC_MARK_KINDS_END];
     /* count of NAMES marks per prefix size */
-    uint32_t prefixes[VXC_EPHEMERAL_PATTERN_SIZE_MAX + 1];
+    uint32_t prefix_counts[VXC_EPHEMERAL_PATTERN_SIZE_MAX + 1];
 };
 
 int vxc_marks_create(struct vxc_fsm *fsm, struct vxc_error *err);
@@ -87,11 +87,11 @@ static inline uint64_t vxc_fsm_version(const struct vxc_fsm *fsm)
 
 /* Whether the command may remove this many items directly; if so, charges them to its entry.
  * Otherwise it must add a mark. */
-bool vxc_removal_fits(struct vxc_fsm *fsm, uint64_t items);
+bool vxc_removal_try_charge(struct vxc_fsm *fsm, uint64_t items);
 
 struct vxc_mark *vxc_mark_find(const struct vxc_fsm *fsm, enum vxc_mark_kind kind,
                                struct vxc_slice subject);
-struct vxc_mark *vxc_mark_find_row(const struct vxc_fsm *fsm, struct vxc_slice key);
+struct vxc_mark *vxc_mark_find_by_key(const struct vxc_fsm *fsm, struct vxc_slice key);
 /* Adds a mark covering the rows that exist now. An existing mark is extended, and its removal
  * restarts. */
 struct vxc_mark *vxc_mark_add(struct vxc_fsm *fsm, enum vxc_mark_kind kind,

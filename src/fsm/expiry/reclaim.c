@@ -55,7 +55,7 @@ static bool reclaim_step(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_
     if (r->items >= r->items_max || vxc_list_next(&rest, &key) != 0) {
         return true;
     }
-    struct vxc_mark *mark = vxc_mark_find_row(fsm, key);
+    struct vxc_mark *mark = vxc_mark_find_by_key(fsm, key);
 
     vxc_buffer_clear(&fsm->scratch);
     if (mark == NULL || vxc_mark_step(fsm, mark, &r->items)) {

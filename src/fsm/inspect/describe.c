@@ -271,7 +271,7 @@ static void add_bytes_if_given(struct vxc_json *json, const char *name, struct v
 }
 
 /* Adds all fields except those that hold nested command lists. */
-static void add_fields(const struct vxc_command *command, bool lists, struct vxc_json *json)
+static void add_fields(const struct vxc_command *command, bool has_lists, struct vxc_json *json)
 {
     bool transaction = command->op == VXC_OP_TRANSACTION;
 
@@ -293,13 +293,13 @@ static void add_fields(const struct vxc_command *command, bool lists, struct vxc
         add_bytes_if_given(json, "key", command->key);
         add_bytes_if_given(json, "expect", command->expect);
     }
-    if (!lists) {
+    if (!has_lists) {
         add_bytes_if_given(json, "value", command->value);
     }
 }
 
 /* Adds the fields of a MEMBER_SET, with the incarnation in hex. */
-static void add_member(const struct vxc_command *command, struct vxc_json *json)
+static void add_member_set(const struct vxc_command *command, struct vxc_json *json)
 {
     uint8_t incarnation[8];
 
@@ -352,7 +352,7 @@ int vxc_command_describe(const struct vxc_command *command, struct vxc_buffer *o
     }
     vxc_json_open(&json, out);
     if (command->op == VXC_OP_MEMBER_SET) {
-        add_member(command, &json);
+        add_member_set(command, &json);
     } else if (command->op == VXC_OP_FAILOVER) {
         vxc_json_string(&json, "op", vxc_op_name(command->op));
         (void)vxc_failover_describe(command->value, &json); /* apply rejects a malformed one */

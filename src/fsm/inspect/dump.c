@@ -6,9 +6,10 @@
 #include "fsm/registry/address.h"
 
 /* Rows examined per page, including hidden ones. */
-enum { LOOKED_AT_MAX = VXC_SCAN_PAGE_ROWS_MAX };
+enum { EXAMINED_ROWS_MAX = VXC_SCAN_PAGE_ROWS_MAX };
 
-static int resolve(void *data, enum vxc_database db, uint64_t object_id, struct vxc_slice *body)
+static int read_object_header(void *data, enum vxc_database db, uint64_t object_id,
+                              struct vxc_slice *body)
 {
     struct vxc_fsm *fsm = data;
     struct vxc_row_key key;
@@ -19,8 +20,8 @@ static int resolve(void *data, enum vxc_database db, uint64_t object_id, struct 
 }
 
 /* Replaces a line that is too large for a reply with a stub. Offline dumps show the full row. */
-static void shorten(enum vxc_database db, struct vxc_slice key, struct vxc_slice body,
-                    struct vxc_buffer *line)
+static void replace_with_stub(enum vxc_database db, struct vxc_slice key, struct vxc_slice body,
+                              struct vxc_buffer *line)
 {
     struct vxc_json json;
 
@@ -37,7 +38,7 @@ static void shorten(enum vxc_database db, struct vxc_slice key, struct vxc_slice
 struct dump {
     struct vxc_fsm *fsm;
     struct vxc_page page;
-    uint32_t looked_at;
+    uint32_t examined;
     bool full;
     uint8_t tail[1 + VXC_ROW_KEY_SIZE_MAX]; /* database and key of the last row examined */
     size_t tail_size;
@@ -48,7 +49,7 @@ struct dump {
 static bool dump_row(struct dump *dump, enum vxc_database db, struct vxc_slice key,
                      struct vxc_slice body)
 {
-    const struct vxc_row_resolver resolver = {dump->fsm, resolve, &dump->address};
+    const struct vxc_row_resolver resolver = {dump->fsm, read_object_header, &dump->address};
     struct vxc_slice name = vxc_slice_of_string(vxc_database_name(db));
     struct vxc_buffer *line = &dump->fsm->work;
     struct vxc_slice text;
@@ -60,16 +61,16 @@ static bool dump_row(struct dump *dump, enum vxc_database db, struct vxc_slice k
         vxc_fatal("out of memory while formatting a dump");
     }
     if (rv != 0 && rv != VXC_ENOTFOUND) {
-        vxc_fsm_corrupt(dump->fsm, db, "malformed row");
+        vxc_fsm_report_corruption(dump->fsm, db, "malformed row");
         return false;
     }
     if (dump->address.size != 0) {
         return true;
     }
     if (rv == 0 && line->size > VXC_VALUE_SIZE_MAX) {
-        shorten(db, key, body, line);
+        replace_with_stub(db, key, body, line);
     }
-    if (rv == 0 && !vxc_page_has_room(&dump->page, 8 + name.size + line->size)) {
+    if (rv == 0 && !vxc_page_has_space(&dump->page, 8 + name.size + line->size)) {
         return false;
     }
     dump->tail[0] = (uint8_t)db;
@@ -104,10 +105,10 @@ static void dump_database(struct dump *dump, enum vxc_database db, struct vxc_sl
             !VXC_PLANTED(dump_resumes_in_address)) {
             continue;
         }
-        const bool is_long = dump->looked_at++ >= LOOKED_AT_MAX ||
-                             (dump->tail_size != 0 && vxc_page_is_stalled(&dump->page));
+        const bool is_over_budget = dump->examined++ >= EXAMINED_ROWS_MAX ||
+                                    (dump->tail_size != 0 && vxc_page_is_stalled(&dump->page));
 
-        if ((is_long && dump->address.size == 0) || !dump_row(dump, db, key, body)) {
+        if ((is_over_budget && dump->address.size == 0) || !dump_row(dump, db, key, body)) {
             dump->full = true;
         }
     }
@@ -137,7 +138,7 @@ void vxc_dump_query(struct vxc_fsm *fsm, const struct vxc_command *query, struct
         dump_database(&dump, (enum vxc_database)db, continued ? from : vxc_slice(NULL, 0),
                       continued);
     }
-    vxc_page_mark(&dump.page, vxc_slice(dump.tail, dump.tail_size));
+    vxc_page_set_cursor(&dump.page, vxc_slice(dump.tail, dump.tail_size));
     vxc_page_end(&dump.page, dump.full, result);
     vxc_buffer_free(&dump.address);
 }

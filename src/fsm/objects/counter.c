@@ -21,7 +21,7 @@
 
 enum { NAME_OFFSET = 8, VALUE_SIZE = 8 };
 
-struct place {
+struct lookup {
     struct vxc_row_key key;
     bool found;
     bool is_marked; /* not found, but its row still exists */
@@ -35,7 +35,7 @@ static void row_key(const struct vxc_command *command, struct vxc_row_key *key)
     vxc_row_key_user(key, command->name);
 }
 
-void vxc_counter_expect(struct vxc_fsm *fsm, const struct vxc_command *command)
+void vxc_counter_prefetch_memory(struct vxc_fsm *fsm, const struct vxc_command *command)
 {
     VXC_UNINITIALIZED struct vxc_row_key key;
 
@@ -46,59 +46,59 @@ void vxc_counter_expect(struct vxc_fsm *fsm, const struct vxc_command *command)
     }
 }
 
-static bool locate(struct vxc_fsm *fsm, const struct vxc_command *command, struct place *place,
-                   struct vxc_result *result)
+static bool find_counter(struct vxc_fsm *fsm, const struct vxc_command *command,
+                         struct lookup *lookup, struct vxc_result *result)
 {
     struct vxc_element element;
     struct vxc_slice body;
 
-    place->found = place->is_marked = false;
-    place->value = 0;
-    row_key(command, &place->key);
-    if (vxc_table_get(fsm->table, VXC_DB_COUNTERS, vxc_row_key_slice(&place->key), &body) != 0) {
+    lookup->found = lookup->is_marked = false;
+    lookup->value = 0;
+    row_key(command, &lookup->key);
+    if (vxc_table_get(fsm->table, VXC_DB_COUNTERS, vxc_row_key_slice(&lookup->key), &body) != 0) {
         return true;
     }
-    if (vxc_element_decode(vxc_row_key_slice(&place->key), NAME_OFFSET, body, &element) != 0 ||
+    if (vxc_element_decode(vxc_row_key_slice(&lookup->key), NAME_OFFSET, body, &element) != 0 ||
         element.value.size != VALUE_SIZE) {
-        vxc_fsm_corrupt(fsm, VXC_DB_COUNTERS, "malformed counter");
+        vxc_fsm_report_corruption(fsm, VXC_DB_COUNTERS, "malformed counter");
         return true;
     }
-    if (place->key.hashed && !vxc_slice_equal(element.key, command->name)) {
+    if (lookup->key.hashed && !vxc_slice_equal(element.key, command->name)) {
         vxc_result_fail(result, VXC_ECONFLICT, VXC_TEXT_NAME_COLLISION);
         return false;
     }
-    place->is_marked =
+    lookup->is_marked =
         vxc_counter_is_marked(fsm, command->namespace_id, command->name, element.version);
-    place->found = !place->is_marked;
-    place->value = place->found ? vxc_load_u64(element.value.data) : 0;
+    lookup->found = !lookup->is_marked;
+    lookup->value = lookup->found ? vxc_load_u64(element.value.data) : 0;
     return true;
 }
 
 /* Sets the value. On failure, nothing changes and *result is the error. */
-static bool set_value(struct vxc_fsm *fsm, const struct vxc_command *command, struct place *place,
+static bool set_value(struct vxc_fsm *fsm, const struct vxc_command *command, struct lookup *lookup,
                       uint64_t value, struct vxc_result *result)
 {
     uint8_t raw[VALUE_SIZE];
     struct vxc_element element = {
         .version = vxc_fsm_version(fsm), .key = command->name, .value = {raw, sizeof raw}};
 
-    if (!place->found && !place->is_marked) {
+    if (!lookup->found && !lookup->is_marked) {
         const int64_t usage = vxc_usage_cost(vxc_counter_cost(command->name));
 
         if (!vxc_usage_admit(fsm, command->namespace_id, usage, result)) {
             return false;
         }
-        if (!vxc_quota_has_room(fsm, vxc_counter_cost(command->name))) {
+        if (!vxc_quota_has_space(fsm, vxc_counter_cost(command->name))) {
             vxc_result_fail(result, VXC_ENOSPC, VXC_TEXT_QUOTA);
             return false;
         }
-        vxc_quota_move(fsm, (int64_t)vxc_counter_cost(command->name));
-        vxc_usage_move(fsm, command->namespace_id, usage);
+        vxc_quota_adjust(fsm, (int64_t)vxc_counter_cost(command->name));
+        vxc_usage_adjust(fsm, command->namespace_id, usage);
         fsm->stats.counters++;
     }
     vxc_store_u64(raw, value);
-    vxc_element_put(fsm, VXC_DB_COUNTERS, &place->key, &element);
-    vxc_skips_note_put(fsm, &place->key);
+    vxc_element_put(fsm, VXC_DB_COUNTERS, &lookup->key, &element);
+    vxc_skips_on_put(fsm, &lookup->key);
     return true;
 }
 
@@ -116,25 +116,25 @@ static void notify(struct vxc_fsm *fsm, enum vxc_event_type type, const struct v
     }
 }
 
-static void apply_add(struct vxc_fsm *fsm, const struct vxc_command *command, struct place *place,
+static void apply_add(struct vxc_fsm *fsm, const struct vxc_command *command, struct lookup *lookup,
                       struct vxc_result *result)
 {
-    uint64_t value = place->value + (uint64_t)command->a; /* wraps around by definition */
+    uint64_t value = lookup->value + (uint64_t)command->a; /* wraps around by definition */
     bool want_old = (command->flags & VXC_COMMAND_WANT_OLD) != 0;
 
-    if (set_value(fsm, command, place, value, result)) {
-        result->found = place->found;
-        result->number = (int64_t)(want_old ? place->value : value);
+    if (set_value(fsm, command, lookup, value, result)) {
+        result->found = lookup->found;
+        result->number = (int64_t)(want_old ? lookup->value : value);
         notify(fsm, VXC_EVENT_PUT, command, value);
     }
 }
 
-static void apply_cas(struct vxc_fsm *fsm, const struct vxc_command *command, struct place *place,
+static void apply_cas(struct vxc_fsm *fsm, const struct vxc_command *command, struct lookup *lookup,
                       struct vxc_result *result)
 {
-    if (place->value != (uint64_t)command->a) {
-        result->number = (int64_t)place->value;
-    } else if (set_value(fsm, command, place, command->b, result)) {
+    if (lookup->value != (uint64_t)command->a) {
+        result->number = (int64_t)lookup->value;
+    } else if (set_value(fsm, command, lookup, command->b, result)) {
         result->found = true;
         result->number = (int64_t)command->b;
         notify(fsm, VXC_EVENT_PUT, command, command->b);
@@ -143,8 +143,8 @@ static void apply_cas(struct vxc_fsm *fsm, const struct vxc_command *command, st
 
 static void remove_row(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_slice name)
 {
-    vxc_quota_move(fsm, -(int64_t)vxc_counter_cost(name));
-    vxc_usage_move(fsm, vxc_load_be64(key.data), -vxc_usage_cost(vxc_counter_cost(name)));
+    vxc_quota_adjust(fsm, -(int64_t)vxc_counter_cost(name));
+    vxc_usage_adjust(fsm, vxc_load_be64(key.data), -vxc_usage_cost(vxc_counter_cost(name)));
     vxc_table_del(fsm->table, VXC_DB_COUNTERS, key);
     fsm->stats.counters--;
 }
@@ -162,10 +162,10 @@ void vxc_counter_remove(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_s
 {
     const struct vxc_command command = {.namespace_id = namespace_id, .name = name};
     struct vxc_result unused;
-    struct place place;
+    struct lookup lookup;
 
-    if (locate(fsm, &command, &place, &unused) && place.found) {
-        remove_row(fsm, vxc_row_key_slice(&place.key), name);
+    if (find_counter(fsm, &command, &lookup, &unused) && lookup.found) {
+        remove_row(fsm, vxc_row_key_slice(&lookup.key), name);
     }
 }
 
@@ -179,40 +179,40 @@ bool vxc_counter_row_is_marked(const struct vxc_fsm *fsm, struct vxc_slice key,
 }
 
 static void apply_destroy(struct vxc_fsm *fsm, const struct vxc_command *command,
-                          struct place *place, struct vxc_result *result)
+                          struct lookup *lookup, struct vxc_result *result)
 {
-    if (!place->found) {
+    if (!lookup->found) {
         return;
     }
-    remove_row(fsm, vxc_row_key_slice(&place->key), command->name);
+    remove_row(fsm, vxc_row_key_slice(&lookup->key), command->name);
     result->found = true;
-    result->number = (int64_t)place->value;
+    result->number = (int64_t)lookup->value;
     notify(fsm, VXC_EVENT_DESTROY, command, 0);
 }
 
 void vxc_counter_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
                        struct vxc_result *result)
 {
-    VXC_UNINITIALIZED struct place place;
+    VXC_UNINITIALIZED struct lookup lookup;
 
-    if (!locate(fsm, command, &place, result)) {
+    if (!find_counter(fsm, command, &lookup, result)) {
         return;
     }
     switch (command->op) {
     case VXC_OP_COUNTER_CREATE:
-        if (!place.found && set_value(fsm, command, &place, 0, result)) {
+        if (!lookup.found && set_value(fsm, command, &lookup, 0, result)) {
             result->found = true;
             notify(fsm, VXC_EVENT_PUT, command, 0);
         }
         break;
     case VXC_OP_COUNTER_ADD:
-        apply_add(fsm, command, &place, result);
+        apply_add(fsm, command, &lookup, result);
         break;
     case VXC_OP_COUNTER_CAS:
-        apply_cas(fsm, command, &place, result);
+        apply_cas(fsm, command, &lookup, result);
         break;
     case VXC_OP_COUNTER_DESTROY:
-        apply_destroy(fsm, command, &place, result);
+        apply_destroy(fsm, command, &lookup, result);
         break;
     default:
         vxc_result_unimplemented(result);
@@ -249,25 +249,25 @@ static void query_list(struct vxc_fsm *fsm, const struct vxc_command *query,
 {
     struct vxc_page_source source = {.db = VXC_DB_COUNTERS,
                                      .match = query->value,
-                                     .damaged = "malformed counter",
+                                     .corruption_text = "malformed counter",
                                      .read = read_row};
 
     vxc_row_key_begin(&source.prefix);
     vxc_row_key_u64(&source.prefix, query->namespace_id);
-    vxc_page_rows(fsm, &source, query->key, query->b, NULL, result);
+    vxc_page_read_rows(fsm, &source, query->key, query->b, NULL, result);
 }
 
 void vxc_counter_query(struct vxc_fsm *fsm, const struct vxc_command *query,
                        struct vxc_result *result)
 {
-    VXC_UNINITIALIZED struct place place;
+    VXC_UNINITIALIZED struct lookup lookup;
 
     if (query->op == VXC_OP_COUNTER_LIST) {
         query_list(fsm, query, result);
     } else if (query->op != VXC_OP_COUNTER_GET) {
         vxc_result_unimplemented(result);
-    } else if (locate(fsm, query, &place, result)) {
-        result->found = place.found;
-        result->number = (int64_t)place.value;
+    } else if (find_counter(fsm, query, &lookup, result)) {
+        result->found = lookup.found;
+        result->number = (int64_t)lookup.value;
     }
 }

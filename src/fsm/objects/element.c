@@ -38,11 +38,11 @@ void vxc_element_put(struct vxc_fsm *fsm, enum vxc_database db, const struct vxc
     size_t size = HEAD_SIZE_FIXED + (key->hashed ? element->key.size : 0);
     uint8_t *at;
 
-    vxc_buffer_clear(&fsm->head);
-    if (vxc_buffer_reserve(&fsm->head, size) != 0) {
+    vxc_buffer_clear(&fsm->row_head);
+    if (vxc_buffer_reserve(&fsm->row_head, size) != 0) {
         vxc_fatal("out of memory for a row header of %zu bytes", size);
     }
-    at = fsm->head.data;
+    at = fsm->row_head.data;
     *at++ = (uint8_t)((element->expires_at_ms != 0 ? VXC_ELEMENT_EXPIRES : 0) |
                       (key->hashed ? VXC_ELEMENT_LONG_KEY : 0));
     vxc_store_u64(at, element->version);
@@ -56,8 +56,8 @@ void vxc_element_put(struct vxc_fsm *fsm, enum vxc_database db, const struct vxc
         memcpy(at + 4, element->key.data, element->key.size);
         at += 4 + element->key.size;
     }
-    fsm->head.size = (size_t)(at - fsm->head.data);
-    vxc_table_put(fsm->table, db, vxc_row_key_slice(key), vxc_buffer_slice(&fsm->head),
+    fsm->row_head.size = (size_t)(at - fsm->row_head.data);
+    vxc_table_put(fsm->table, db, vxc_row_key_slice(key), vxc_buffer_slice(&fsm->row_head),
                   element->value);
 }
 
@@ -69,45 +69,45 @@ bool vxc_element_is_expired(struct vxc_fsm *fsm, struct vxc_slice row_key,
            fsm->format >= VXC_FORMAT_EXPIRY && !VXC_PLANTED(expired_entry_is_visible);
 }
 
-bool vxc_element_locate(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
-                        const struct vxc_command *command, struct vxc_place *place,
-                        struct vxc_result *result)
+bool vxc_element_find(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
+                      const struct vxc_command *command, struct vxc_element_lookup *lookup,
+                      struct vxc_result *result)
 {
     enum vxc_database db = vxc_object_database(kind);
     struct vxc_slice body;
 
-    place->found = place->expired = false;
-    if (vxc_object_find(fsm, kind, command->namespace_id, command->name, &place->object) != 0) {
+    lookup->found = lookup->expired = false;
+    if (vxc_object_find(fsm, kind, command->namespace_id, command->name, &lookup->object) != 0) {
         vxc_result_fail(result, VXC_ECONFLICT, VXC_TEXT_NAME_COLLISION);
         return false;
     }
-    if (place->object == NULL) {
+    if (lookup->object == NULL) {
         return true;
     }
-    vxc_object_row_key(place->object, &place->key);
-    vxc_row_key_user(&place->key, command->key);
-    if (vxc_table_get(fsm->table, db, vxc_row_key_slice(&place->key), &body) != 0) {
+    vxc_object_row_key(lookup->object, &lookup->key);
+    vxc_row_key_user(&lookup->key, command->key);
+    if (vxc_table_get(fsm->table, db, vxc_row_key_slice(&lookup->key), &body) != 0) {
         return true;
     }
-    if (vxc_element_decode(vxc_row_key_slice(&place->key), VXC_ROW_ELEMENT_KEY_MIN, body,
-                           &place->old) != 0) {
-        vxc_fsm_corrupt(fsm, db, "malformed element");
+    if (vxc_element_decode(vxc_row_key_slice(&lookup->key), VXC_ROW_ELEMENT_KEY_MIN, body,
+                           &lookup->old) != 0) {
+        vxc_fsm_report_corruption(fsm, db, "malformed element");
         return true;
     }
-    if (place->key.hashed && !vxc_slice_equal(place->old.key, command->key)) {
+    if (lookup->key.hashed && !vxc_slice_equal(lookup->old.key, command->key)) {
         vxc_result_fail(result, VXC_ECONFLICT, VXC_TEXT_KEY_COLLISION);
         return false;
     }
-    place->expired = vxc_element_is_expired(fsm, vxc_row_key_slice(&place->key), &place->old);
-    place->found = !place->expired;
+    lookup->expired = vxc_element_is_expired(fsm, vxc_row_key_slice(&lookup->key), &lookup->old);
+    lookup->found = !lookup->expired;
     return true;
 }
 
-void vxc_element_expect(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
-                        const struct vxc_command *command)
+void vxc_element_prefetch_memory(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
+                                 const struct vxc_command *command)
 {
     const struct vxc_object *object =
-        vxc_object_resident(fsm, kind, command->namespace_id, command->name);
+        vxc_object_find_cached(fsm, kind, command->namespace_id, command->name);
     VXC_UNINITIALIZED struct vxc_row_key key;
 
     if (object != NULL && command->key.size <= VXC_ROW_KEY_PLAIN_MAX) {
@@ -120,16 +120,16 @@ void vxc_element_expect(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
 
 #define EXPIRY_SIZE 8u /* bytes of the expiry time prefix in VXC_SCAN_TIMED_ENTRIES */
 
-static size_t item_size(const struct vxc_element *element, enum vxc_scan_what what)
+static size_t item_size(const struct vxc_element *element, enum vxc_scan_mode mode)
 {
-    return what == VXC_SCAN_KEYS     ? 4 + element->key.size
-           : what == VXC_SCAN_VALUES ? 4 + element->value.size
-                                     : (what == VXC_SCAN_TIMED_ENTRIES ? EXPIRY_SIZE : 0) + 8 +
+    return mode == VXC_SCAN_KEYS     ? 4 + element->key.size
+           : mode == VXC_SCAN_VALUES ? 4 + element->value.size
+                                     : (mode == VXC_SCAN_TIMED_ENTRIES ? EXPIRY_SIZE : 0) + 8 +
                                            element->key.size + element->value.size;
 }
 
 /* Returns the value prefixed with its expiry time, valid until the next call. */
-static struct vxc_slice timed_value(struct vxc_fsm *fsm, const struct vxc_element *element)
+static struct vxc_slice value_with_expiry(struct vxc_fsm *fsm, const struct vxc_element *element)
 {
     vxc_buffer_clear(&fsm->work);
     if (vxc_buffer_put_u64(&fsm->work, element->expires_at_ms) != 0 ||
@@ -140,7 +140,7 @@ static struct vxc_slice timed_value(struct vxc_fsm *fsm, const struct vxc_elemen
 }
 
 void vxc_element_scan(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
-                      const struct vxc_command *query, enum vxc_scan_what what,
+                      const struct vxc_command *query, enum vxc_scan_mode mode,
                       struct vxc_result *result)
 {
     enum vxc_database db = vxc_object_database(kind);
@@ -160,27 +160,28 @@ void vxc_element_scan(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
         return;
     }
     vxc_object_row_key(object, &prefix);
-    scan = vxc_page_scan(fsm, db, &prefix, query->value, query->key, result);
+    scan = vxc_page_open_scan(fsm, db, &prefix, query->value, query->key, result);
     if (scan == NULL) {
         return;
     }
     while (!more && vxc_table_scan_next(scan, &key, &body)) {
         struct vxc_element element;
         if (vxc_element_decode(key, prefix.size, body, &element) != 0) {
-            vxc_fsm_corrupt(fsm, db, "malformed element");
+            vxc_fsm_report_corruption(fsm, db, "malformed element");
             break;
         }
         if (vxc_element_is_expired(fsm, key, &element)) {
-            more = vxc_page_pass(&page, vxc_slice(key.data + prefix.size, key.size - prefix.size));
+            more = vxc_page_skip_absent(&page,
+                                        vxc_slice(key.data + prefix.size, key.size - prefix.size));
             continue;
         }
-        more = !vxc_page_has_room(&page, item_size(&element, what));
+        more = !vxc_page_has_space(&page, item_size(&element, mode));
         if (!more) {
-            const bool pairs = what == VXC_SCAN_ENTRIES || what == VXC_SCAN_TIMED_ENTRIES;
+            const bool pairs = mode == VXC_SCAN_ENTRIES || mode == VXC_SCAN_TIMED_ENTRIES;
             const struct vxc_slice value =
-                what == VXC_SCAN_TIMED_ENTRIES ? timed_value(fsm, &element) : element.value;
+                mode == VXC_SCAN_TIMED_ENTRIES ? value_with_expiry(fsm, &element) : element.value;
             vxc_page_add(&page, vxc_slice(key.data + prefix.size, key.size - prefix.size),
-                         what == VXC_SCAN_VALUES ? value : element.key, pairs ? &value : NULL);
+                         mode == VXC_SCAN_VALUES ? value : element.key, pairs ? &value : NULL);
         }
     }
     vxc_table_scan_close(scan);

@@ -38,7 +38,7 @@ bool vxc_element_is_expired(struct vxc_fsm *fsm, struct vxc_slice row_key,
                             const struct vxc_element *element);
 
 /* The result of looking up an element. */
-struct vxc_place {
+struct vxc_element_lookup {
     /* NULL if the object does not exist; `key` and `old` are then unset */
     struct vxc_object *object;
     struct vxc_row_key key;
@@ -48,18 +48,18 @@ struct vxc_place {
 };
 
 /* Looks up the command's element. On a hash collision, returns false and fails *result. */
-bool vxc_element_locate(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
-                        const struct vxc_command *command, struct vxc_place *place,
-                        struct vxc_result *result);
+bool vxc_element_find(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
+                      const struct vxc_command *command, struct vxc_element_lookup *lookup,
+                      struct vxc_result *result);
 
 /* Warms the CPU cache for a lookup of the command's element. */
-void vxc_element_expect(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
-                        const struct vxc_command *command);
+void vxc_element_prefetch_memory(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
+                                 const struct vxc_command *command);
 
 /* Reads a page of an object's elements in key order (key = cursor, b = limits). A nonempty page
  * also ends after VXC_SCAN_PAGE_ROWS_MAX expired entries. */
 void vxc_element_scan(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
-                      const struct vxc_command *query, enum vxc_scan_what what,
+                      const struct vxc_command *query, enum vxc_scan_mode mode,
                       struct vxc_result *result);
 
 #endif

@@ -49,7 +49,7 @@ struct sweep {
 
     /* Used from format 7 on. */
     struct vxc_buffer watched; /* sorted array of struct watched */
-    size_t announced;          /* items of `watched` already notified */
+    size_t notified;           /* items of `watched` already notified */
     uint64_t items;            /* items examined for removal */
 };
 
@@ -87,7 +87,7 @@ static bool is_prefix(struct vxc_slice pattern)
 
 /* ---- formats 5 and 6: destroy objects one by one ---- */
 
-static void destroy(struct vxc_fsm *fsm, struct sweep *sweep, struct vxc_slice name)
+static void destroy_object(struct vxc_fsm *fsm, struct sweep *sweep, struct vxc_slice name)
 {
     const struct vxc_command command = {
         .op = kinds[sweep->kind].destroy_op, .namespace_id = sweep->namespace_id, .name = name};
@@ -108,8 +108,8 @@ static bool destroy_page(struct vxc_fsm *fsm, struct sweep *sweep, struct vxc_sl
     uint32_t count;
 
     if (sweep->cursor.size == 0) { /* the listing excludes the name that equals its cursor */
-        destroy(fsm, sweep, prefix);
-        vxc_page_cursor(&sweep->cursor, prefix);
+        destroy_object(fsm, sweep, prefix);
+        vxc_page_encode_cursor(&sweep->cursor, prefix);
     }
     query.key = vxc_buffer_slice(&sweep->cursor);
     vxc_buffer_clear(&fsm->scratch);
@@ -123,7 +123,7 @@ static bool destroy_page(struct vxc_fsm *fsm, struct sweep *sweep, struct vxc_sl
         if (!vxc_slice_has_prefix(name, prefix)) {
             return true;
         }
-        destroy(fsm, sweep, name);
+        destroy_object(fsm, sweep, name);
     }
     return sweep->cursor.size == 0;
 }
@@ -139,7 +139,7 @@ static bool sweep_step(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_re
         return true;
     }
     if (!is_prefix(pattern)) {
-        destroy(fsm, sweep, pattern);
+        destroy_object(fsm, sweep, pattern);
     } else if (!destroy_page(fsm, sweep, vxc_slice(pattern.data, pattern.size - 1))) {
         return false;
     }
@@ -153,7 +153,7 @@ static bool sweep_step(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_re
 
 /* ---- from format 7 on: the events first, then a mark for each prefix ---- */
 
-static bool matches(struct vxc_slice patterns, struct vxc_slice name)
+static bool matches_any_pattern(struct vxc_slice patterns, struct vxc_slice name)
 {
     struct vxc_slice pattern;
 
@@ -167,7 +167,7 @@ static bool matches(struct vxc_slice patterns, struct vxc_slice name)
     return false;
 }
 
-static void note_watched(void *data, enum vxc_watch_kind kind, struct vxc_slice name)
+static void collect_watched(void *data, enum vxc_watch_kind kind, struct vxc_slice name)
 {
     struct sweep *sweep = data;
 
@@ -184,7 +184,8 @@ static int compare_watched(const void *a, const void *b)
     return x->kind != y->kind ? (int)x->kind - (int)y->kind : vxc_slice_compare(x->name, y->name);
 }
 
-static bool exists(struct vxc_fsm *fsm, const struct vxc_command *named, enum vxc_watch_kind kind)
+static bool object_exists(struct vxc_fsm *fsm, const struct vxc_command *named,
+                          enum vxc_watch_kind kind)
 {
     struct vxc_result counter = {0};
     struct vxc_object *object;
@@ -197,12 +198,13 @@ static bool exists(struct vxc_fsm *fsm, const struct vxc_command *named, enum vx
            object != NULL;
 }
 
-static void announce(struct vxc_fsm *fsm, const struct sweep *sweep, const struct watched *watched)
+static void notify_destroy(struct vxc_fsm *fsm, const struct sweep *sweep,
+                           const struct watched *watched)
 {
     const struct vxc_command named = {
         .op = VXC_OP_COUNTER_GET, .namespace_id = sweep->namespace_id, .name = watched->name};
 
-    if (matches(sweep->rest, named.name) && exists(fsm, &named, watched->kind)) {
+    if (matches_any_pattern(sweep->rest, named.name) && object_exists(fsm, &named, watched->kind)) {
         vxc_object_notify(fsm, VXC_EVENT_DESTROY, watched->kind, &named, vxc_slice(NULL, 0),
                           vxc_slice(NULL, 0));
     }
@@ -226,8 +228,9 @@ static bool mark_step(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_res
     const uint64_t names = fsm->stats.objects + fsm->stats.counters;
     struct vxc_slice pattern;
 
-    if (sweep->announced < sweep->watched.size / sizeof(struct watched)) {
-        announce(fsm, sweep, (struct watched *)(void *)sweep->watched.data + sweep->announced++);
+    if (sweep->notified < sweep->watched.size / sizeof(struct watched)) {
+        notify_destroy(fsm, sweep,
+                       (struct watched *)(void *)sweep->watched.data + sweep->notified++);
         return false;
     }
     if (vxc_list_next(&sweep->rest, &pattern) != 0) {
@@ -278,7 +281,7 @@ void vxc_ephemeral_destroy(struct vxc_fsm *fsm, uint64_t namespace_id, struct vx
     sweep->result = *result;
     if (fsm->format >= VXC_FORMAT_MARKS) {
         sweep->task.step = mark_step;
-        (void)vxc_watches_each_object(fsm, namespace_id, sweep, note_watched);
+        (void)vxc_watches_each_object(fsm, namespace_id, sweep, collect_watched);
     }
     if (sweep->watched.size != 0) {
         qsort(sweep->watched.data, sweep->watched.size / sizeof(struct watched),

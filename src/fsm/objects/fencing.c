@@ -9,11 +9,11 @@ bool vxc_lock_fence_holds(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc
     struct vxc_lock lock;
 
     return vxc_lock_load(fsm, namespace_id, fence.lock, &lock) &&
-           !vxc_lock_is_unusable(&lock, &collision) && vxc_session_live(fsm, lock.holder) &&
+           !vxc_lock_is_unusable(&lock, &collision) && vxc_session_is_live(fsm, lock.holder) &&
            lock.token == fence.token;
 }
 
-bool vxc_lock_fence_admit(struct vxc_fsm *fsm, const struct vxc_command *command,
+bool vxc_lock_fence_check(struct vxc_fsm *fsm, const struct vxc_command *command,
                           struct vxc_result *result)
 {
     if (fsm->format < VXC_FORMAT_FENCES) {

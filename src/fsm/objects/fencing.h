@@ -16,7 +16,7 @@ struct vxc_fsm;
 bool vxc_lock_fence_holds(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_lock_fence fence);
 
 /* Whether a command with a fence may run. Otherwise *result has the error. */
-bool vxc_lock_fence_admit(struct vxc_fsm *fsm, const struct vxc_command *command,
+bool vxc_lock_fence_check(struct vxc_fsm *fsm, const struct vxc_command *command,
                           struct vxc_result *result);
 
 #endif

@@ -46,7 +46,7 @@ void vxc_page_begin(struct vxc_fsm *fsm, struct vxc_page *page, uint64_t limits)
     uint32_t rows = (uint32_t)(limits >> 32);
     uint32_t size = (uint32_t)limits;
 
-    page->row_count = page->absent_count = 0;
+    page->row_count = page->skipped_count = 0;
     page->row_count_max =
         rows == 0 || rows > VXC_SCAN_PAGE_ROWS_MAX ? VXC_SCAN_PAGE_ROWS_MAX : rows;
     page->size_max = size == 0 ? VXC_SCAN_PAGE_BYTES_DEFAULT : size;
@@ -54,7 +54,7 @@ void vxc_page_begin(struct vxc_fsm *fsm, struct vxc_page *page, uint64_t limits)
         page->size_max = VXC_SCAN_PAGE_BYTES_MAX;
     }
     page->last.size = 0;
-    page->end_us = fsm->shortens_page && !VXC_PLANTED(cold_page_is_filled)
+    page->end_us = fsm->may_shorten_page && !VXC_PLANTED(cold_page_is_filled)
                        ? vxc_fsm_stalled_us(fsm) + VXC_STALL_US_PER_PAGE
                        : UINT64_MAX;
     vxc_list_begin(fsm, &page->list);
@@ -65,7 +65,7 @@ bool vxc_page_is_stalled(const struct vxc_page *page)
     return vxc_fsm_stalled_us(page->list.fsm) >= page->end_us;
 }
 
-bool vxc_page_has_room(const struct vxc_page *page, size_t size)
+bool vxc_page_has_space(const struct vxc_page *page, size_t size)
 {
     size_t used = page->list.fsm->scratch.size - page->list.start;
 
@@ -83,11 +83,11 @@ void vxc_page_add(struct vxc_page *page, struct vxc_slice tail, struct vxc_slice
     if (second != NULL) {
         vxc_list_add(&page->list, *second);
     }
-    vxc_page_mark(page, tail);
+    vxc_page_set_cursor(page, tail);
     page->row_count++;
 }
 
-void vxc_page_mark(struct vxc_page *page, struct vxc_slice tail)
+void vxc_page_set_cursor(struct vxc_page *page, struct vxc_slice tail)
 {
     vxc_check(tail.size < VXC_CURSOR_SIZE_MAX);
     page->last.data[0] = CURSOR_FORMAT;
@@ -97,15 +97,15 @@ void vxc_page_mark(struct vxc_page *page, struct vxc_slice tail)
     page->last.size = 1 + tail.size;
 }
 
-bool vxc_page_exclude(struct vxc_page *page, struct vxc_slice tail)
+bool vxc_page_skip_filtered(struct vxc_page *page, struct vxc_slice tail)
 {
-    vxc_page_mark(page, tail);
-    return ++page->absent_count >= VXC_SCAN_PAGE_ROWS_MAX || vxc_page_is_stalled(page);
+    vxc_page_set_cursor(page, tail);
+    return ++page->skipped_count >= VXC_SCAN_PAGE_ROWS_MAX || vxc_page_is_stalled(page);
 }
 
-bool vxc_page_pass(struct vxc_page *page, struct vxc_slice tail)
+bool vxc_page_skip_absent(struct vxc_page *page, struct vxc_slice tail)
 {
-    return vxc_page_exclude(page, tail) && page->row_count > 0;
+    return vxc_page_skip_filtered(page, tail) && page->row_count > 0;
 }
 
 void vxc_page_end(struct vxc_page *page, bool more, struct vxc_result *result)
@@ -121,14 +121,14 @@ void vxc_page_end(struct vxc_page *page, bool more, struct vxc_result *result)
     }
 }
 
-void vxc_page_cursor(struct vxc_buffer *cursor, struct vxc_slice tail)
+void vxc_page_encode_cursor(struct vxc_buffer *cursor, struct vxc_slice tail)
 {
     vxc_must(vxc_buffer_put_u8(cursor, CURSOR_FORMAT));
     vxc_must(vxc_buffer_append(cursor, tail.data, tail.size));
 }
 
-bool vxc_page_start(const struct vxc_row_key *prefix, struct vxc_slice cursor,
-                    struct vxc_row_key *from)
+bool vxc_page_start_key(const struct vxc_row_key *prefix, struct vxc_slice cursor,
+                        struct vxc_row_key *from)
 {
     *from = *prefix;
     if (cursor.data == NULL) {
@@ -147,7 +147,7 @@ bool vxc_page_narrow(struct vxc_row_key *prefix, struct vxc_slice match, struct 
                      struct vxc_skip_start *start)
 {
     start->after = cursor.data != NULL;
-    if (!vxc_page_start(prefix, cursor, &start->key)) {
+    if (!vxc_page_start_key(prefix, cursor, &start->key)) {
         return false;
     }
     match.size = (size_t)vxc_min_u64(match.size, VXC_ROW_KEY_PLAIN_MAX);
@@ -158,9 +158,9 @@ bool vxc_page_narrow(struct vxc_row_key *prefix, struct vxc_slice match, struct 
     return true;
 }
 
-struct vxc_table_scan *vxc_page_scan(struct vxc_fsm *fsm, enum vxc_database db,
-                                     const struct vxc_row_key *prefix, struct vxc_slice match,
-                                     struct vxc_slice cursor, struct vxc_result *result)
+struct vxc_table_scan *vxc_page_open_scan(struct vxc_fsm *fsm, enum vxc_database db,
+                                          const struct vxc_row_key *prefix, struct vxc_slice match,
+                                          struct vxc_slice cursor, struct vxc_result *result)
 {
     struct vxc_row_key narrowed = *prefix;
     struct vxc_skip_start start;
@@ -176,22 +176,22 @@ static bool add_row(struct vxc_page *page, struct vxc_slice tail, const struct v
 {
     const size_t size = 4 + row->first.size + (row->is_pair ? 4 + row->second.size : 0);
 
-    if (!vxc_page_has_room(page, size)) {
+    if (!vxc_page_has_space(page, size)) {
         return false;
     }
     vxc_page_add(page, tail, row->first, row->is_pair ? &row->second : NULL);
     return true;
 }
 
-void vxc_page_rows(struct vxc_fsm *fsm, const struct vxc_page_source *source,
-                   struct vxc_slice cursor, uint64_t limits, const struct vxc_page_row *head,
-                   struct vxc_result *result)
+void vxc_page_read_rows(struct vxc_fsm *fsm, const struct vxc_page_source *source,
+                        struct vxc_slice cursor, uint64_t limits, const struct vxc_page_row *head,
+                        struct vxc_result *result)
 {
     const size_t prefix_size = source->prefix.size;
     const bool filters = source->matches != NULL && source->match.size > 0;
     struct vxc_table_scan *scan =
-        vxc_page_scan(fsm, source->db, &source->prefix,
-                      filters ? vxc_slice(NULL, 0) : source->match, cursor, result);
+        vxc_page_open_scan(fsm, source->db, &source->prefix,
+                           filters ? vxc_slice(NULL, 0) : source->match, cursor, result);
     struct vxc_buffer work = {0};
     struct vxc_slice key, body;
     struct vxc_page page;
@@ -209,16 +209,16 @@ void vxc_page_rows(struct vxc_fsm *fsm, const struct vxc_page_source *source,
         struct vxc_page_row row = {0};
 
         if (filters && !source->matches(body, source->match)) {
-            more = vxc_page_exclude(&page, tail);
+            more = vxc_page_skip_filtered(&page, tail);
             continue;
         }
         if (vxc_row_is_absent(fsm, source->db, key, body)) {
-            more = vxc_page_pass(&page, tail);
+            more = vxc_page_skip_absent(&page, tail);
             continue;
         }
         vxc_buffer_clear(&work);
         if (!source->read(fsm, key, body, &work, &row)) {
-            vxc_fsm_corrupt(fsm, source->db, source->damaged);
+            vxc_fsm_report_corruption(fsm, source->db, source->corruption_text);
             break;
         }
         more = !add_row(&page, tail, &row);

@@ -39,10 +39,10 @@
 enum {
     CREATED_COST = 96, /* bytes of a lock's row, excluding its name */
     /* Marked waiters are charged to the entry in batches of this size; fewer are always removed. */
-    CHARGED_WAITERS = VXC_MARK_STEP_ITEMS + 1,
+    MARKED_WAITERS_PER_CHARGE = VXC_MARK_STEP_ITEMS + 1,
 };
 
-#define TEXT_TAKEN "cannot destroy a lock while it is held"
+#define TEXT_IN_USE "cannot destroy a lock while it is held"
 
 /* Namespace usage of the lock, and of each of its waiters. */
 static int64_t usage_of(const struct vxc_lock *lock)
@@ -66,48 +66,48 @@ static void queue_append(struct vxc_fsm *fsm, struct vxc_lock *lock, struct vxc_
 {
     struct vxc_waiter last;
 
-    waiter->before = lock->last;
-    waiter->behind = (struct vxc_waiter_ref){0, 0};
+    waiter->previous = lock->last;
+    waiter->next = (struct vxc_waiter_ref){0, 0};
     waiter->order = lock->next_order++;
     if (lock->waiter_count == 0) {
         lock->first = waiter->ref;
     } else if (vxc_waiter_load_linked(fsm, lock, lock->last, &last)) {
-        last.behind = waiter->ref;
+        last.next = waiter->ref;
         vxc_waiter_put(fsm, &last);
     }
     lock->last = waiter->ref;
     lock->waiter_count++;
-    vxc_usage_move(fsm, lock->namespace_id, usage_of(lock));
+    vxc_usage_adjust(fsm, lock->namespace_id, usage_of(lock));
     vxc_waiter_put(fsm, waiter);
 }
 
 static void queue_unlink(struct vxc_fsm *fsm, struct vxc_lock *lock,
                          const struct vxc_waiter *waiter)
 {
-    struct vxc_waiter neighbour;
+    struct vxc_waiter neighbor;
 
     vxc_check(lock->waiter_count > 0);
-    if (waiter->before.session == 0) {
-        lock->first = waiter->behind;
-    } else if (vxc_waiter_load_linked(fsm, lock, waiter->before, &neighbour)) {
-        neighbour.behind = waiter->behind;
-        vxc_waiter_put(fsm, &neighbour);
+    if (waiter->previous.session == 0) {
+        lock->first = waiter->next;
+    } else if (vxc_waiter_load_linked(fsm, lock, waiter->previous, &neighbor)) {
+        neighbor.next = waiter->next;
+        vxc_waiter_put(fsm, &neighbor);
     }
-    if (waiter->behind.session == 0) {
-        lock->last = waiter->before;
-    } else if (vxc_waiter_load_linked(fsm, lock, waiter->behind, &neighbour)) {
-        neighbour.before = waiter->before;
-        vxc_waiter_put(fsm, &neighbour);
+    if (waiter->next.session == 0) {
+        lock->last = waiter->previous;
+    } else if (vxc_waiter_load_linked(fsm, lock, waiter->next, &neighbor)) {
+        neighbor.previous = waiter->previous;
+        vxc_waiter_put(fsm, &neighbor);
     }
     lock->waiter_count--;
-    vxc_usage_move(fsm, lock->namespace_id, -usage_of(lock));
+    vxc_usage_adjust(fsm, lock->namespace_id, -usage_of(lock));
     vxc_waiter_del(fsm, waiter);
 }
 
 /* Removes a waiter from its queue and session, and its deadline unless `due`. The caller writes the
  * lock. */
-static void waiter_leave(struct vxc_fsm *fsm, struct vxc_lock *lock,
-                         const struct vxc_waiter *waiter, bool due)
+static void remove_waiter(struct vxc_fsm *fsm, struct vxc_lock *lock,
+                          const struct vxc_waiter *waiter, bool due)
 {
     struct vxc_row_key key;
 
@@ -164,16 +164,17 @@ static void notify_waiter(struct vxc_fsm *fsm, const struct vxc_lock *lock,
         return;
     }
     if (waiter->sequence != 0) {
-        vxc_session_amend(fsm, waiter->ref.session, waiter->sequence, outcome);
+        vxc_session_update_reply(fsm, waiter->ref.session, waiter->sequence, outcome);
     }
     vxc_session_notify(fsm, waiter->ref.session, &event);
 }
 
-static void hold(struct vxc_fsm *fsm, struct vxc_lock *lock, uint64_t session, uint64_t ticket)
+static void set_holder(struct vxc_fsm *fsm, struct vxc_lock *lock, uint64_t session,
+                       uint64_t ticket)
 {
     vxc_check(lock->holder == 0);
     lock->holder = session;
-    lock->token = vxc_fsm_take_token(fsm);
+    lock->token = vxc_fsm_allocate_token(fsm);
     lock->ticket = ticket;
     lock->since_ms = fsm->time_ms;
     vxc_session_own(fsm, session, VXC_OWNED_LOCK, vxc_row_key_slice(&lock->key));
@@ -190,40 +191,42 @@ static void grant_next(struct vxc_fsm *fsm, struct vxc_lock *lock)
         struct vxc_result outcome = {.found = true, .index = fsm->index};
         struct vxc_waiter waiter;
 
-        if (vxc_session_is_marked(fsm, lock->first.session) && ++marked % CHARGED_WAITERS == 0 &&
-            !vxc_removal_fits(fsm, CHARGED_WAITERS)) {
+        if (vxc_session_is_marked(fsm, lock->first.session) &&
+            ++marked % MARKED_WAITERS_PER_CHARGE == 0 &&
+            !vxc_removal_try_charge(fsm, MARKED_WAITERS_PER_CHARGE)) {
             return;
         }
         if (!vxc_waiter_load_linked(
                 fsm, lock, VXC_PLANTED(lock_out_of_order) ? lock->last : lock->first, &waiter)) {
             return;
         }
-        waiter_leave(fsm, lock, &waiter, false);
-        if (!VXC_PLANTED(grant_to_expired_session) && !vxc_session_live(fsm, waiter.ref.session)) {
+        remove_waiter(fsm, lock, &waiter, false);
+        if (!VXC_PLANTED(grant_to_expired_session) &&
+            !vxc_session_is_live(fsm, waiter.ref.session)) {
             continue;
         }
-        hold(fsm, lock, waiter.ref.session, waiter.ticket);
+        set_holder(fsm, lock, waiter.ref.session, waiter.ticket);
         outcome.token = lock->token;
         notify_waiter(fsm, lock, &waiter, VXC_EVENT_LOCK_GRANTED, &outcome);
         notify_watchers(fsm, lock, VXC_EVENT_LOCKED);
     }
 }
 
-static bool lock_is_taken(const struct vxc_lock *lock)
+static bool lock_is_in_use(const struct vxc_lock *lock)
 {
     return lock->holder != 0 || lock->waiter_count != 0;
 }
 
 /* Grants a free lock and writes it. Deletes it if unused and not explicitly created. */
-static void lock_settle(struct vxc_fsm *fsm, struct vxc_lock *lock)
+static void grant_and_store(struct vxc_fsm *fsm, struct vxc_lock *lock)
 {
     grant_next(fsm, lock);
-    if (lock_is_taken(lock) || lock->created) {
+    if (lock_is_in_use(lock) || lock->created) {
         vxc_lock_put(fsm, lock);
         return;
     }
     vxc_table_del(fsm->table, VXC_DB_LOCKS, vxc_row_key_slice(&lock->key));
-    vxc_usage_move(fsm, lock->namespace_id, -usage_of(lock));
+    vxc_usage_adjust(fsm, lock->namespace_id, -usage_of(lock));
     fsm->stats.locks--;
     fsm->meta_dirty = true;
 }
@@ -237,11 +240,11 @@ static void release(struct vxc_fsm *fsm, struct vxc_lock *lock)
     lock->token = 0;
     lock->ticket = 0;
     lock->since_ms = 0;
-    lock_settle(fsm, lock);
+    grant_and_store(fsm, lock);
 }
 
 /* If a marked session holds the lock or blocks its queue, hands the lock on and returns true. */
-static bool pass_marked(struct vxc_fsm *fsm, struct vxc_lock *lock)
+static bool release_if_marked(struct vxc_fsm *fsm, struct vxc_lock *lock)
 {
     if (!vxc_session_is_marked(fsm, lock->holder != 0 ? lock->holder : lock->first.session)) {
         return false;
@@ -249,7 +252,7 @@ static bool pass_marked(struct vxc_fsm *fsm, struct vxc_lock *lock)
     if (lock->holder != 0) {
         release(fsm, lock);
     } else {
-        lock_settle(fsm, lock);
+        grant_and_store(fsm, lock);
     }
     return true;
 }
@@ -260,16 +263,16 @@ static void load_for_change(struct vxc_fsm *fsm, const struct vxc_command *comma
                             struct vxc_lock *lock)
 {
     if (vxc_lock_load(fsm, command->namespace_id, command->name, lock) && lock->id != UINT64_MAX &&
-        pass_marked(fsm, lock)) {
+        release_if_marked(fsm, lock)) {
         (void)vxc_lock_load(fsm, command->namespace_id, command->name, lock);
     }
 }
 
-static void give_birth(struct vxc_fsm *fsm, struct vxc_lock *lock)
+static void ensure_lock_id(struct vxc_fsm *fsm, struct vxc_lock *lock)
 {
     if (lock->id == 0) {
-        lock->id = vxc_fsm_take_id(fsm);
-        vxc_usage_move(fsm, lock->namespace_id, usage_of(lock));
+        lock->id = vxc_fsm_allocate_id(fsm);
+        vxc_usage_adjust(fsm, lock->namespace_id, usage_of(lock));
         fsm->stats.locks++;
         fsm->meta_dirty = true;
     }
@@ -294,7 +297,7 @@ static struct vxc_waiter_ref ref_of(const struct vxc_command *command)
 
 static int check_acquire(struct vxc_fsm *fsm, const struct vxc_command *command, const char **text)
 {
-    if (!vxc_session_live(fsm, command->session)) {
+    if (!vxc_session_is_live(fsm, command->session)) {
         *text = VXC_TEXT_SESSION;
         return VXC_ESESSION;
     }
@@ -334,8 +337,8 @@ static bool reattach(struct vxc_fsm *fsm, const struct vxc_command *command,
     return true;
 }
 
-bool vxc_lock_recall(struct vxc_fsm *fsm, const struct vxc_command *command,
-                     struct vxc_result *result)
+bool vxc_lock_rebuild_reply(struct vxc_fsm *fsm, const struct vxc_command *command,
+                            struct vxc_result *result)
 {
     struct vxc_waiter waiter;
     struct vxc_lock lock;
@@ -374,7 +377,7 @@ static int check_limits(struct vxc_fsm *fsm, uint64_t session, const struct vxc_
     return 0;
 }
 
-static uint64_t due_of(const struct vxc_fsm *fsm, const struct vxc_command *command)
+static uint64_t wait_deadline_ms(const struct vxc_fsm *fsm, const struct vxc_command *command)
 {
     uint64_t wait = (uint64_t)command->a;
 
@@ -394,7 +397,7 @@ static void enqueue(struct vxc_fsm *fsm, const struct vxc_command *command, stru
         .ticket = ticket_of(command),
         .sequence = command->sequence,
         .since_ms = fsm->time_ms,
-        .due_ms = due_of(fsm, command),
+        .due_ms = wait_deadline_ms(fsm, command),
         .lock_key = lock->key,
     };
     struct vxc_row_key key;
@@ -418,7 +421,7 @@ static void apply_acquire(struct vxc_fsm *fsm, const struct vxc_command *command
     if (rv == 0 && lock->id != 0 && reattach(fsm, command, lock, result)) {
         return;
     }
-    if (rv == 0 && lock_is_taken(lock) && command->a == 0 && !is_legacy(command)) {
+    if (rv == 0 && lock_is_in_use(lock) && command->a == 0 && !is_legacy(command)) {
         return; /* in use, and the client does not wait */
     }
     if (rv == 0) {
@@ -428,16 +431,16 @@ static void apply_acquire(struct vxc_fsm *fsm, const struct vxc_command *command
         vxc_result_fail(result, rv, text);
         return;
     }
-    if ((lock->id == 0 || lock_is_taken(lock)) &&
+    if ((lock->id == 0 || lock_is_in_use(lock)) &&
         !vxc_usage_admit(fsm, lock->namespace_id, usage_of(lock), result)) {
         return;
     }
-    give_birth(fsm, lock);
-    if (lock_is_taken(lock)) {
+    ensure_lock_id(fsm, lock);
+    if (lock_is_in_use(lock)) {
         enqueue(fsm, command, lock, result);
         return;
     }
-    hold(fsm, lock, command->session, ticket_of(command));
+    set_holder(fsm, lock, command->session, ticket_of(command));
     vxc_lock_put(fsm, lock);
     result->found = true;
     result->token = lock->token;
@@ -457,15 +460,15 @@ static void apply_create(struct vxc_fsm *fsm, struct vxc_lock *lock, struct vxc_
     if (lock->id == 0 && !vxc_usage_admit(fsm, lock->namespace_id, usage_of(lock), result)) {
         return;
     }
-    if (!lock->created && !vxc_quota_has_room(fsm, created_cost(lock))) {
+    if (!lock->created && !vxc_quota_has_space(fsm, created_cost(lock))) {
         vxc_result_fail(result, VXC_ENOSPC, VXC_TEXT_QUOTA);
         return;
     }
     result->found = lock->id != 0;
-    give_birth(fsm, lock);
+    ensure_lock_id(fsm, lock);
     if (!lock->created) {
         lock->created = true;
-        vxc_quota_move(fsm, (int64_t)created_cost(lock));
+        vxc_quota_adjust(fsm, (int64_t)created_cost(lock));
         vxc_lock_put(fsm, lock);
     }
 }
@@ -477,7 +480,7 @@ static void apply_cancel(struct vxc_fsm *fsm, const struct vxc_command *command,
         .code = VXC_ECANCELED, .text = "the wait for the lock was canceled", .index = fsm->index};
     struct vxc_waiter waiter;
 
-    if (!vxc_session_live(fsm, command->session)) {
+    if (!vxc_session_is_live(fsm, command->session)) {
         vxc_result_fail(result, VXC_ESESSION, VXC_TEXT_SESSION);
         return;
     }
@@ -489,8 +492,8 @@ static void apply_cancel(struct vxc_fsm *fsm, const struct vxc_command *command,
         result->found = true;
         result->number = 1;
     } else if (lock->waiter_count > 0 && vxc_waiter_load(fsm, lock->id, ref_of(command), &waiter)) {
-        waiter_leave(fsm, lock, &waiter, false);
-        lock_settle(fsm, lock);
+        remove_waiter(fsm, lock, &waiter, false);
+        grant_and_store(fsm, lock);
         notify_waiter(fsm, lock, &waiter, VXC_EVENT_LOCK_CANCELED, &outcome);
         result->found = true;
     }
@@ -499,7 +502,7 @@ static void apply_cancel(struct vxc_fsm *fsm, const struct vxc_command *command,
 static void apply_release(struct vxc_fsm *fsm, const struct vxc_command *command,
                           struct vxc_lock *lock, struct vxc_result *result)
 {
-    if (!vxc_session_live(fsm, command->session)) {
+    if (!vxc_session_is_live(fsm, command->session)) {
         vxc_result_fail(result, VXC_ESESSION, VXC_TEXT_SESSION);
         return;
     }
@@ -513,8 +516,8 @@ static void apply_release(struct vxc_fsm *fsm, const struct vxc_command *command
 static void destroy(struct vxc_fsm *fsm, struct vxc_lock *lock)
 {
     lock->created = false;
-    vxc_quota_move(fsm, -(int64_t)created_cost(lock));
-    lock_settle(fsm, lock);
+    vxc_quota_adjust(fsm, -(int64_t)created_cost(lock));
+    grant_and_store(fsm, lock);
 }
 
 void vxc_lock_remove_row(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_slice body)
@@ -534,8 +537,8 @@ static void apply_destroy(struct vxc_fsm *fsm, struct vxc_lock *lock, struct vxc
     if (lock->id == 0) {
         return;
     }
-    if (lock_is_taken(lock)) {
-        vxc_result_fail(result, VXC_EBUSY, TEXT_TAKEN);
+    if (lock_is_in_use(lock)) {
+        vxc_result_fail(result, VXC_EBUSY, TEXT_IN_USE);
         return;
     }
     destroy(fsm, lock);
@@ -586,8 +589,8 @@ void vxc_lock_probe(struct vxc_fsm *fsm, const struct vxc_command *command,
     vxc_lock_hide_marked(fsm, &lock);
     if (command->op == VXC_OP_LOCK_CREATE) {
         before->number = lock.created ? 0 : (int64_t)created_cost(&lock);
-    } else if (lock_is_taken(&lock)) {
-        vxc_result_fail(before, VXC_EBUSY, TEXT_TAKEN);
+    } else if (lock_is_in_use(&lock)) {
+        vxc_result_fail(before, VXC_EBUSY, TEXT_IN_USE);
         return;
     }
     before->found = lock.id != 0;
@@ -603,7 +606,7 @@ static bool read_waiter(struct vxc_fsm *fsm, struct vxc_slice row_key, struct vx
            vxc_waiter_decode(row_key, body, waiter) == 0;
 }
 
-void vxc_lock_wait_catch_up(struct vxc_fsm *fsm, struct vxc_slice row_key)
+void vxc_lock_release_marked_holder(struct vxc_fsm *fsm, struct vxc_slice row_key)
 {
     struct vxc_waiter waiter;
     struct vxc_lock lock;
@@ -614,11 +617,11 @@ void vxc_lock_wait_catch_up(struct vxc_fsm *fsm, struct vxc_slice row_key)
     }
     lock.key = waiter.lock_key;
     if (vxc_lock_load_row(fsm, &lock)) {
-        (void)pass_marked(fsm, &lock);
+        (void)release_if_marked(fsm, &lock);
     }
 }
 
-void vxc_lock_wait_due(struct vxc_fsm *fsm, struct vxc_slice row_key, uint64_t due_ms)
+void vxc_lock_wait_time_out(struct vxc_fsm *fsm, struct vxc_slice row_key, uint64_t due_ms)
 {
     struct vxc_result outcome = {
         .code = VXC_ETIMEOUT, .text = "the wait for the lock timed out", .index = fsm->index};
@@ -626,37 +629,38 @@ void vxc_lock_wait_due(struct vxc_fsm *fsm, struct vxc_slice row_key, uint64_t d
     struct vxc_lock lock;
 
     if (!read_waiter(fsm, row_key, &waiter) || waiter.due_ms != due_ms) {
-        vxc_fsm_corrupt(fsm, VXC_DB_LOCKS, "malformed row of an expired lock waiter");
+        vxc_fsm_report_corruption(fsm, VXC_DB_LOCKS, "malformed row of an expired lock waiter");
         return;
     }
     lock.key = waiter.lock_key;
     if (!vxc_lock_load_row(fsm, &lock)) {
-        vxc_fsm_corrupt(fsm, VXC_DB_LOCKS, "waiter for a missing lock");
+        vxc_fsm_report_corruption(fsm, VXC_DB_LOCKS, "waiter for a missing lock");
         return;
     }
-    waiter_leave(fsm, &lock, &waiter, true);
-    lock_settle(fsm, &lock);
+    remove_waiter(fsm, &lock, &waiter, true);
+    grant_and_store(fsm, &lock);
     notify_waiter(fsm, &lock, &waiter, VXC_EVENT_LOCK_TIMEOUT, &outcome);
 }
 
 void vxc_lock_disown(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice key)
 {
-    size_t kept = fsm->scratch.size;
+    size_t scratch_size = fsm->scratch.size;
     struct vxc_lock lock;
 
     vxc_row_key_begin(&lock.key);
     vxc_row_key_set(&lock.key, key);
     if (!vxc_lock_load_row(fsm, &lock) || lock.holder != session) {
-        vxc_fsm_corrupt(fsm, VXC_DB_LOCKS, "a session lists a lock that it does not hold");
+        vxc_fsm_report_corruption(fsm, VXC_DB_LOCKS,
+                                  "a session lists a lock that it does not hold");
         return;
     }
     release(fsm, &lock);
-    fsm->scratch.size = kept; /* a session may own very many locks */
+    fsm->scratch.size = scratch_size; /* a session may own very many locks */
 }
 
 void vxc_lock_wait_disown(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice key)
 {
-    size_t kept = fsm->scratch.size;
+    size_t scratch_size = fsm->scratch.size;
     struct vxc_slice body;
     struct vxc_waiter waiter;
     struct vxc_lock lock;
@@ -666,13 +670,13 @@ void vxc_lock_wait_disown(struct vxc_fsm *fsm, uint64_t session, struct vxc_slic
         return; /* already dequeued by grant_next() */
     }
     if (vxc_waiter_decode(key, body, &waiter) != 0 || waiter.ref.session != session) {
-        vxc_fsm_corrupt(fsm, VXC_DB_LOCKS, "malformed lock waiter");
+        vxc_fsm_report_corruption(fsm, VXC_DB_LOCKS, "malformed lock waiter");
         return;
     }
     lock.key = waiter.lock_key;
     if (vxc_lock_load_row(fsm, &lock)) {
-        waiter_leave(fsm, &lock, &waiter, false);
-        lock_settle(fsm, &lock);
+        remove_waiter(fsm, &lock, &waiter, false);
+        grant_and_store(fsm, &lock);
     }
-    fsm->scratch.size = kept;
+    fsm->scratch.size = scratch_size;
 }

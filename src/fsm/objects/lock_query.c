@@ -12,7 +12,8 @@ static void add_owner(struct vxc_fsm *fsm, uint64_t id, struct vxc_buffer *out)
     vxc_must(vxc_buffer_put_bytes(out, session == NULL ? none : vxc_session_process(session)));
 }
 
-static void lock_record(struct vxc_fsm *fsm, const struct vxc_lock *lock, struct vxc_buffer *out)
+static void encode_lock_record(struct vxc_fsm *fsm, const struct vxc_lock *lock,
+                               struct vxc_buffer *out)
 {
     vxc_buffer_clear(out);
     vxc_must(vxc_buffer_put_u64(out, lock->holder));
@@ -23,8 +24,8 @@ static void lock_record(struct vxc_fsm *fsm, const struct vxc_lock *lock, struct
     add_owner(fsm, lock->holder, out);
 }
 
-static void waiter_record(struct vxc_fsm *fsm, const struct vxc_waiter *waiter,
-                          struct vxc_buffer *out)
+static void encode_waiter_record(struct vxc_fsm *fsm, const struct vxc_waiter *waiter,
+                                 struct vxc_buffer *out)
 {
     vxc_buffer_clear(out);
     vxc_must(vxc_buffer_put_u64(out, waiter->ref.session));
@@ -35,8 +36,9 @@ static void waiter_record(struct vxc_fsm *fsm, const struct vxc_waiter *waiter,
 }
 
 /* Finds a page's first waiter: the one after the cursor (1, session, ticket). */
-static bool queue_cursor(struct vxc_fsm *fsm, const struct vxc_lock *lock, struct vxc_slice cursor,
-                         struct vxc_waiter_ref *next, struct vxc_result *result)
+static bool seek_queue_cursor(struct vxc_fsm *fsm, const struct vxc_lock *lock,
+                              struct vxc_slice cursor, struct vxc_waiter_ref *next,
+                              struct vxc_result *result)
 {
     struct vxc_waiter waiter;
     struct vxc_waiter_ref ref;
@@ -56,7 +58,7 @@ static bool queue_cursor(struct vxc_fsm *fsm, const struct vxc_lock *lock, struc
             "the lock's wait queue changed during the listing; restart from the first page");
         return false;
     }
-    *next = waiter.behind;
+    *next = waiter.next;
     return true;
 }
 
@@ -70,22 +72,22 @@ static void query_info(struct vxc_fsm *fsm, const struct vxc_command *query,
     uint8_t tail[16] = {0};
     bool more = false;
 
-    if (lock->id == 0 || !queue_cursor(fsm, lock, query->key, &next, result)) {
+    if (lock->id == 0 || !seek_queue_cursor(fsm, lock, query->key, &next, result)) {
         return;
     }
     vxc_page_begin(fsm, &page, query->b);
     if (query->key.data == NULL) {
-        lock_record(fsm, lock, &record);
+        encode_lock_record(fsm, lock, &record);
         vxc_list_add(&page.list, vxc_buffer_slice(&record));
     }
     while (!more && next.session != 0 && vxc_waiter_load_linked(fsm, lock, next, &waiter)) {
-        waiter_record(fsm, &waiter, &record);
-        more = !vxc_page_has_room(&page, record.size);
+        encode_waiter_record(fsm, &waiter, &record);
+        more = !vxc_page_has_space(&page, record.size);
         if (!more) {
             vxc_store_be64(tail, waiter.ref.session);
             vxc_store_be64(tail + 8, waiter.ref.ticket);
             vxc_page_add(&page, vxc_slice(tail, sizeof tail), vxc_buffer_slice(&record), NULL);
-            next = waiter.behind;
+            next = waiter.next;
         }
     }
     vxc_page_end(&page, more, result);
@@ -105,7 +107,7 @@ static bool read_row(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_slice
         return false;
     }
     vxc_lock_hide_marked(fsm, &lock);
-    lock_record(fsm, &lock, work);
+    encode_lock_record(fsm, &lock, work);
     *row = (struct vxc_page_row){lock.name, vxc_buffer_slice(work), true};
     return true;
 }
@@ -113,13 +115,15 @@ static bool read_row(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_slice
 static void query_list(struct vxc_fsm *fsm, const struct vxc_command *query,
                        struct vxc_result *result)
 {
-    struct vxc_page_source source = {
-        .db = VXC_DB_LOCKS, .match = query->value, .damaged = "malformed lock", .read = read_row};
+    struct vxc_page_source source = {.db = VXC_DB_LOCKS,
+                                     .match = query->value,
+                                     .corruption_text = "malformed lock",
+                                     .read = read_row};
 
     vxc_row_key_begin(&source.prefix);
     vxc_row_key_u8(&source.prefix, 'l');
     vxc_row_key_u64(&source.prefix, query->namespace_id);
-    vxc_page_rows(fsm, &source, query->key, query->b, NULL, result);
+    vxc_page_read_rows(fsm, &source, query->key, query->b, NULL, result);
 }
 
 /* ---- searches, which can span namespaces ---- */
@@ -137,20 +141,20 @@ static void describe_match(struct vxc_fsm *fsm, const struct vxc_lock *lock,
     const size_t count_offset = out->size;
 
     vxc_must(vxc_buffer_put_u32(out, 0));
-    lock_record(fsm, lock, &record);
+    encode_lock_record(fsm, lock, &record);
     vxc_must(vxc_buffer_put_bytes(out, vxc_buffer_slice(&record)));
     for (; count <= VXC_SEARCH_WAITERS_MAX && next.session != 0 &&
            vxc_waiter_load_linked(fsm, lock, next, &waiter);
          count++) {
-        waiter_record(fsm, &waiter, &record);
+        encode_waiter_record(fsm, &waiter, &record);
         vxc_must(vxc_buffer_put_bytes(out, vxc_buffer_slice(&record)));
-        next = waiter.behind;
+        next = waiter.next;
     }
     vxc_store_u32(out->data + count_offset, count);
     vxc_buffer_free(&record);
 }
 
-static bool is_wanted(const struct vxc_command *query, const struct vxc_lock *lock)
+static bool matches_search(const struct vxc_command *query, const struct vxc_lock *lock)
 {
     return lock->holder != 0 && (query->session == 0 || lock->holder == query->session) &&
            ((query->flags & VXC_COMMAND_ALL_NAMESPACES) != 0 ||
@@ -159,8 +163,8 @@ static bool is_wanted(const struct vxc_command *query, const struct vxc_lock *lo
 }
 
 /* Adds the row's lock to the page, or skips it. True if the page is complete. */
-static bool visit(struct vxc_page *page, const struct vxc_command *query, struct vxc_slice key,
-                  struct vxc_slice body, struct vxc_slice tail)
+static bool visit_lock(struct vxc_page *page, const struct vxc_command *query, struct vxc_slice key,
+                       struct vxc_slice body, struct vxc_slice tail)
 {
     struct vxc_fsm *fsm = page->list.fsm;
     struct vxc_buffer match = {0};
@@ -168,18 +172,18 @@ static bool visit(struct vxc_page *page, const struct vxc_command *query, struct
     struct vxc_lock lock;
 
     if (key.size < 1 + 8 || vxc_lock_decode(body, &lock) != 0) {
-        vxc_fsm_corrupt(fsm, VXC_DB_LOCKS, "malformed lock");
+        vxc_fsm_report_corruption(fsm, VXC_DB_LOCKS, "malformed lock");
         return true;
     }
     lock.namespace_id = vxc_load_be64(key.data + 1);
     vxc_lock_hide_marked(fsm, &lock);
-    if (!is_wanted(query, &lock) ||
+    if (!matches_search(query, &lock) ||
         !vxc_fsm_namespace_name(fsm, lock.namespace_id, &namespace_name)) {
-        return vxc_page_exclude(page, tail);
+        return vxc_page_skip_filtered(page, tail);
     }
     describe_match(fsm, &lock, namespace_name, &match);
     const struct vxc_slice second = vxc_buffer_slice(&match);
-    const bool fits = vxc_page_has_room(page, 4 + lock.name.size + 4 + second.size);
+    const bool fits = vxc_page_has_space(page, 4 + lock.name.size + 4 + second.size);
 
     if (fits) {
         vxc_page_add(page, tail, lock.name, &second);
@@ -204,22 +208,22 @@ static void search_held(struct vxc_fsm *fsm, const struct vxc_command *query,
         match = query->value;
     }
     struct vxc_table_scan *scan =
-        vxc_page_scan(fsm, VXC_DB_LOCKS, &prefix, match, query->key, result);
+        vxc_page_open_scan(fsm, VXC_DB_LOCKS, &prefix, match, query->key, result);
 
     if (scan == NULL) {
         return;
     }
     vxc_page_begin(fsm, &page, query->b);
     while (!more && vxc_table_scan_next(scan, &key, &body)) {
-        more = visit(&page, query, key, body,
-                     vxc_slice(key.data + prefix.size, key.size - prefix.size));
+        more = visit_lock(&page, query, key, body,
+                          vxc_slice(key.data + prefix.size, key.size - prefix.size));
     }
     vxc_table_scan_close(scan);
     vxc_page_end(&page, more, result);
 }
 
 /* Reads any waiter of the next lock after `id` that has one. */
-static bool next_queue(struct vxc_fsm *fsm, uint64_t id, struct vxc_waiter *waiter)
+static bool find_next_queue(struct vxc_fsm *fsm, uint64_t id, struct vxc_waiter *waiter)
 {
     struct vxc_slice key, body;
     struct vxc_row_key from;
@@ -230,7 +234,7 @@ static bool next_queue(struct vxc_fsm *fsm, uint64_t id, struct vxc_waiter *wait
     bool found = vxc_table_scan_next(scan, &key, &body);
 
     if (found && vxc_waiter_decode(key, body, waiter) != 0) {
-        vxc_fsm_corrupt(fsm, VXC_DB_LOCKS, "malformed lock waiter");
+        vxc_fsm_report_corruption(fsm, VXC_DB_LOCKS, "malformed lock waiter");
         found = false;
     }
     vxc_table_scan_close(scan);
@@ -247,14 +251,14 @@ static void search_awaited(struct vxc_fsm *fsm, const struct vxc_command *query,
     struct vxc_page page;
     bool more = false;
 
-    if (!vxc_page_start(&none, query->key, &cursor) ||
+    if (!vxc_page_start_key(&none, query->key, &cursor) ||
         cursor.size != (query->key.data != NULL ? sizeof waiter.lock_id : 0)) {
         vxc_result_fail(result, VXC_EINVAL, VXC_TEXT_CURSOR);
         return;
     }
     waiter.lock_id = cursor.size > 0 ? vxc_load_be64(cursor.data) : 0;
     vxc_page_begin(fsm, &page, query->b);
-    while (!more && next_queue(fsm, waiter.lock_id, &waiter)) {
+    while (!more && find_next_queue(fsm, waiter.lock_id, &waiter)) {
         const struct vxc_slice key = vxc_row_key_slice(&waiter.lock_key);
         struct vxc_slice body = {0};
         uint8_t tail[sizeof waiter.lock_id];
@@ -262,7 +266,7 @@ static void search_awaited(struct vxc_fsm *fsm, const struct vxc_command *query,
         vxc_store_be64(tail, waiter.lock_id);
         /* a missing row is reported as malformed */
         (void)vxc_table_get(fsm->table, VXC_DB_LOCKS, key, &body);
-        more = visit(&page, query, key, body, vxc_slice(tail, sizeof tail));
+        more = visit_lock(&page, query, key, body, vxc_slice(tail, sizeof tail));
     }
     vxc_page_end(&page, more, result);
 }

@@ -86,7 +86,7 @@ void vxc_lock_put(struct vxc_fsm *fsm, const struct vxc_lock *lock)
     vxc_check(at == head + sizeof head);
     vxc_table_put(fsm->table, VXC_DB_LOCKS, vxc_row_key_slice(&lock->key),
                   vxc_slice(head, sizeof head), lock->name);
-    vxc_skips_note_put(fsm, &lock->key);
+    vxc_skips_on_put(fsm, &lock->key);
 }
 
 int vxc_waiter_decode(struct vxc_slice key, struct vxc_slice body, struct vxc_waiter *waiter)
@@ -107,8 +107,8 @@ int vxc_waiter_decode(struct vxc_slice key, struct vxc_slice body, struct vxc_wa
     waiter->sequence = vxc_reader_u64(&reader);
     waiter->since_ms = vxc_reader_u64(&reader);
     waiter->due_ms = vxc_reader_u64(&reader);
-    waiter->before = read_ref(&reader);
-    waiter->behind = read_ref(&reader);
+    waiter->previous = read_ref(&reader);
+    waiter->next = read_ref(&reader);
     lock = vxc_reader_raw(&reader, vxc_reader_left(&reader));
     if (!vxc_reader_ok(&reader) || flags > WAITER_LEGACY || lock.size > VXC_ROW_KEY_SIZE_MAX) {
         return VXC_ECORRUPT;
@@ -130,8 +130,8 @@ void vxc_waiter_put(struct vxc_fsm *fsm, const struct vxc_waiter *waiter)
     at = write_u64(at, waiter->sequence);
     at = write_u64(at, waiter->since_ms);
     at = write_u64(at, waiter->due_ms);
-    at = write_ref(at, waiter->before);
-    at = write_ref(at, waiter->behind);
+    at = write_ref(at, waiter->previous);
+    at = write_ref(at, waiter->next);
     vxc_check(at == head + sizeof head);
     vxc_waiter_key(&key, waiter->lock_id, waiter->ref);
     vxc_table_put(fsm->table, VXC_DB_LOCKS, vxc_row_key_slice(&key), vxc_slice(head, sizeof head),
@@ -156,11 +156,11 @@ bool vxc_lock_load_row(struct vxc_fsm *fsm, struct vxc_lock *lock)
         return false;
     }
     if (vxc_lock_decode(body, lock) != 0 || lock->key.size < 1 + 8) {
-        vxc_fsm_corrupt(fsm, VXC_DB_LOCKS, "malformed lock");
+        vxc_fsm_report_corruption(fsm, VXC_DB_LOCKS, "malformed lock");
         return false;
     }
     lock->namespace_id = vxc_load_be64(lock->key.data + 1);
-    lock->name = vxc_fsm_keep(fsm, lock->name);
+    lock->name = vxc_fsm_copy_to_scratch(fsm, lock->name);
     return true;
 }
 
@@ -175,7 +175,7 @@ bool vxc_lock_load(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice 
         return false;
     }
     if (vxc_lock_decode(body, lock) != 0) {
-        vxc_fsm_corrupt(fsm, VXC_DB_LOCKS, "malformed lock");
+        vxc_fsm_report_corruption(fsm, VXC_DB_LOCKS, "malformed lock");
         lock->id = UINT64_MAX; /* see vxc_lock_is_unusable() */
         return false;
     }
@@ -226,7 +226,7 @@ bool vxc_waiter_load(struct vxc_fsm *fsm, uint64_t lock_id, struct vxc_waiter_re
         return false;
     }
     if (vxc_waiter_decode(vxc_row_key_slice(&key), body, waiter) != 0) {
-        vxc_fsm_corrupt(fsm, VXC_DB_LOCKS, "malformed lock waiter");
+        vxc_fsm_report_corruption(fsm, VXC_DB_LOCKS, "malformed lock waiter");
         return false;
     }
     return true;
@@ -236,7 +236,7 @@ bool vxc_waiter_load_linked(struct vxc_fsm *fsm, const struct vxc_lock *lock,
                             struct vxc_waiter_ref ref, struct vxc_waiter *waiter)
 {
     if (!vxc_waiter_load(fsm, lock->id, ref, waiter)) {
-        vxc_fsm_corrupt(fsm, VXC_DB_LOCKS, "missing lock waiter");
+        vxc_fsm_report_corruption(fsm, VXC_DB_LOCKS, "missing lock waiter");
         return false;
     }
     return true;

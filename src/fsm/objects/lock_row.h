@@ -52,8 +52,8 @@ struct vxc_waiter {
     uint64_t sequence; /* of the acquire, whose cached reply gets the outcome */
     uint64_t since_ms;
     uint64_t due_ms;
-    struct vxc_waiter_ref before;
-    struct vxc_waiter_ref behind;
+    struct vxc_waiter_ref previous;
+    struct vxc_waiter_ref next;
     struct vxc_row_key lock_key;
 };
 

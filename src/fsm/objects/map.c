@@ -26,18 +26,18 @@ static uint64_t entry_size(struct vxc_slice key, struct vxc_slice value)
     return key.size + value.size;
 }
 
-static void keep_old(struct vxc_fsm *fsm, const struct vxc_command *command,
-                     const struct vxc_place *place, struct vxc_result *result)
+static void set_previous_value(struct vxc_fsm *fsm, const struct vxc_command *command,
+                               const struct vxc_element_lookup *lookup, struct vxc_result *result)
 {
-    result->found = place->found;
-    if (place->found && (command->flags & VXC_COMMAND_WANT_OLD) != 0) {
-        result->value = vxc_fsm_keep(fsm, place->old.value);
+    result->found = lookup->found;
+    if (lookup->found && (command->flags & VXC_COMMAND_WANT_OLD) != 0) {
+        result->value = vxc_fsm_copy_to_scratch(fsm, lookup->old.value);
     }
 }
 
 /* Call before changing any row, which would invalidate the old value. */
 static void notify(struct vxc_fsm *fsm, enum vxc_event_type type, const struct vxc_command *command,
-                   const struct vxc_place *place)
+                   const struct vxc_element_lookup *lookup)
 {
     const struct vxc_slice none = {NULL, 0};
 
@@ -48,8 +48,8 @@ static void notify(struct vxc_fsm *fsm, enum vxc_event_type type, const struct v
             .name = command->name,
             .key = command->key,
             .value = type == VXC_EVENT_PUT ? command->value : none,
-            .old_value = place->found ? place->old.value : none,
-            .existed = type == VXC_EVENT_PUT && place->found,
+            .old_value = lookup->found ? lookup->old.value : none,
+            .existed = type == VXC_EVENT_PUT && lookup->found,
         };
         vxc_watch_notify(fsm, command->namespace_id, &event);
     }
@@ -72,157 +72,158 @@ bool vxc_map_check_ttl(const struct vxc_fsm *fsm, int64_t ttl_ms, struct vxc_res
 }
 
 /* The expiry time that a write with this valid TTL gives the entry; 0 = never. */
-static uint64_t expiry_of(const struct vxc_fsm *fsm, int64_t ttl_ms, const struct vxc_place *place)
+static uint64_t expiry_of(const struct vxc_fsm *fsm, int64_t ttl_ms,
+                          const struct vxc_element_lookup *lookup)
 {
     if (ttl_ms == VXC_COMMAND_KEEP_TTL) {
-        return place->found ? place->old.expires_at_ms : 0;
+        return lookup->found ? lookup->old.expires_at_ms : 0;
     }
     return ttl_ms == 0 ? 0 : fsm->stamp_ms + (uint64_t)ttl_ms;
 }
 
 /* Writes the command's value. On failure, nothing changes and *result is the error. */
 static void write_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
-                        struct vxc_place *place, struct vxc_result *result)
+                        struct vxc_element_lookup *lookup, struct vxc_result *result)
 {
-    const uint64_t due_ms = expiry_of(fsm, command->a, place);
+    const uint64_t due_ms = expiry_of(fsm, command->a, lookup);
     uint64_t size = entry_size(command->key, command->value);
-    uint64_t old_size = place->found ? entry_size(command->key, place->old.value) : 0;
-    uint64_t name_cost = place->object == NULL ? vxc_object_cost(command->name) : 0;
+    uint64_t old_size = lookup->found ? entry_size(command->key, lookup->old.value) : 0;
+    uint64_t name_cost = lookup->object == NULL ? vxc_object_cost(command->name) : 0;
     struct vxc_element element = {.version = fsm->index,
                                   .expires_at_ms = due_ms,
                                   .key = command->key,
                                   .value = command->value};
-    uint64_t old_due_ms = place->found ? place->old.expires_at_ms : 0;
+    uint64_t old_due_ms = lookup->found ? lookup->old.expires_at_ms : 0;
 
-    if (!vxc_object_admit(fsm, command, place->object,
-                          place->found ? (int64_t)(size - old_size) : vxc_usage_cost(size),
+    if (!vxc_object_admit(fsm, command, lookup->object,
+                          lookup->found ? (int64_t)(size - old_size) : vxc_usage_cost(size),
                           result)) {
         return;
     }
-    if (size > old_size && !vxc_quota_has_room(fsm, size - old_size + name_cost)) {
+    if (size > old_size && !vxc_quota_has_space(fsm, size - old_size + name_cost)) {
         vxc_result_fail(result, VXC_ENOSPC, VXC_TEXT_QUOTA);
         return;
     }
-    keep_old(fsm, command, place, result);
-    notify(fsm, VXC_EVENT_PUT, command, place);
-    if (place->object == NULL) {
-        place->object = vxc_object_create(fsm, VXC_WATCH_MAP, command);
-        vxc_object_row_key(place->object, &place->key);
-        vxc_row_key_user(&place->key, command->key);
+    set_previous_value(fsm, command, lookup, result);
+    notify(fsm, VXC_EVENT_PUT, command, lookup);
+    if (lookup->object == NULL) {
+        lookup->object = vxc_object_create(fsm, VXC_WATCH_MAP, command);
+        vxc_object_row_key(lookup->object, &lookup->key);
+        vxc_row_key_user(&lookup->key, command->key);
     }
     if (old_due_ms != 0) {
-        vxc_deadline_remove(fsm, old_due_ms, VXC_DEADLINE_MAP_ENTRY, vxc_row_key_slice(&place->key),
-                            old_size);
+        vxc_deadline_remove(fsm, old_due_ms, VXC_DEADLINE_MAP_ENTRY,
+                            vxc_row_key_slice(&lookup->key), old_size);
     }
     if (element.expires_at_ms != 0) {
         vxc_deadline_add(fsm, element.expires_at_ms, VXC_DEADLINE_MAP_ENTRY,
-                         vxc_row_key_slice(&place->key), size);
-        place->object->header.flags |= fsm->format >= VXC_FORMAT_MARKS ? VXC_OBJECT_HAS_TTLS : 0;
+                         vxc_row_key_slice(&lookup->key), size);
+        lookup->object->header.flags |= fsm->format >= VXC_FORMAT_MARKS ? VXC_OBJECT_HAS_TTLS : 0;
     }
-    vxc_element_put(fsm, VXC_DB_MAPS, &place->key, &element);
-    vxc_skips_note_put(fsm, &place->key);
-    vxc_object_changed(fsm, place->object, place->found ? 0 : 1, (int64_t)(size - old_size));
+    vxc_element_put(fsm, VXC_DB_MAPS, &lookup->key, &element);
+    vxc_skips_on_put(fsm, &lookup->key);
+    vxc_object_changed(fsm, lookup->object, lookup->found ? 0 : 1, (int64_t)(size - old_size));
     if (due_ms != 0 && old_due_ms == 0) {
         fsm->reclaim.added++;
-        vxc_usage_note_ttl(fsm, command->namespace_id);
+        vxc_usage_on_ttl_added(fsm, command->namespace_id);
     }
 }
 
 static void remove_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
-                         struct vxc_place *place, enum vxc_event_type why)
+                         struct vxc_element_lookup *lookup, enum vxc_event_type event_type)
 {
-    uint64_t size = entry_size(command->key, place->old.value);
+    uint64_t size = entry_size(command->key, lookup->old.value);
 
     /* The horizon has already sent the events of entries that it passed. */
-    if (why != VXC_EVENT_EXPIRE || fsm->format < VXC_FORMAT_EXPIRY ||
-        !vxc_horizon_covers(fsm, place->old.expires_at_ms, vxc_row_key_slice(&place->key))) {
-        notify(fsm, why, command, place);
+    if (event_type != VXC_EVENT_EXPIRE || fsm->format < VXC_FORMAT_EXPIRY ||
+        !vxc_horizon_covers(fsm, lookup->old.expires_at_ms, vxc_row_key_slice(&lookup->key))) {
+        notify(fsm, event_type, command, lookup);
     }
-    if (place->old.expires_at_ms != 0) {
-        vxc_deadline_remove(fsm, place->old.expires_at_ms, VXC_DEADLINE_MAP_ENTRY,
-                            vxc_row_key_slice(&place->key), size);
+    if (lookup->old.expires_at_ms != 0) {
+        vxc_deadline_remove(fsm, lookup->old.expires_at_ms, VXC_DEADLINE_MAP_ENTRY,
+                            vxc_row_key_slice(&lookup->key), size);
     }
-    vxc_table_del(fsm->table, VXC_DB_MAPS, vxc_row_key_slice(&place->key));
-    vxc_object_changed(fsm, place->object, -1, -(int64_t)size);
+    vxc_table_del(fsm->table, VXC_DB_MAPS, vxc_row_key_slice(&lookup->key));
+    vxc_object_changed(fsm, lookup->object, -1, -(int64_t)size);
 }
 
 static void expire_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
-                         struct vxc_place *place)
+                         struct vxc_element_lookup *lookup)
 {
-    place->found = true;
-    remove_entry(fsm, command, place, VXC_EVENT_EXPIRE);
-    place->found = place->expired = false;
+    lookup->found = true;
+    remove_entry(fsm, command, lookup, VXC_EVENT_EXPIRE);
+    lookup->found = lookup->expired = false;
     fsm->stats.expired_rows_total++;
 }
 
 /* Whether the entry is due but awaits its event. A write sends that event first instead of
  * waiting. */
-static bool is_late(const struct vxc_fsm *fsm, const struct vxc_place *place)
+static bool is_late(const struct vxc_fsm *fsm, const struct vxc_element_lookup *lookup)
 {
-    return place->found && place->old.expires_at_ms != 0 &&
-           place->old.expires_at_ms <= fsm->stamp_ms && fsm->format >= VXC_FORMAT_MARKS &&
+    return lookup->found && lookup->old.expires_at_ms != 0 &&
+           lookup->old.expires_at_ms <= fsm->stamp_ms && fsm->format >= VXC_FORMAT_MARKS &&
            !VXC_PLANTED(write_meets_late_entry);
 }
 
-void vxc_map_entry_catch_up(struct vxc_fsm *fsm, const struct vxc_command *command)
+void vxc_map_entry_expire_if_late(struct vxc_fsm *fsm, const struct vxc_command *command)
 {
-    VXC_UNINITIALIZED struct vxc_place place;
+    VXC_UNINITIALIZED struct vxc_element_lookup lookup;
     struct vxc_result unused;
 
-    if (vxc_element_locate(fsm, VXC_WATCH_MAP, command, &place, &unused) && is_late(fsm, &place)) {
-        expire_entry(fsm, command, &place);
-        vxc_object_settle(fsm, place.object);
+    if (vxc_element_find(fsm, VXC_WATCH_MAP, command, &lookup, &unused) && is_late(fsm, &lookup)) {
+        expire_entry(fsm, command, &lookup);
+        vxc_object_drop_empty_transient(fsm, lookup.object);
     }
 }
 
 static void apply_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
                         struct vxc_result *result)
 {
-    VXC_UNINITIALIZED struct vxc_place place;
+    VXC_UNINITIALIZED struct vxc_element_lookup lookup;
     bool matches;
 
     if (vxc_op_stores_entry(command->op) && !vxc_map_check_ttl(fsm, command->a, result)) {
         return;
     }
-    if (!vxc_element_locate(fsm, VXC_WATCH_MAP, command, &place, result)) {
+    if (!vxc_element_find(fsm, VXC_WATCH_MAP, command, &lookup, result)) {
         return;
     }
-    if (place.expired || is_late(fsm, &place)) {
-        expire_entry(fsm, command, &place);
+    if (lookup.expired || is_late(fsm, &lookup)) {
+        expire_entry(fsm, command, &lookup);
     }
     switch (command->op) {
     case VXC_OP_MAP_PUT:
-        write_entry(fsm, command, &place, result);
+        write_entry(fsm, command, &lookup, result);
         break;
     case VXC_OP_MAP_PUT_IF_ABSENT:
-        if (place.found) {
-            keep_old(fsm, command, &place, result);
+        if (lookup.found) {
+            set_previous_value(fsm, command, &lookup, result);
         } else {
-            write_entry(fsm, command, &place, result);
+            write_entry(fsm, command, &lookup, result);
         }
         break;
     case VXC_OP_MAP_REPLACE:
     case VXC_OP_MAP_REPLACE_IF:
         matches = command->op == VXC_OP_MAP_REPLACE ||
-                  (place.found && vxc_slice_equal(place.old.value, command->expect));
-        if (place.found && matches) {
-            write_entry(fsm, command, &place, result);
+                  (lookup.found && vxc_slice_equal(lookup.old.value, command->expect));
+        if (lookup.found && matches) {
+            write_entry(fsm, command, &lookup, result);
         }
         break;
     case VXC_OP_MAP_REMOVE:
     case VXC_OP_MAP_REMOVE_IF:
         matches = command->op == VXC_OP_MAP_REMOVE ||
-                  (place.found && vxc_slice_equal(place.old.value, command->expect));
-        if (place.found && matches) {
-            keep_old(fsm, command, &place, result);
-            remove_entry(fsm, command, &place, VXC_EVENT_REMOVE);
+                  (lookup.found && vxc_slice_equal(lookup.old.value, command->expect));
+        if (lookup.found && matches) {
+            set_previous_value(fsm, command, &lookup, result);
+            remove_entry(fsm, command, &lookup, VXC_EVENT_REMOVE);
         }
         break;
     default:
         vxc_result_unimplemented(result);
         break;
     }
-    vxc_object_settle(fsm, place.object);
+    vxc_object_drop_empty_transient(fsm, lookup.object);
 }
 
 void vxc_map_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
@@ -270,7 +271,7 @@ static bool read_entry(struct vxc_fsm *fsm, struct vxc_slice row_key, struct vxc
 
     if (vxc_table_get(fsm->table, VXC_DB_MAPS, row_key, &body) != 0 ||
         vxc_element_decode(row_key, VXC_ROW_ELEMENT_KEY_MIN, body, entry) != 0) {
-        vxc_fsm_corrupt(fsm, VXC_DB_DEADLINES, "deadline without a map entry");
+        vxc_fsm_report_corruption(fsm, VXC_DB_DEADLINES, "deadline without a map entry");
         return false;
     }
     return true;
@@ -285,46 +286,46 @@ uint64_t vxc_map_entry_size(struct vxc_fsm *fsm, struct vxc_slice row_key)
 
 /* Looks up an entry by row key and builds a matching *command. False if its map was cleared or
  * destroyed. */
-static bool locate_row(struct vxc_fsm *fsm, struct vxc_slice row_key, struct vxc_command *command,
-                       struct vxc_place *place)
+static bool find_by_row_key(struct vxc_fsm *fsm, struct vxc_slice row_key,
+                            struct vxc_command *command, struct vxc_element_lookup *lookup)
 {
-    place->object = map_of(fsm, row_key);
-    if (place->object == NULL || !read_entry(fsm, row_key, &place->old)) {
+    lookup->object = map_of(fsm, row_key);
+    if (lookup->object == NULL || !read_entry(fsm, row_key, &lookup->old)) {
         return false;
     }
-    vxc_row_key_set(&place->key, row_key);
-    place->found = true;
+    vxc_row_key_set(&lookup->key, row_key);
+    lookup->found = true;
     *command = (struct vxc_command){.op = VXC_OP_MAP_REMOVE,
-                                    .namespace_id = place->object->header.namespace_id,
-                                    .name = place->object->header.name,
-                                    .key = place->old.key};
+                                    .namespace_id = lookup->object->header.namespace_id,
+                                    .name = lookup->object->header.name,
+                                    .key = lookup->old.key};
     return true;
 }
 
-void vxc_map_entry_announce(struct vxc_fsm *fsm, struct vxc_slice row_key)
+void vxc_map_entry_notify_expiry(struct vxc_fsm *fsm, struct vxc_slice row_key)
 {
-    VXC_UNINITIALIZED struct vxc_place place;
+    VXC_UNINITIALIZED struct vxc_element_lookup lookup;
     struct vxc_command command;
 
-    if (locate_row(fsm, row_key, &command, &place)) {
-        notify(fsm, VXC_EVENT_EXPIRE, &command, &place);
+    if (find_by_row_key(fsm, row_key, &command, &lookup)) {
+        notify(fsm, VXC_EVENT_EXPIRE, &command, &lookup);
     }
 }
 
-bool vxc_map_entry_due(struct vxc_fsm *fsm, struct vxc_slice row_key, uint64_t due_ms)
+bool vxc_map_entry_remove_expired(struct vxc_fsm *fsm, struct vxc_slice row_key, uint64_t due_ms)
 {
-    VXC_UNINITIALIZED struct vxc_place place;
+    VXC_UNINITIALIZED struct vxc_element_lookup lookup;
     struct vxc_command command;
 
-    if (!locate_row(fsm, row_key, &command, &place)) {
+    if (!find_by_row_key(fsm, row_key, &command, &lookup)) {
         return false;
     }
-    if (place.old.expires_at_ms != due_ms) {
-        vxc_fsm_corrupt(fsm, VXC_DB_DEADLINES, "deadline does not match its map entry");
+    if (lookup.old.expires_at_ms != due_ms) {
+        vxc_fsm_report_corruption(fsm, VXC_DB_DEADLINES, "deadline does not match its map entry");
         return false;
     }
-    expire_entry(fsm, &command, &place);
-    vxc_object_settle(fsm, place.object);
+    expire_entry(fsm, &command, &lookup);
+    vxc_object_drop_empty_transient(fsm, lookup.object);
     return true;
 }
 
@@ -339,7 +340,7 @@ void vxc_map_clear_by_name(struct vxc_fsm *fsm, uint64_t namespace_id, struct vx
 
 void vxc_map_query(struct vxc_fsm *fsm, const struct vxc_command *query, struct vxc_result *result)
 {
-    VXC_UNINITIALIZED struct vxc_place place;
+    VXC_UNINITIALIZED struct vxc_element_lookup lookup;
 
     switch (query->op) {
     case VXC_OP_MAP_SIZE:
@@ -354,15 +355,15 @@ void vxc_map_query(struct vxc_fsm *fsm, const struct vxc_command *query, struct 
                             "the scan mode must be 1 (keys), 2 (values), 3 (entries) or 4 (entries "
                             "with expiry times)");
         } else {
-            vxc_element_scan(fsm, VXC_WATCH_MAP, query, (enum vxc_scan_what)query->a, result);
+            vxc_element_scan(fsm, VXC_WATCH_MAP, query, (enum vxc_scan_mode)query->a, result);
         }
         break;
     case VXC_OP_MAP_GET:
     case VXC_OP_MAP_CONTAINS:
-        if (vxc_element_locate(fsm, VXC_WATCH_MAP, query, &place, result) && place.found) {
+        if (vxc_element_find(fsm, VXC_WATCH_MAP, query, &lookup, result) && lookup.found) {
             result->found = true;
             if (query->op == VXC_OP_MAP_GET) {
-                result->value = place.old.value;
+                result->value = lookup.old.value;
             }
         }
         break;

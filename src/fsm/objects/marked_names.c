@@ -13,7 +13,7 @@ static void remove_object(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_
     struct vxc_object *object = vxc_object_find_by_id(fsm, key.data[0], vxc_load_u64(body.data));
 
     if (object == NULL) {
-        vxc_fsm_corrupt(fsm, VXC_DB_NAMES, "name without an object");
+        vxc_fsm_report_corruption(fsm, VXC_DB_NAMES, "name without an object");
     } else {
         vxc_object_destroy(fsm, object);
     }
@@ -46,8 +46,8 @@ struct vxc_mark *vxc_names_mark(struct vxc_fsm *fsm, uint64_t namespace_id, stru
     return vxc_mark_add(fsm, VXC_MARK_NAMES, vxc_row_key_slice(&subject), namespace_id);
 }
 
-const struct vxc_mark *vxc_names_find(const struct vxc_fsm *fsm, uint64_t namespace_id,
-                                      struct vxc_slice name)
+const struct vxc_mark *vxc_names_find_mark(const struct vxc_fsm *fsm, uint64_t namespace_id,
+                                           struct vxc_slice name)
 {
     VXC_UNINITIALIZED struct vxc_row_key subject;
     const struct vxc_mark *newest = NULL;
@@ -58,7 +58,7 @@ const struct vxc_mark *vxc_names_find(const struct vxc_fsm *fsm, uint64_t namesp
     subject_of(&subject, namespace_id, name);
     for (size_t size = 0; size <= name.size; size++) {
         const struct vxc_mark *mark =
-            fsm->marks->prefixes[size] == 0
+            fsm->marks->prefix_counts[size] == 0
                 ? NULL
                 : vxc_mark_find(fsm, VXC_MARK_NAMES,
                                 vxc_slice(subject.data, NAMESPACE_SIZE + size));

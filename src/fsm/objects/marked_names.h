@@ -10,14 +10,14 @@ struct vxc_mark *vxc_names_mark(struct vxc_fsm *fsm, uint64_t namespace_id,
                                 struct vxc_slice prefix);
 
 /* The newest mark whose prefix matches `name`, or NULL. The name may be in its row key form. */
-const struct vxc_mark *vxc_names_find(const struct vxc_fsm *fsm, uint64_t namespace_id,
-                                      struct vxc_slice name);
+const struct vxc_mark *vxc_names_find_mark(const struct vxc_fsm *fsm, uint64_t namespace_id,
+                                           struct vxc_slice name);
 
 static inline bool vxc_object_is_marked(const struct vxc_fsm *fsm, uint64_t namespace_id,
                                         struct vxc_slice name, uint64_t id)
 {
     const struct vxc_mark *mark =
-        vxc_marks_exist(fsm, VXC_MARK_NAMES) ? vxc_names_find(fsm, namespace_id, name) : NULL;
+        vxc_marks_exist(fsm, VXC_MARK_NAMES) ? vxc_names_find_mark(fsm, namespace_id, name) : NULL;
 
     return mark != NULL && id < mark->id;
 }
@@ -26,7 +26,7 @@ static inline bool vxc_counter_is_marked(const struct vxc_fsm *fsm, uint64_t nam
                                          struct vxc_slice name, uint64_t version)
 {
     const struct vxc_mark *mark =
-        vxc_marks_exist(fsm, VXC_MARK_NAMES) ? vxc_names_find(fsm, namespace_id, name) : NULL;
+        vxc_marks_exist(fsm, VXC_MARK_NAMES) ? vxc_names_find_mark(fsm, namespace_id, name) : NULL;
 
     return mark != NULL && version < mark->version;
 }

@@ -50,7 +50,7 @@ struct entry {
     struct vxc_slice value;
 };
 
-struct key_place {
+struct key_lookup {
     struct vxc_object *object; /* NULL if the multimap does not exist; `row` is then unset */
     struct vxc_row_key row;    /* row key of the key's count */
     bool found;
@@ -114,14 +114,14 @@ static int entry_decode(struct vxc_slice body, struct entry *entry)
 static void put_entry_row(struct vxc_fsm *fsm, const struct vxc_row_key *row,
                           const struct vxc_command *command)
 {
-    vxc_buffer_clear(&fsm->head);
-    if (vxc_buffer_put_u64(&fsm->head, vxc_fsm_version(fsm)) != 0 ||
-        vxc_buffer_put_bytes(&fsm->head, command->key) != 0) {
+    vxc_buffer_clear(&fsm->row_head);
+    if (vxc_buffer_put_u64(&fsm->row_head, vxc_fsm_version(fsm)) != 0 ||
+        vxc_buffer_put_bytes(&fsm->row_head, command->key) != 0) {
         vxc_fatal("out of memory for a row header");
     }
     vxc_table_put(fsm->table, VXC_DB_MULTIMAPS, vxc_row_key_slice(row),
-                  vxc_buffer_slice(&fsm->head), command->value);
-    vxc_skips_note_put(fsm, row);
+                  vxc_buffer_slice(&fsm->row_head), command->value);
+    vxc_skips_on_put(fsm, row);
 }
 
 /* Writes the key's row with its new number of entries, or drops it at zero. */
@@ -197,36 +197,36 @@ bool vxc_values_reclaim(struct vxc_fsm *fsm, struct vxc_mark *mark, uint64_t *it
 /* ---- lookups ---- */
 
 /* On a hash collision, returns false and fails *result. */
-static bool locate_key(struct vxc_fsm *fsm, const struct vxc_command *command,
-                       struct key_place *place, struct vxc_result *result)
+static bool find_key(struct vxc_fsm *fsm, const struct vxc_command *command,
+                     struct key_lookup *lookup, struct vxc_result *result)
 {
     struct vxc_element element;
     struct vxc_slice body;
 
-    place->found = false;
+    lookup->found = false;
     if (vxc_object_find(fsm, VXC_WATCH_MULTIMAP, command->namespace_id, command->name,
-                        &place->object) != 0) {
+                        &lookup->object) != 0) {
         vxc_result_fail(result, VXC_ECONFLICT, VXC_TEXT_NAME_COLLISION);
         return false;
     }
-    if (place->object == NULL) {
+    if (lookup->object == NULL) {
         return true;
     }
-    key_row_key(place->object, command->key, &place->row);
-    if (vxc_table_get(fsm->table, VXC_DB_MULTIMAPS, vxc_row_key_slice(&place->row), &body) != 0) {
+    key_row_key(lookup->object, command->key, &lookup->row);
+    if (vxc_table_get(fsm->table, VXC_DB_MULTIMAPS, vxc_row_key_slice(&lookup->row), &body) != 0) {
         return true;
     }
-    if (vxc_element_decode(vxc_row_key_slice(&place->row), KEY_OFFSET, body, &element) != 0 ||
+    if (vxc_element_decode(vxc_row_key_slice(&lookup->row), KEY_OFFSET, body, &element) != 0 ||
         element.value.size != 8) {
-        vxc_fsm_corrupt(fsm, VXC_DB_MULTIMAPS, "malformed multimap key");
+        vxc_fsm_report_corruption(fsm, VXC_DB_MULTIMAPS, "malformed multimap key");
         return true;
     }
     if (!vxc_slice_equal(element.key, command->key)) {
         vxc_result_fail(result, VXC_ECONFLICT, VXC_TEXT_KEY_COLLISION);
         return false;
     }
-    place->found = true;
-    place->count = vxc_load_u64(element.value.data);
+    lookup->found = true;
+    lookup->count = vxc_load_u64(element.value.data);
     return true;
 }
 
@@ -243,7 +243,7 @@ static bool has_entry(struct vxc_fsm *fsm, const struct vxc_row_key *row, struct
         return false;
     }
     if (entry_decode(body, &entry) != 0) {
-        vxc_fsm_corrupt(fsm, VXC_DB_MULTIMAPS, "malformed multimap entry");
+        vxc_fsm_report_corruption(fsm, VXC_DB_MULTIMAPS, "malformed multimap entry");
         return false;
     }
     if (!vxc_slice_equal(entry.value, value)) {
@@ -260,31 +260,31 @@ uint64_t vxc_multimap_range(struct vxc_fsm *fsm, const struct vxc_command *comma
                             struct vxc_row_key *prefix)
 {
     struct vxc_result unused;
-    struct key_place place;
+    struct key_lookup lookup;
 
     if (command->op == VXC_OP_MULTIMAP_GET || command->op == VXC_OP_MULTIMAP_REMOVE_KEY) {
-        if (!locate_key(fsm, command, &place, &unused) || !place.found) {
+        if (!find_key(fsm, command, &lookup, &unused) || !lookup.found) {
             return 0;
         }
-        entry_prefix(&place.row, prefix);
-        return place.count;
+        entry_prefix(&lookup.row, prefix);
+        return lookup.count;
     }
     if (vxc_object_find(fsm, VXC_WATCH_MULTIMAP, command->namespace_id, command->name,
-                        &place.object) != 0 ||
-        place.object == NULL) {
+                        &lookup.object) != 0 ||
+        lookup.object == NULL) {
         return 0;
     }
-    vxc_object_row_key(place.object, prefix);
+    vxc_object_row_key(lookup.object, prefix);
     vxc_row_key_u8(prefix, command->op == VXC_OP_MULTIMAP_SCAN && command->a == VXC_SCAN_KEYS
                                ? KEY_TAG
                                : VALUE_TAG);
-    return place.object->header.count;
+    return lookup.object->header.count;
 }
 
 /* ---- searches for a value, which has no index ---- */
 
 /* A search is identified by the multimap of `row` and the hash of the value. */
-static struct vxc_skip_start search_of(const struct vxc_row_key *row, struct vxc_slice value)
+static struct vxc_skip_start search_id(const struct vxc_row_key *row, struct vxc_slice value)
 {
     struct vxc_skip_start start = {.key.size = VXC_ROW_ELEMENT_KEY_MIN + 32};
 
@@ -296,7 +296,7 @@ static struct vxc_skip_start search_of(const struct vxc_row_key *row, struct vxc
 static void rewind_search(struct vxc_fsm *fsm, const struct vxc_row_key *row,
                           struct vxc_slice value)
 {
-    const struct vxc_skip_start start = search_of(row, value);
+    const struct vxc_skip_start start = search_id(row, value);
     struct vxc_skip *skip = vxc_skips_find(fsm->searches, &start);
 
     if (skip != NULL &&
@@ -321,7 +321,7 @@ static enum search search(struct vxc_fsm *fsm, const struct vxc_command *query, 
     if (vxc_multimap_range(fsm, query, &prefix) == 0) {
         return SEARCH_ABSENT;
     }
-    const struct vxc_skip_start start = search_of(&prefix, query->value);
+    const struct vxc_skip_start start = search_id(&prefix, query->value);
     const struct vxc_skip *known = vxc_skips_find(fsm->searches, &start);
     struct vxc_skip *skip = vxc_skips_claim(&fsm->searches, &start);
     struct vxc_row_key last = known != NULL ? known->end : prefix;
@@ -355,57 +355,58 @@ bool vxc_fsm_search_must_wait(struct vxc_fsm *fsm, const struct vxc_command *que
 /* ---- changes ---- */
 
 static void put_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
-                      struct key_place *place, struct vxc_result *result)
+                      struct key_lookup *lookup, struct vxc_result *result)
 {
-    uint64_t name_cost = place->object == NULL ? vxc_object_cost(command->name) : 0;
+    uint64_t name_cost = lookup->object == NULL ? vxc_object_cost(command->name) : 0;
     uint64_t size = command->key.size + command->value.size;
     struct vxc_row_key row;
     bool ok;
 
-    if (place->object != NULL) {
-        entry_row_key(&place->row, command->value, &row);
+    if (lookup->object != NULL) {
+        entry_row_key(&lookup->row, command->value, &row);
         if (has_entry(fsm, &row, command->value, result, &ok) || !ok) {
             return;
         }
     }
-    if (!vxc_object_admit(fsm, command, place->object, vxc_usage_cost(size), result)) {
+    if (!vxc_object_admit(fsm, command, lookup->object, vxc_usage_cost(size), result)) {
         return;
     }
-    if (!vxc_quota_has_room(fsm, size + name_cost)) {
+    if (!vxc_quota_has_space(fsm, size + name_cost)) {
         vxc_result_fail(result, VXC_ENOSPC, VXC_TEXT_QUOTA);
         return;
     }
-    if (place->object == NULL) {
-        place->object = vxc_object_create(fsm, VXC_WATCH_MULTIMAP, command);
-        key_row_key(place->object, command->key, &place->row);
-        entry_row_key(&place->row, command->value, &row);
+    if (lookup->object == NULL) {
+        lookup->object = vxc_object_create(fsm, VXC_WATCH_MULTIMAP, command);
+        key_row_key(lookup->object, command->key, &lookup->row);
+        entry_row_key(&lookup->row, command->value, &row);
     }
-    reclaim_entry(fsm, place->object, &row);
+    reclaim_entry(fsm, lookup->object, &row);
     put_entry_row(fsm, &row, command);
-    if (vxc_skips_concern(fsm->searches, &row)) {
+    if (vxc_skips_cover_object(fsm->searches, &row)) {
         rewind_search(fsm, &row, command->value);
     }
-    put_key_row(fsm, &place->row, command->key, place->found ? place->count + 1 : 1);
-    vxc_object_changed(fsm, place->object, 1, (int64_t)size);
+    put_key_row(fsm, &lookup->row, command->key, lookup->found ? lookup->count + 1 : 1);
+    vxc_object_changed(fsm, lookup->object, 1, (int64_t)size);
     result->found = true;
     vxc_object_notify(fsm, VXC_EVENT_PUT, VXC_WATCH_MULTIMAP, command, command->key,
                       command->value);
 }
 
 static void remove_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
-                         struct key_place *place, struct vxc_result *result)
+                         struct key_lookup *lookup, struct vxc_result *result)
 {
     struct vxc_row_key row;
     bool ok;
 
-    entry_row_key(&place->row, command->value, &row);
+    entry_row_key(&lookup->row, command->value, &row);
     if (!has_entry(fsm, &row, command->value, result, &ok)) {
         return;
     }
     vxc_table_del(fsm->table, VXC_DB_MULTIMAPS, vxc_row_key_slice(&row));
-    put_key_row(fsm, &place->row, command->key, place->count - 1);
-    vxc_object_changed(fsm, place->object, -1, -(int64_t)(command->key.size + command->value.size));
-    vxc_object_settle(fsm, place->object);
+    put_key_row(fsm, &lookup->row, command->key, lookup->count - 1);
+    vxc_object_changed(fsm, lookup->object, -1,
+                       -(int64_t)(command->key.size + command->value.size));
+    vxc_object_drop_empty_transient(fsm, lookup->object);
     result->found = true;
     vxc_object_notify(fsm, VXC_EVENT_REMOVE, VXC_WATCH_MULTIMAP, command, command->key,
                       command->value);
@@ -434,7 +435,7 @@ static bool remove_entries(struct vxc_fsm *fsm, struct key_removal *removal)
     while (!pauses && vxc_table_scan_next(scan, &key, &body)) {
         struct entry entry;
         if (entry_decode(body, &entry) != 0) {
-            vxc_fsm_corrupt(fsm, VXC_DB_MULTIMAPS, "malformed multimap entry");
+            vxc_fsm_report_corruption(fsm, VXC_DB_MULTIMAPS, "malformed multimap entry");
             break;
         }
         fsm->extra_work += REMOVAL_WORK;
@@ -459,7 +460,7 @@ static bool step_removal(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_
     struct vxc_object *object = vxc_object_find_by_id(fsm, VXC_WATCH_MULTIMAP, removal->object_id);
 
     if (object == NULL) {
-        vxc_fsm_corrupt(fsm, VXC_DB_MULTIMAPS, "multimap key without a multimap");
+        vxc_fsm_report_corruption(fsm, VXC_DB_MULTIMAPS, "multimap key without a multimap");
         return true;
     }
     const struct vxc_command command = {.op = VXC_OP_MULTIMAP_REMOVE_KEY,
@@ -472,7 +473,7 @@ static bool step_removal(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_
     result->number = (int64_t)removal->count;
     vxc_object_notify(fsm, VXC_EVENT_REMOVE, VXC_WATCH_MULTIMAP, &command,
                       vxc_buffer_slice(&removal->key), vxc_slice(NULL, 0));
-    vxc_object_settle(fsm, object);
+    vxc_object_drop_empty_transient(fsm, object);
     return true;
 }
 
@@ -483,23 +484,23 @@ static void free_removal(struct vxc_task *task)
 }
 
 static void remove_key(struct vxc_fsm *fsm, const struct vxc_command *command,
-                       const struct key_place *place, struct vxc_result *result)
+                       const struct key_lookup *lookup, struct vxc_result *result)
 {
     struct key_removal *removal = vxc_must_calloc(1, sizeof *removal);
     struct vxc_row_key prefix;
 
-    entry_prefix(&place->row, &prefix);
+    entry_prefix(&lookup->row, &prefix);
     /* An earlier mark may cover any number of rows, so extend it. */
     removal->is_marked = vxc_mark_find(fsm, VXC_MARK_VALUES, vxc_row_key_slice(&prefix)) != NULL ||
-                         !vxc_removal_fits(fsm, place->count);
+                         !vxc_removal_try_charge(fsm, lookup->count);
     if (removal->is_marked) {
-        removal->count = place->count;
+        removal->count = lookup->count;
         vxc_mark_add(fsm, VXC_MARK_VALUES, vxc_row_key_slice(&prefix), command->namespace_id)
-            ->rows += place->count;
+            ->rows += lookup->count;
     }
     removal->task = (struct vxc_task){step_removal, free_removal, .changes_data = true};
-    removal->object_id = vxc_load_be64(place->row.data);
-    removal->row = place->row;
+    removal->object_id = vxc_load_be64(lookup->row.data);
+    removal->row = lookup->row;
     if (command->key.data != NULL) { /* an event distinguishes an empty key from none */
         vxc_must(vxc_buffer_reserve(&removal->key, 1));
     }
@@ -510,17 +511,17 @@ static void remove_key(struct vxc_fsm *fsm, const struct vxc_command *command,
 static void apply_key(struct vxc_fsm *fsm, const struct vxc_command *command,
                       struct vxc_result *result)
 {
-    struct key_place place;
+    struct key_lookup lookup;
 
-    if (!locate_key(fsm, command, &place, result)) {
+    if (!find_key(fsm, command, &lookup, result)) {
         return;
     }
     if (command->op == VXC_OP_MULTIMAP_PUT) {
-        put_entry(fsm, command, &place, result);
-    } else if (place.found && command->op == VXC_OP_MULTIMAP_REMOVE) {
-        remove_entry(fsm, command, &place, result);
-    } else if (place.found) {
-        remove_key(fsm, command, &place, result);
+        put_entry(fsm, command, &lookup, result);
+    } else if (lookup.found && command->op == VXC_OP_MULTIMAP_REMOVE) {
+        remove_entry(fsm, command, &lookup, result);
+    } else if (lookup.found) {
+        remove_key(fsm, command, &lookup, result);
     }
 }
 
@@ -551,18 +552,18 @@ void vxc_multimap_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
 void vxc_multimap_probe(struct vxc_fsm *fsm, const struct vxc_command *command,
                         struct vxc_result *before)
 {
-    struct key_place place;
+    struct key_lookup lookup;
     struct vxc_row_key row;
     bool ok;
 
-    if (!locate_key(fsm, command, &place, before) || !place.found) {
+    if (!find_key(fsm, command, &lookup, before) || !lookup.found) {
         return;
     }
     if (command->op == VXC_OP_MULTIMAP_REMOVE_KEY) {
         before->found = true;
         return;
     }
-    entry_row_key(&place.row, command->value, &row);
+    entry_row_key(&lookup.row, command->value, &row);
     if (has_entry(fsm, &row, command->value, before, &ok)) {
         before->found = true;
     }
@@ -614,10 +615,10 @@ static void scan_entries(struct vxc_fsm *fsm, const struct vxc_row_key *prefix,
                                            .prefix = *prefix,
                                            .match = query->value,
                                            .matches = entry_matches,
-                                           .damaged = "malformed multimap entry",
+                                           .corruption_text = "malformed multimap entry",
                                            .read = with_keys ? read_entry : read_value};
 
-    vxc_page_rows(fsm, &source, is_scan ? query->key : query->expect, query->b, NULL, result);
+    vxc_page_read_rows(fsm, &source, is_scan ? query->key : query->expect, query->b, NULL, result);
 }
 
 static bool read_key(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_slice body,
@@ -640,13 +641,13 @@ static void scan_keys(struct vxc_fsm *fsm, const struct vxc_row_key *prefix,
     const struct vxc_page_source source = {.db = VXC_DB_MULTIMAPS,
                                            .prefix = *prefix,
                                            .match = query->value,
-                                           .damaged = "malformed multimap key",
+                                           .corruption_text = "malformed multimap key",
                                            .read = read_key};
 
-    vxc_page_rows(fsm, &source, query->key, query->b, NULL, result);
+    vxc_page_read_rows(fsm, &source, query->key, query->b, NULL, result);
 }
 
-static void give_empty_page(struct vxc_fsm *fsm, struct vxc_result *result)
+static void return_empty_page(struct vxc_fsm *fsm, struct vxc_result *result)
 {
     struct vxc_page page;
 
@@ -665,7 +666,7 @@ static void query_scan(struct vxc_fsm *fsm, const struct vxc_command *query,
         return;
     }
     if (vxc_multimap_range(fsm, query, &prefix) == 0) {
-        give_empty_page(fsm, result);
+        return_empty_page(fsm, result);
     } else if (query->a == VXC_SCAN_KEYS) {
         scan_keys(fsm, &prefix, query, result);
     } else {
@@ -676,33 +677,33 @@ static void query_scan(struct vxc_fsm *fsm, const struct vxc_command *query,
 static void query_key(struct vxc_fsm *fsm, const struct vxc_command *query,
                       struct vxc_result *result)
 {
-    struct key_place place;
+    struct key_lookup lookup;
     struct vxc_row_key row;
     bool ok;
 
-    if (!locate_key(fsm, query, &place, result)) {
+    if (!find_key(fsm, query, &lookup, result)) {
         *result = (struct vxc_result){0}; /* a colliding key counts as absent */
-        place.found = false;
+        lookup.found = false;
     }
     if (query->op == VXC_OP_MULTIMAP_GET) {
-        if (place.found) {
-            entry_prefix(&place.row, &row);
+        if (lookup.found) {
+            entry_prefix(&lookup.row, &row);
             scan_entries(fsm, &row, query, result);
         } else {
-            give_empty_page(fsm, result);
+            return_empty_page(fsm, result);
         }
         return;
     }
-    if (!place.found) {
+    if (!lookup.found) {
         return;
     }
     if (query->op == VXC_OP_MULTIMAP_CONTAINS_ENTRY) {
-        entry_row_key(&place.row, query->value, &row);
+        entry_row_key(&lookup.row, query->value, &row);
         result->found = has_entry(fsm, &row, query->value, result, &ok);
         return;
     }
     result->found = true; /* MULTIMAP_CONTAINS_KEY, MULTIMAP_KEY_SIZE */
-    result->number = query->op == VXC_OP_MULTIMAP_KEY_SIZE ? (int64_t)place.count : 0;
+    result->number = query->op == VXC_OP_MULTIMAP_KEY_SIZE ? (int64_t)lookup.count : 0;
 }
 
 void vxc_multimap_query(struct vxc_fsm *fsm, const struct vxc_command *query,

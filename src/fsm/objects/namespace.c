@@ -39,8 +39,8 @@ static void row_key_of(struct vxc_slice name, struct vxc_row_key *key)
 }
 
 /* Whether the namespace's row exists. On a hash collision, also fails *result. */
-static bool find(struct vxc_fsm *fsm, struct vxc_slice name, const struct vxc_row_key *key,
-                 struct vxc_result *result)
+static bool find_namespace_row(struct vxc_fsm *fsm, struct vxc_slice name,
+                               const struct vxc_row_key *key, struct vxc_result *result)
 {
     struct vxc_element element;
     struct vxc_slice body;
@@ -50,7 +50,7 @@ static bool find(struct vxc_fsm *fsm, struct vxc_slice name, const struct vxc_ro
     }
     if (vxc_element_decode(vxc_row_key_slice(key), NAME_OFFSET, body, &element) != 0 ||
         element.value.size != ID_SIZE) {
-        vxc_fsm_corrupt(fsm, VXC_DB_NAMESPACES, "malformed namespace");
+        vxc_fsm_report_corruption(fsm, VXC_DB_NAMESPACES, "malformed namespace");
         return false;
     }
     if (!vxc_slice_equal(element.key, name)) {
@@ -72,7 +72,7 @@ static void index_add(struct vxc_namespace_index *index, uint64_t id, struct vxc
     vxc_must(vxc_buffer_append(&index->entries, &entry, sizeof entry));
 }
 
-static int by_id(const void *a, const void *b)
+static int compare_ids(const void *a, const void *b)
 {
     const uint64_t x = ((const struct index_entry *)a)->id;
     const uint64_t y = ((const struct index_entry *)b)->id;
@@ -95,13 +95,13 @@ static struct vxc_namespace_index *index_create(struct vxc_fsm *fsm)
             element.value.size == ID_SIZE) {
             index_add(index, vxc_load_u64(element.value.data), key);
         } else {
-            vxc_fsm_corrupt(fsm, VXC_DB_NAMESPACES, "malformed namespace");
+            vxc_fsm_report_corruption(fsm, VXC_DB_NAMESPACES, "malformed namespace");
         }
     }
     vxc_table_scan_close(scan);
     if (index->entries.size > 0) {
         qsort(index->entries.data, index->entries.size / sizeof(struct index_entry),
-              sizeof(struct index_entry), by_id);
+              sizeof(struct index_entry), compare_ids);
     }
     return index;
 }
@@ -132,7 +132,7 @@ bool vxc_fsm_namespace_name(struct vxc_fsm *fsm, uint64_t id, struct vxc_slice *
     }
     if (fsm->namespaces->entries.size > 0) {
         entry = bsearch(&wanted, fsm->namespaces->entries.data,
-                        fsm->namespaces->entries.size / sizeof wanted, sizeof wanted, by_id);
+                        fsm->namespaces->entries.size / sizeof wanted, sizeof wanted, compare_ids);
     }
     if (entry == NULL) {
         return false;
@@ -147,7 +147,7 @@ bool vxc_fsm_namespace_name(struct vxc_fsm *fsm, uint64_t id, struct vxc_slice *
     return true;
 }
 
-bool vxc_namespace_is_current(struct vxc_fsm *fsm, uint64_t id)
+bool vxc_namespace_exists(struct vxc_fsm *fsm, uint64_t id)
 {
     struct vxc_slice name;
 
@@ -165,7 +165,7 @@ void vxc_namespace_drop(struct vxc_fsm *fsm, struct vxc_slice name)
 
     row_key_of(name, &key);
     vxc_table_del(fsm->table, VXC_DB_NAMESPACES, vxc_row_key_slice(&key));
-    vxc_quota_move(fsm, -(int64_t)(name.size + ID_SIZE));
+    vxc_quota_adjust(fsm, -(int64_t)(name.size + ID_SIZE));
     fsm->namespaces_removed++;
     fsm->current_namespace = 0;
     if (index != NULL && 2 * ++index->removed * sizeof(struct index_entry) > index->entries.size) {
@@ -197,15 +197,15 @@ void vxc_namespace_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
         return;
     }
     row_key_of(command->name, &key);
-    if (find(fsm, command->name, &key, result) || result->code != 0) {
+    if (find_namespace_row(fsm, command->name, &key, result) || result->code != 0) {
         return;
     }
-    if (!vxc_quota_has_room(fsm, command->name.size + ID_SIZE)) {
+    if (!vxc_quota_has_space(fsm, command->name.size + ID_SIZE)) {
         vxc_result_fail(result, VXC_ENOSPC, VXC_TEXT_QUOTA);
         return;
     }
-    vxc_quota_move(fsm, (int64_t)(command->name.size + ID_SIZE));
-    result->number = (int64_t)vxc_fsm_take_id(fsm);
+    vxc_quota_adjust(fsm, (int64_t)(command->name.size + ID_SIZE));
+    result->number = (int64_t)vxc_fsm_allocate_id(fsm);
     vxc_store_u64(id, (uint64_t)result->number);
     vxc_element_put(fsm, VXC_DB_NAMESPACES, &key, &element);
     if (fsm->namespaces != NULL) {
@@ -232,11 +232,11 @@ static void query_list(struct vxc_fsm *fsm, const struct vxc_command *query,
     static const uint8_t no_id[ID_SIZE];
     const struct vxc_page_row unnamed = {.second = vxc_slice(no_id, ID_SIZE), .is_pair = true};
     struct vxc_page_source source = {
-        .db = VXC_DB_NAMESPACES, .damaged = "malformed namespace", .read = read_row};
+        .db = VXC_DB_NAMESPACES, .corruption_text = "malformed namespace", .read = read_row};
 
     vxc_row_key_begin(&source.prefix);
     vxc_row_key_u8(&source.prefix, TAG);
-    vxc_page_rows(fsm, &source, query->key, query->b, &unnamed, result);
+    vxc_page_read_rows(fsm, &source, query->key, query->b, &unnamed, result);
 }
 
 void vxc_namespace_query(struct vxc_fsm *fsm, const struct vxc_command *query,
@@ -252,6 +252,6 @@ void vxc_namespace_query(struct vxc_fsm *fsm, const struct vxc_command *query,
         result->found = true;
     } else {
         row_key_of(query->name, &key);
-        (void)find(fsm, query->name, &key, result); /* sets *result */
+        (void)find_namespace_row(fsm, query->name, &key, result); /* sets *result */
     }
 }

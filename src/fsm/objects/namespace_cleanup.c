@@ -14,7 +14,7 @@
 #include "fsm/task.h"
 
 enum {
-    PRUNE_NAMES = 1000, /* names examined per command */
+    PRUNE_NAMES_MAX = 1000, /* names examined per command */
     NAME_OFFSET = 1 + 8,
 };
 
@@ -34,10 +34,11 @@ static void prune_object(struct vxc_fsm *fsm, struct prune *p, uint64_t id)
     const struct vxc_object *object = vxc_object_find_by_id(fsm, kind, id);
 
     if (object == NULL) {
-        vxc_fsm_corrupt(fsm, VXC_DB_NAMES, "name without an object");
+        vxc_fsm_report_corruption(fsm, VXC_DB_NAMES, "name without an object");
     } else if (object->header.count == 0) {
         const struct vxc_command destroy = {.namespace_id = object->header.namespace_id,
-                                            .name = vxc_fsm_keep(fsm, object->header.name)};
+                                            .name =
+                                                vxc_fsm_copy_to_scratch(fsm, object->header.name)};
         struct vxc_result result = {0};
 
         vxc_object_apply_destroy(fsm, kind, &destroy, &result);
@@ -53,7 +54,7 @@ static void set_cursor(struct vxc_fsm *fsm, const struct prune *p, struct vxc_re
     vxc_row_key_set(&tail,
                     vxc_slice(p->last.data + NAME_OFFSET - 1, p->last.size - (NAME_OFFSET - 1U)));
     tail.data[0] = p->last.data[0];
-    vxc_page_mark(&page, vxc_row_key_slice(&tail));
+    vxc_page_set_cursor(&page, vxc_row_key_slice(&tail));
     fsm->cursor = page.last;
     result->next = vxc_slice(fsm->cursor.data, fsm->cursor.size);
 }
@@ -82,7 +83,7 @@ static bool prune_step(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_re
         p->last.size = NAME_OFFSET;
         p->last.data[0]++;
     }
-    if (p->after ? ++p->examined < PRUNE_NAMES : p->last.data[0] <= VXC_WATCH_MULTIMAP) {
+    if (p->after ? ++p->examined < PRUNE_NAMES_MAX : p->last.data[0] <= VXC_WATCH_MULTIMAP) {
         return false;
     }
     if (p->after) {
@@ -107,7 +108,7 @@ static void apply_prune(struct vxc_fsm *fsm, const struct vxc_command *command,
 
     /* Decode the cursor so that its kind byte lands on the namespace id's last byte. */
     start = (struct vxc_row_key){.size = NAME_OFFSET - 1};
-    if (!vxc_page_start(&start, command->key, &from) ||
+    if (!vxc_page_start_key(&start, command->key, &from) ||
         (has_cursor && (from.size < NAME_OFFSET || from.data[start.size] < VXC_WATCH_MAP ||
                         from.data[start.size] > VXC_WATCH_MULTIMAP))) {
         vxc_result_fail(result, VXC_EINVAL, VXC_TEXT_CURSOR);

@@ -28,7 +28,7 @@ struct walk {
     struct usage usage; /* totals of the current kind and namespace */
 };
 
-static void flush(struct walk *w)
+static void flush_usage(struct walk *w)
 {
     struct usage *u = &w->usage;
     struct vxc_buffer record = {0};
@@ -73,12 +73,12 @@ static void add_row(struct walk *w, enum vxc_database db, struct vxc_slice key,
     struct vxc_object_header header;
 
     if (db == VXC_DB_COUNTERS ? !read_counter(key, body, &header)
-                              : !vxc_object_read_listed(w->fsm, key, body, &header)) {
-        vxc_fsm_corrupt(w->fsm, db, "cannot determine the size of the row");
+                              : !vxc_object_read_visible_header(w->fsm, key, body, &header)) {
+        vxc_fsm_report_corruption(w->fsm, db, "cannot determine the size of the row");
         return;
     }
     if (header.namespace_id != u->namespace_id) {
-        flush(w);
+        flush_usage(w);
         u->namespace_id = header.namespace_id;
     }
     if (u->objects++ == 0 || header.bytes > u->largest_bytes) {
@@ -106,7 +106,7 @@ static bool walk_kind(struct walk *w, struct vxc_slice cursor, struct vxc_result
         vxc_row_key_u64(&prefix, w->query->namespace_id);
     }
     struct vxc_table_scan *scan =
-        vxc_page_scan(w->fsm, db, &prefix, vxc_slice(NULL, 0), cursor, result);
+        vxc_page_open_scan(w->fsm, db, &prefix, vxc_slice(NULL, 0), cursor, result);
 
     if (scan == NULL) {
         return true;
@@ -117,11 +117,11 @@ static bool walk_kind(struct walk *w, struct vxc_slice cursor, struct vxc_result
         }
         memcpy(w->position.data + 1, key.data + prefix.size, key.size - prefix.size);
         w->position.size = (uint16_t)(1 + key.size - prefix.size);
-        is_complete = ++w->rows >= VXC_USAGE_PAGE_OBJECTS_MAX || !vxc_page_has_room(&w->page, 0) ||
+        is_complete = ++w->rows >= VXC_USAGE_PAGE_OBJECTS_MAX || !vxc_page_has_space(&w->page, 0) ||
                       vxc_page_is_stalled(&w->page);
     }
     vxc_table_scan_close(scan);
-    flush(w);
+    flush_usage(w);
     return is_complete;
 }
 
@@ -135,9 +135,9 @@ void vxc_namespace_usage_query(struct vxc_fsm *fsm, const struct vxc_command *qu
 
     if (query->key.data == NULL) {
         vxc_row_key_u8(&w.position, VXC_WATCH_MAP);
-    } else if (vxc_page_start(&none, query->key, &w.position) && w.position.size > 0 &&
+    } else if (vxc_page_start_key(&none, query->key, &w.position) && w.position.size > 0 &&
                w.position.data[0] >= VXC_WATCH_MAP && w.position.data[0] <= VXC_WATCH_COUNTER) {
-        vxc_page_cursor(&cursor, vxc_slice(w.position.data + 1, w.position.size - 1u));
+        vxc_page_encode_cursor(&cursor, vxc_slice(w.position.data + 1, w.position.size - 1u));
     } else {
         vxc_result_fail(result, VXC_EINVAL, VXC_TEXT_CURSOR);
         return;
@@ -149,7 +149,7 @@ void vxc_namespace_usage_query(struct vxc_fsm *fsm, const struct vxc_command *qu
         more = walk_kind(&w, vxc_slice(NULL, 0), result);
     }
     if (result->code == 0) {
-        vxc_page_mark(&w.page, vxc_row_key_slice(&w.position));
+        vxc_page_set_cursor(&w.page, vxc_row_key_slice(&w.position));
         vxc_page_end(&w.page, more, result);
     }
     vxc_buffer_free(&cursor);

@@ -38,7 +38,7 @@ void vxc_net_growth_add(struct vxc_buffer *writes, const struct vxc_command *com
                           .name = command->name};
     size_t size;
 
-    if (!vxc_op_does(command->op, VXC_EFFECTS_OBJECT | VXC_EFFECTS_ITEM)) {
+    if (!vxc_op_has_effect(command->op, VXC_EFFECTS_OBJECT | VXC_EFFECTS_ITEM)) {
         return;
     }
     if (has_object(&write)) {
@@ -78,7 +78,8 @@ static int compare_writes(const void *left, const void *right)
 }
 
 /* The highest possible cost of an item after its writes that follow position `after`. */
-static int64_t replay(const struct write *w, const struct write *end, uint32_t after, int64_t cost)
+static int64_t cost_after_writes(const struct write *w, const struct write *end, uint32_t after,
+                                 int64_t cost)
 {
     bool maybe_absent = cost == 0;
 
@@ -121,7 +122,7 @@ static int64_t growth_of_items(const struct write *first, const struct write *en
         while (next < end && compare_items(first, next) == 0) {
             next++;
         }
-        growth += replay(first, next, emptied, before) - before;
+        growth += cost_after_writes(first, next, emptied, before) - before;
     }
     return growth;
 }
@@ -152,7 +153,7 @@ static int64_t growth_of_object(struct vxc_fsm *fsm, uint64_t namespace_id,
     (void)vxc_object_find(fsm, first->kind, namespace_id, first->name, &object);
     if (object != NULL && emptied != 0) {
         const struct vxc_object_header visible =
-            vxc_object_visible(fsm, object->id, &object->header);
+            vxc_object_visible_header(fsm, object->id, &object->header);
 
         growth -= vxc_object_elements_cost(&visible);
     }

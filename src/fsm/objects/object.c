@@ -138,8 +138,8 @@ static bool is_named(const struct vxc_object *object, enum vxc_watch_kind kind,
            vxc_slice_equal(object->header.name, name);
 }
 
-static struct vxc_object *find_resident(struct vxc_object_cache *cache, enum vxc_watch_kind kind,
-                                        uint64_t namespace_id, struct vxc_slice name)
+static struct vxc_object *cache_find(struct vxc_object_cache *cache, enum vxc_watch_kind kind,
+                                     uint64_t namespace_id, struct vxc_slice name)
 {
     struct vxc_object *object = cache->last;
 
@@ -156,14 +156,14 @@ static struct vxc_object *find_resident(struct vxc_object_cache *cache, enum vxc
     return object;
 }
 
-const struct vxc_object *vxc_object_resident(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
-                                             uint64_t namespace_id, struct vxc_slice name)
+const struct vxc_object *vxc_object_find_cached(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
+                                                uint64_t namespace_id, struct vxc_slice name)
 {
-    return find_resident(fsm->objects, kind, namespace_id, name);
+    return cache_find(fsm->objects, kind, namespace_id, name);
 }
 
 /* Removes an object from the cache and frees it. It must not be dirty. */
-static void forget(struct vxc_object_cache *cache, struct vxc_object *object)
+static void cache_remove(struct vxc_object_cache *cache, struct vxc_object *object)
 {
     struct vxc_object **link = bucket_of(cache, object->hash);
 
@@ -185,7 +185,7 @@ static void forget(struct vxc_object_cache *cache, struct vxc_object *object)
 }
 
 /* Clock eviction: objects used since the hand last passed get a second chance. */
-static void make_room(struct vxc_object_cache *cache)
+static void evict_if_full(struct vxc_object_cache *cache)
 {
     for (int step = 0; step < EVICTION_STEPS && cache->count >= VXC_OBJECTS_RESIDENT_MAX; step++) {
         struct vxc_object *object = cache->hand;
@@ -193,19 +193,19 @@ static void make_room(struct vxc_object_cache *cache)
         if (object->used) {
             object->used = false;
         } else if (!object->dirty) {
-            forget(cache, object);
+            cache_remove(cache, object);
         }
     }
 }
 
-static struct vxc_object *make_resident(struct vxc_object_cache *cache, uint64_t id,
-                                        const struct vxc_object_header *header)
+static struct vxc_object *cache_insert(struct vxc_object_cache *cache, uint64_t id,
+                                       const struct vxc_object_header *header)
 {
     size_t name_size = header->name.size;
     struct vxc_object *object;
     uint8_t *name;
 
-    make_room(cache);
+    evict_if_full(cache);
     object = vxc_malloc(sizeof *object + name_size);
     if (object == NULL) {
         vxc_fatal("out of memory for an object header");
@@ -274,7 +274,7 @@ static bool read_header(struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t 
     vxc_row_key_u64(&key, id);
     if (vxc_table_get(fsm->table, db, vxc_row_key_slice(&key), &body) != 0 ||
         vxc_object_header_decode(body, header) != 0 || header->kind != kind) {
-        vxc_fsm_corrupt(fsm, db, "missing or malformed object header");
+        vxc_fsm_report_corruption(fsm, db, "missing or malformed object header");
         return false;
     }
     return true;
@@ -297,7 +297,7 @@ static int find_stored(struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t n
         return 0;
     }
     if (body.size != 8) {
-        vxc_fsm_corrupt(fsm, VXC_DB_NAMES, "malformed object id");
+        vxc_fsm_report_corruption(fsm, VXC_DB_NAMES, "malformed object id");
         return 0;
     }
     id = vxc_load_u64(body.data);
@@ -307,15 +307,16 @@ static int find_stored(struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t n
     if (!vxc_slice_equal(header.name, name)) {
         return VXC_ECONFLICT;
     }
-    *object = make_resident(fsm->objects, id, &header);
+    *object = cache_insert(fsm->objects, id, &header);
     return 0;
 }
 
 /* Like vxc_object_find(), but ignores marks. */
-static inline int find_row(struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t namespace_id,
-                           struct vxc_slice name, struct vxc_object **object)
+static inline int find_ignoring_marks(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
+                                      uint64_t namespace_id, struct vxc_slice name,
+                                      struct vxc_object **object)
 {
-    struct vxc_object *found = find_resident(fsm->objects, kind, namespace_id, name);
+    struct vxc_object *found = cache_find(fsm->objects, kind, namespace_id, name);
 
     if (found == NULL) {
         return find_stored(fsm, kind, namespace_id, name, object);
@@ -328,7 +329,7 @@ static inline int find_row(struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64
 int vxc_object_find(struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t namespace_id,
                     struct vxc_slice name, struct vxc_object **object)
 {
-    const int rv = find_row(fsm, kind, namespace_id, name, object);
+    const int rv = find_ignoring_marks(fsm, kind, namespace_id, name, object);
 
     if (*object != NULL && vxc_object_is_marked(fsm, namespace_id, name, (*object)->id)) {
         *object = NULL;
@@ -337,11 +338,11 @@ int vxc_object_find(struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t name
 }
 
 /* Prefers the cached header, which may be newer than its row. */
-static const struct vxc_object_header *current(struct vxc_fsm *fsm,
-                                               const struct vxc_object_header *header)
+static const struct vxc_object_header *latest_header(struct vxc_fsm *fsm,
+                                                     const struct vxc_object_header *header)
 {
     const struct vxc_object *object =
-        vxc_object_resident(fsm, header->kind, header->namespace_id, header->name);
+        vxc_object_find_cached(fsm, header->kind, header->namespace_id, header->name);
 
     return object != NULL ? &object->header : header;
 }
@@ -359,7 +360,7 @@ bool vxc_object_peek(struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t id,
         vxc_object_header_decode(body, &stored) != 0) {
         return false;
     }
-    *header = *current(fsm, &stored);
+    *header = *latest_header(fsm, &stored);
     return true;
 }
 
@@ -369,14 +370,14 @@ struct vxc_object *vxc_object_find_by_id(struct vxc_fsm *fsm, enum vxc_watch_kin
     struct vxc_object *object;
 
     if (!vxc_object_peek(fsm, kind, id, &header) ||
-        find_row(fsm, kind, header.namespace_id, header.name, &object) != 0) {
+        find_ignoring_marks(fsm, kind, header.namespace_id, header.name, &object) != 0) {
         return NULL;
     }
     return object != NULL && object->id == id ? object : NULL;
 }
 
-struct vxc_object_header vxc_object_visible(struct vxc_fsm *fsm, uint64_t id,
-                                            const struct vxc_object_header *header)
+struct vxc_object_header vxc_object_visible_header(struct vxc_fsm *fsm, uint64_t id,
+                                                   const struct vxc_object_header *header)
 {
     struct vxc_object_header visible = *header;
     const struct vxc_expired_sum expired = vxc_expired_of_map(fsm, id, header);
@@ -406,23 +407,23 @@ struct vxc_object *vxc_object_create(struct vxc_fsm *fsm, enum vxc_watch_kind ki
     uint8_t body[8];
 
     if (vxc_marks_exist(fsm, VXC_MARK_NAMES) &&
-        find_row(fsm, kind, namespace_id, name, &object) == 0 && object != NULL) {
+        find_ignoring_marks(fsm, kind, namespace_id, name, &object) == 0 && object != NULL) {
         vxc_object_destroy(fsm, object);
     }
-    object = make_resident(fsm->objects, vxc_fsm_take_id(fsm), &header);
+    object = cache_insert(fsm->objects, vxc_fsm_allocate_id(fsm), &header);
     names_row_key(kind, namespace_id, name, &key);
-    vxc_skips_note_put(fsm, &key);
+    vxc_skips_on_put(fsm, &key);
     vxc_store_u64(body, object->id);
     vxc_table_put(fsm->table, VXC_DB_NAMES, vxc_row_key_slice(&key), vxc_slice(body, sizeof body),
                   vxc_slice(NULL, 0));
     write_header(fsm, object); /* a name must always have a header row */
-    vxc_quota_move(fsm, (int64_t)vxc_object_cost(name));
-    vxc_usage_move(fsm, namespace_id, vxc_usage_cost(name.size));
+    vxc_quota_adjust(fsm, (int64_t)vxc_object_cost(name));
+    vxc_usage_adjust(fsm, namespace_id, vxc_usage_cost(name.size));
     fsm->stats.objects++;
     return object;
 }
 
-void vxc_quota_move(struct vxc_fsm *fsm, int64_t bytes)
+void vxc_quota_adjust(struct vxc_fsm *fsm, int64_t bytes)
 {
     vxc_check(bytes >= 0 || fsm->quota_bytes_used >= (uint64_t)-bytes);
     fsm->quota_bytes_used += (uint64_t)bytes;
@@ -436,8 +437,8 @@ void vxc_object_changed(struct vxc_fsm *fsm, struct vxc_object *object, int64_t 
     vxc_check(bytes >= 0 || object->header.bytes >= (uint64_t)-bytes);
     object->header.count += (uint64_t)count;
     object->header.bytes += (uint64_t)bytes;
-    vxc_quota_move(fsm, bytes);
-    vxc_usage_move(fsm, object->header.namespace_id, bytes + count * VXC_USAGE_ITEM_BYTES);
+    vxc_quota_adjust(fsm, bytes);
+    vxc_usage_adjust(fsm, object->header.namespace_id, bytes + count * VXC_USAGE_ITEM_BYTES);
     mark_dirty(fsm->objects, object);
 }
 
@@ -446,7 +447,7 @@ static void discard_deadlines(struct vxc_fsm *fsm, const struct vxc_object *obje
 {
     if (object->header.count > 0 && vxc_object_may_have_ttls(fsm, object->id, &object->header)) {
         vxc_expired_discard(fsm, object->id, object->header.generation);
-        vxc_deadlines_mark(fsm, object->header.count);
+        vxc_deadlines_mark_obsolete(fsm, object->header.count);
     }
 }
 
@@ -464,7 +465,7 @@ static void clear(struct vxc_fsm *fsm, struct vxc_object *object)
     header->flags &= (uint8_t)~VXC_OBJECT_HAS_TTLS;
 }
 
-void vxc_object_settle(struct vxc_fsm *fsm, struct vxc_object *object)
+void vxc_object_drop_empty_transient(struct vxc_fsm *fsm, struct vxc_object *object)
 {
     if (object != NULL && object->header.count == 0 &&
         (object->header.flags & VXC_OBJECT_TRANSIENT) != 0) {
@@ -485,12 +486,12 @@ void vxc_object_destroy(struct vxc_fsm *fsm, struct vxc_object *object)
     vxc_row_key_begin(&key);
     vxc_row_key_u64(&key, object->id);
     vxc_table_del(fsm->table, vxc_object_database(header->kind), vxc_row_key_slice(&key));
-    vxc_quota_move(fsm, -(int64_t)(header->bytes + vxc_object_cost(header->name)));
-    vxc_usage_move(fsm, header->namespace_id,
-                   -(vxc_object_elements_cost(header) + vxc_usage_cost(header->name.size)));
+    vxc_quota_adjust(fsm, -(int64_t)(header->bytes + vxc_object_cost(header->name)));
+    vxc_usage_adjust(fsm, header->namespace_id,
+                     -(vxc_object_elements_cost(header) + vxc_usage_cost(header->name.size)));
     fsm->stats.objects--;
     unmark_dirty(fsm->objects, object);
-    forget(fsm->objects, object);
+    cache_remove(fsm->objects, object);
 }
 
 /* ---- operations on an object as a whole ---- */
@@ -512,9 +513,9 @@ void vxc_object_notify(struct vxc_fsm *fsm, enum vxc_event_type type, enum vxc_w
 }
 
 /* Finds the command's object. On a hash collision, returns false and fails *result. */
-static bool find_for(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
-                     const struct vxc_command *command, struct vxc_result *result,
-                     struct vxc_object **object)
+static bool find_or_fail(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
+                         const struct vxc_command *command, struct vxc_result *result,
+                         struct vxc_object **object)
 {
     if (vxc_object_find(fsm, kind, command->namespace_id, command->name, object) == 0) {
         return true;
@@ -528,11 +529,11 @@ void vxc_object_apply_create(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
 {
     struct vxc_object *object;
 
-    if (!find_for(fsm, kind, command, result, &object) ||
+    if (!find_or_fail(fsm, kind, command, result, &object) ||
         (object == NULL && !vxc_object_admit(fsm, command, NULL, 0, result))) {
         return;
     }
-    if (object == NULL && !vxc_quota_has_room(fsm, vxc_object_cost(command->name))) {
+    if (object == NULL && !vxc_quota_has_space(fsm, vxc_object_cost(command->name))) {
         vxc_result_fail(result, VXC_ENOSPC, VXC_TEXT_QUOTA);
         return;
     }
@@ -550,7 +551,7 @@ void vxc_object_apply_create(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
 static uint64_t count_visible(struct vxc_fsm *fsm, const struct vxc_object *object)
 {
     const struct vxc_object_header *header = &object->header;
-    const uint64_t visible = vxc_object_visible(fsm, object->id, header).count;
+    const uint64_t visible = vxc_object_visible_header(fsm, object->id, header).count;
 
     fsm->stats.expired_rows_total += header->count - visible;
     return visible;
@@ -561,13 +562,13 @@ void vxc_object_apply_clear(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
 {
     struct vxc_object *object;
 
-    if (!find_for(fsm, kind, command, result, &object) || object == NULL) {
+    if (!find_or_fail(fsm, kind, command, result, &object) || object == NULL) {
         return;
     }
     result->found = true;
     result->number = (int64_t)count_visible(fsm, object);
     clear(fsm, object);
-    vxc_object_settle(fsm, object);
+    vxc_object_drop_empty_transient(fsm, object);
     if (result->number != 0) {
         vxc_object_notify(fsm, VXC_EVENT_CLEAR, kind, command, vxc_slice(NULL, 0),
                           vxc_slice(NULL, 0));
@@ -579,7 +580,7 @@ void vxc_object_apply_destroy(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
 {
     struct vxc_object *object;
 
-    if (!find_for(fsm, kind, command, result, &object)) {
+    if (!find_or_fail(fsm, kind, command, result, &object)) {
         return;
     }
     const bool has_vanished = vxc_is_watched(fsm, kind, command->namespace_id, command->name) &&
@@ -601,9 +602,9 @@ void vxc_object_query_size(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
 {
     struct vxc_object *object;
 
-    if (find_for(fsm, kind, query, result, &object) && object != NULL) {
+    if (find_or_fail(fsm, kind, query, result, &object) && object != NULL) {
         result->found = true;
-        result->number = (int64_t)vxc_object_visible(fsm, object->id, &object->header).count;
+        result->number = (int64_t)vxc_object_visible_header(fsm, object->id, &object->header).count;
     }
 }
 
@@ -616,16 +617,16 @@ int64_t vxc_object_row_usage(struct vxc_fsm *fsm, uint64_t namespace_id, struct 
     if (body.size != 8 || !read_header(fsm, key.data[0], vxc_load_u64(body.data), &header)) {
         return -1;
     }
-    return vxc_usage_cost(header.name.size) + vxc_object_elements_cost(current(fsm, &header));
+    return vxc_usage_cost(header.name.size) + vxc_object_elements_cost(latest_header(fsm, &header));
 }
 
-bool vxc_object_read_listed(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_slice body,
-                            struct vxc_object_header *header)
+bool vxc_object_read_visible_header(struct vxc_fsm *fsm, struct vxc_slice key,
+                                    struct vxc_slice body, struct vxc_object_header *header)
 {
     if (body.size != 8 || !read_header(fsm, key.data[0], vxc_load_u64(body.data), header)) {
         return false;
     }
-    *header = vxc_object_visible(fsm, vxc_load_u64(body.data), current(fsm, header));
+    *header = vxc_object_visible_header(fsm, vxc_load_u64(body.data), latest_header(fsm, header));
     return true;
 }
 
@@ -634,7 +635,7 @@ static bool read_row(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_slice
 {
     struct vxc_object_header header;
 
-    if (!vxc_object_read_listed(fsm, key, body, &header)) {
+    if (!vxc_object_read_visible_header(fsm, key, body, &header)) {
         return false;
     }
     vxc_must(vxc_buffer_put_u64(work, header.count));
@@ -646,9 +647,11 @@ static bool read_row(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_slice
 void vxc_object_query_list(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
                            const struct vxc_command *query, struct vxc_result *result)
 {
-    struct vxc_page_source source = {
-        .db = VXC_DB_NAMES, .match = query->value, .damaged = "malformed name", .read = read_row};
+    struct vxc_page_source source = {.db = VXC_DB_NAMES,
+                                     .match = query->value,
+                                     .corruption_text = "malformed name",
+                                     .read = read_row};
 
     names_row_key(kind, query->namespace_id, vxc_slice(NULL, 0), &source.prefix);
-    vxc_page_rows(fsm, &source, query->key, query->b, NULL, result);
+    vxc_page_read_rows(fsm, &source, query->key, query->b, NULL, result);
 }

@@ -69,8 +69,8 @@ enum vxc_database vxc_object_database(enum vxc_watch_kind kind);
 int vxc_object_find(struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t namespace_id,
                     struct vxc_slice name, struct vxc_object **object);
 /* Searches only the cache, ignoring marks. NULL if not cached. */
-const struct vxc_object *vxc_object_resident(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
-                                             uint64_t namespace_id, struct vxc_slice name);
+const struct vxc_object *vxc_object_find_cached(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
+                                                uint64_t namespace_id, struct vxc_slice name);
 /* Returns NULL if the object does not exist. It may be marked. */
 struct vxc_object *vxc_object_find_by_id(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
                                          uint64_t id);
@@ -78,8 +78,8 @@ struct vxc_object *vxc_object_find_by_id(struct vxc_fsm *fsm, enum vxc_watch_kin
 bool vxc_object_peek(struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t id,
                      struct vxc_object_header *header);
 /* Returns the header with expired entries subtracted from count and bytes. */
-struct vxc_object_header vxc_object_visible(struct vxc_fsm *fsm, uint64_t id,
-                                            const struct vxc_object_header *header);
+struct vxc_object_header vxc_object_visible_header(struct vxc_fsm *fsm, uint64_t id,
+                                                   const struct vxc_object_header *header);
 /* Creates the object that a write names. It must not exist. */
 struct vxc_object *vxc_object_create(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
                                      const struct vxc_command *command);
@@ -88,7 +88,7 @@ static inline bool vxc_object_may_have_ttls(const struct vxc_fsm *fsm, uint64_t 
                                             const struct vxc_object_header *header)
 {
     return header->kind == VXC_WATCH_MAP &&
-           ((header->flags & VXC_OBJECT_HAS_TTLS) != 0 || id < fsm->flagged_id);
+           ((header->flags & VXC_OBJECT_HAS_TTLS) != 0 || id < fsm->first_flagged_id);
 }
 
 /* Quota bytes of an empty object with this name. */
@@ -125,13 +125,13 @@ void vxc_object_changed(struct vxc_fsm *fsm, struct vxc_object *object, int64_t 
                         int64_t bytes);
 /* Call after removing elements. Destroys an empty transient object without an event, invalidating
  * the pointer. Accepts NULL. */
-void vxc_object_settle(struct vxc_fsm *fsm, struct vxc_object *object);
+void vxc_object_drop_empty_transient(struct vxc_fsm *fsm, struct vxc_object *object);
 /* Removes the object and its elements, invalidating the pointer. */
 void vxc_object_destroy(struct vxc_fsm *fsm, struct vxc_object *object);
 
 /* True when `growth` more bytes fit the replicated quota. Format 2 raises its default to the
  * maximum, below which the primary's --state-quota decides. */
-static inline bool vxc_quota_has_room(const struct vxc_fsm *fsm, uint64_t growth)
+static inline bool vxc_quota_has_space(const struct vxc_fsm *fsm, uint64_t growth)
 {
     const uint64_t quota =
         fsm->format >= VXC_FORMAT_DELTAS && fsm->quota_bytes == VXC_QUOTA_BYTES_DEFAULT
@@ -141,7 +141,7 @@ static inline bool vxc_quota_has_room(const struct vxc_fsm *fsm, uint64_t growth
     return growth <= quota && fsm->quota_bytes_used <= quota - growth;
 }
 /* Adds `bytes`, which may be negative, to the used quota. */
-void vxc_quota_move(struct vxc_fsm *fsm, int64_t bytes);
+void vxc_quota_adjust(struct vxc_fsm *fsm, int64_t bytes);
 
 /* Begins the row key of an element: id and generation. */
 static inline void vxc_object_row_key(const struct vxc_object *object, struct vxc_row_key *key)
@@ -166,8 +166,8 @@ void vxc_object_apply_destroy(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
 void vxc_object_query_size(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
                            const struct vxc_command *query, struct vxc_result *result);
 /* Reads the header for a row of `names`, with the sizes that clients see. False if malformed. */
-bool vxc_object_read_listed(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_slice body,
-                            struct vxc_object_header *header);
+bool vxc_object_read_visible_header(struct vxc_fsm *fsm, struct vxc_slice key,
+                                    struct vxc_slice body, struct vxc_object_header *header);
 /* Lists pairs (name, count u64 | bytes u64), sorted by name. */
 void vxc_object_query_list(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
                            const struct vxc_command *query, struct vxc_result *result);

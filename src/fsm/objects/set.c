@@ -11,25 +11,26 @@
 #include "base/check.h"
 
 static void add_member(struct vxc_fsm *fsm, const struct vxc_command *command,
-                       struct vxc_place *place, struct vxc_result *result)
+                       struct vxc_element_lookup *lookup, struct vxc_result *result)
 {
-    uint64_t name_cost = place->object == NULL ? vxc_object_cost(command->name) : 0;
+    uint64_t name_cost = lookup->object == NULL ? vxc_object_cost(command->name) : 0;
     struct vxc_element element = {.version = fsm->index, .key = command->key};
 
-    if (!vxc_object_admit(fsm, command, place->object, vxc_usage_cost(command->key.size), result)) {
+    if (!vxc_object_admit(fsm, command, lookup->object, vxc_usage_cost(command->key.size),
+                          result)) {
         return;
     }
-    if (!vxc_quota_has_room(fsm, command->key.size + name_cost)) {
+    if (!vxc_quota_has_space(fsm, command->key.size + name_cost)) {
         vxc_result_fail(result, VXC_ENOSPC, VXC_TEXT_QUOTA);
         return;
     }
-    if (place->object == NULL) {
-        place->object = vxc_object_create(fsm, VXC_WATCH_SET, command);
-        vxc_object_row_key(place->object, &place->key);
-        vxc_row_key_user(&place->key, command->key);
+    if (lookup->object == NULL) {
+        lookup->object = vxc_object_create(fsm, VXC_WATCH_SET, command);
+        vxc_object_row_key(lookup->object, &lookup->key);
+        vxc_row_key_user(&lookup->key, command->key);
     }
-    vxc_element_put(fsm, VXC_DB_SETS, &place->key, &element);
-    vxc_object_changed(fsm, place->object, 1, (int64_t)command->key.size);
+    vxc_element_put(fsm, VXC_DB_SETS, &lookup->key, &element);
+    vxc_object_changed(fsm, lookup->object, 1, (int64_t)command->key.size);
     result->found = true;
     vxc_object_notify(fsm, VXC_EVENT_PUT, VXC_WATCH_SET, command, command->key, vxc_slice(NULL, 0));
 }
@@ -37,19 +38,19 @@ static void add_member(struct vxc_fsm *fsm, const struct vxc_command *command,
 static void apply_member(struct vxc_fsm *fsm, const struct vxc_command *command,
                          struct vxc_result *result)
 {
-    VXC_UNINITIALIZED struct vxc_place place;
+    VXC_UNINITIALIZED struct vxc_element_lookup lookup;
 
-    if (!vxc_element_locate(fsm, VXC_WATCH_SET, command, &place, result)) {
+    if (!vxc_element_find(fsm, VXC_WATCH_SET, command, &lookup, result)) {
         return;
     }
     if (command->op == VXC_OP_SET_ADD) {
-        if (!place.found) {
-            add_member(fsm, command, &place, result);
+        if (!lookup.found) {
+            add_member(fsm, command, &lookup, result);
         }
-    } else if (place.found) { /* SET_REMOVE */
-        vxc_table_del(fsm->table, VXC_DB_SETS, vxc_row_key_slice(&place.key));
-        vxc_object_changed(fsm, place.object, -1, -(int64_t)command->key.size);
-        vxc_object_settle(fsm, place.object);
+    } else if (lookup.found) { /* SET_REMOVE */
+        vxc_table_del(fsm->table, VXC_DB_SETS, vxc_row_key_slice(&lookup.key));
+        vxc_object_changed(fsm, lookup.object, -1, -(int64_t)command->key.size);
+        vxc_object_drop_empty_transient(fsm, lookup.object);
         result->found = true;
         vxc_object_notify(fsm, VXC_EVENT_REMOVE, VXC_WATCH_SET, command, command->key,
                           vxc_slice(NULL, 0));
@@ -81,7 +82,7 @@ void vxc_set_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
 
 void vxc_set_query(struct vxc_fsm *fsm, const struct vxc_command *query, struct vxc_result *result)
 {
-    VXC_UNINITIALIZED struct vxc_place place;
+    VXC_UNINITIALIZED struct vxc_element_lookup lookup;
 
     switch (query->op) {
     case VXC_OP_SET_SIZE:
@@ -95,7 +96,7 @@ void vxc_set_query(struct vxc_fsm *fsm, const struct vxc_command *query, struct 
         break;
     case VXC_OP_SET_CONTAINS:
         result->found =
-            vxc_element_locate(fsm, VXC_WATCH_SET, query, &place, result) && place.found;
+            vxc_element_find(fsm, VXC_WATCH_SET, query, &lookup, result) && lookup.found;
         break;
     default:
         vxc_result_unimplemented(result);

@@ -18,7 +18,7 @@ struct vxc_skips {
     struct vxc_skip all[VXC_SKIPS_MAX];
 };
 
-static int compare(const struct vxc_row_key *a, const struct vxc_row_key *b)
+static int compare_keys(const struct vxc_row_key *a, const struct vxc_row_key *b)
 {
     return vxc_slice_compare(vxc_row_key_slice(a), vxc_row_key_slice(b));
 }
@@ -28,14 +28,14 @@ struct vxc_skip *vxc_skips_find(struct vxc_skips *skips, const struct vxc_skip_s
     for (size_t i = 0; skips != NULL && i < VXC_SKIPS_MAX; i++) {
         struct vxc_skip *skip = &skips->all[i];
 
-        if (skip->start.after == start->after && compare(&skip->start.key, &start->key) == 0) {
+        if (skip->start.after == start->after && compare_keys(&skip->start.key, &start->key) == 0) {
             return skip;
         }
     }
     return NULL;
 }
 
-bool vxc_skips_concern(const struct vxc_skips *skips, const struct vxc_row_key *row)
+bool vxc_skips_cover_object(const struct vxc_skips *skips, const struct vxc_row_key *row)
 {
     for (size_t i = 0; skips != NULL && i < VXC_SKIPS_MAX; i++) {
         if (memcmp(skips->all[i].start.key.data, row->data, VXC_ROW_ELEMENT_KEY_MIN) == 0) {
@@ -116,8 +116,8 @@ void vxc_skips_shorten(struct vxc_fsm *fsm, const struct vxc_row_key *key)
         return;
     }
     for (struct vxc_skip *skip = fsm->skips->all; skip < fsm->skips->all + VXC_SKIPS_MAX; skip++) {
-        if (compare(key, &skip->end) < 0 &&
-            compare(key, &skip->start.key) >= (skip->start.after ? 1 : 0) &&
+        if (compare_keys(key, &skip->end) < 0 &&
+            compare_keys(key, &skip->start.key) >= (skip->start.after ? 1 : 0) &&
             !VXC_PLANTED(expired_range_hides_put)) {
             skip->end = *key;
         }
@@ -194,8 +194,8 @@ static bool find_range(struct vxc_fsm *fsm, const struct vxc_command *query, str
 
 /* Reads up to `rows` rows. True if it stopped at a limit with all absent; *last is the last absent
  * row. */
-static bool pass_absent(struct vxc_fsm *fsm, const struct range *range, uint32_t rows,
-                        struct vxc_row_key *last)
+static bool skip_absent_rows(struct vxc_fsm *fsm, const struct range *range, uint32_t rows,
+                             struct vxc_row_key *last)
 {
     const uint64_t end_us = vxc_fsm_stalled_us(fsm) + VXC_STALL_US_PER_STEP;
     struct vxc_table_scan *scan =
@@ -215,7 +215,7 @@ static bool pass_absent(struct vxc_fsm *fsm, const struct range *range, uint32_t
 bool vxc_fsm_scan_may_wait(const struct vxc_fsm *fsm, uint16_t op)
 {
     if (op != VXC_OP_MAP_SCAN) {
-        return has_marks(fsm) && vxc_op_does(op, VXC_EFFECT_SCAN);
+        return has_marks(fsm) && vxc_op_has_effect(op, VXC_EFFECT_SCAN);
     }
     return !vxc_expired_is_counted(fsm) ||
            vxc_fsm_expired_rows(fsm) >=
@@ -233,7 +233,7 @@ bool vxc_fsm_scan_must_wait(struct vxc_fsm *fsm, const struct vxc_command *query
         return false;
     }
     skip = vxc_skips_claim(&fsm->skips, &range.start);
-    waits = pass_absent(fsm, &range, skip != NULL ? VXC_EXPIRY_SKIP_ROWS : 1, &last);
+    waits = skip_absent_rows(fsm, &range, skip != NULL ? VXC_EXPIRY_SKIP_ROWS : 1, &last);
     if (skip != NULL && waits) { /* the query itself skips the last few rows */
         skip->start = range.start;
         skip->end = last;

@@ -29,7 +29,7 @@ struct vxc_skip {
 /* Returns the skip with this start, or NULL. `skips` may be NULL. */
 struct vxc_skip *vxc_skips_find(struct vxc_skips *skips, const struct vxc_skip_start *start);
 /* Whether any skip starts in this row's object and generation. */
-bool vxc_skips_concern(const struct vxc_skips *skips, const struct vxc_row_key *row);
+bool vxc_skips_cover_object(const struct vxc_skips *skips, const struct vxc_row_key *row);
 /* Returns the skip with this start, else a reusable slot, else NULL. Allocates *skips on demand. */
 struct vxc_skip *vxc_skips_claim(struct vxc_skips **skips, const struct vxc_skip_start *start);
 void vxc_skips_reserve(const struct vxc_skips *skips, struct vxc_skip *skip, bool reserved);
@@ -59,7 +59,7 @@ struct vxc_table_scan *vxc_skip_scan(struct vxc_fsm *fsm, enum vxc_database db,
 void vxc_skips_shorten(struct vxc_fsm *fsm, const struct vxc_row_key *key);
 
 /* Call after putting a row that may have been absent. */
-static inline void vxc_skips_note_put(struct vxc_fsm *fsm, const struct vxc_row_key *key)
+static inline void vxc_skips_on_put(struct vxc_fsm *fsm, const struct vxc_row_key *key)
 {
     if (fsm->skips != NULL) {
         vxc_skips_shorten(fsm, key);

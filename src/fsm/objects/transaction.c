@@ -23,13 +23,13 @@
 
 enum {
     HASH_SIZE = 16,
-    ANSWER_SIZE_FIXED = 64, /* upper bound on an encoded result without its value */
+    RESULT_SIZE_FIXED = 64, /* upper bound on an encoded result without its value */
 };
 
 /* Upper bounds on the resources that a list of operations needs. */
-struct survey {
+struct preflight {
     uint64_t growth;          /* bytes of quota */
-    uint64_t answer_size;     /* bytes of results */
+    uint64_t result_size;     /* bytes of results */
     size_t value_size_max;    /* largest value put so far */
     bool limited;             /* the namespace has a limit */
     struct vxc_buffer writes; /* input for vxc_net_growth(), if limited */
@@ -76,30 +76,30 @@ static bool walk_next(struct walk *walk, struct vxc_command *command)
 
 /* ---- kinds ---- */
 
-static bool fits_transaction(uint16_t op)
+static bool is_allowed_in_transaction(uint16_t op)
 {
     return vxc_op_info(op)->nest == VXC_NEST_ANY;
 }
 
-static bool fits_sync(uint16_t op)
+static bool is_allowed_in_sync(uint16_t op)
 {
     return vxc_op_info(op)->nest != VXC_NEST_NO && !vxc_op_is_query(op);
 }
 
-static bool is_compare(const struct vxc_command *compare, unsigned format)
+static bool is_valid_comparison(const struct vxc_command *compare, unsigned format)
 {
-    uint64_t how = compare->flags;
+    uint64_t comparison = compare->flags;
 
     switch (compare->op) {
     case VXC_OP_MAP_GET:
-        return how == VXC_COMPARE_EQUAL || how == VXC_COMPARE_NOT_EQUAL ||
-               how == VXC_COMPARE_EXISTS || how == VXC_COMPARE_ABSENT;
+        return comparison == VXC_COMPARE_EQUAL || comparison == VXC_COMPARE_NOT_EQUAL ||
+               comparison == VXC_COMPARE_EXISTS || comparison == VXC_COMPARE_ABSENT;
     case VXC_OP_SET_CONTAINS:
-        return how == VXC_COMPARE_EXISTS || how == VXC_COMPARE_ABSENT;
+        return comparison == VXC_COMPARE_EXISTS || comparison == VXC_COMPARE_ABSENT;
     case VXC_OP_COUNTER_GET:
-        return how >= VXC_COMPARE_EQUAL && how <= VXC_COMPARE_GREATER;
+        return comparison >= VXC_COMPARE_EQUAL && comparison <= VXC_COMPARE_GREATER;
     case VXC_OP_LOCK_INFO:
-        return how == VXC_COMPARE_EQUAL && format >= VXC_FORMAT_FENCES;
+        return comparison == VXC_COMPARE_EQUAL && format >= VXC_FORMAT_FENCES;
     default:
         return false;
     }
@@ -114,13 +114,13 @@ static bool check_count(uint64_t count, struct vxc_result *result)
     return true;
 }
 
-static bool check_operations(struct walk list, bool (*takes)(uint16_t op), const char *text,
+static bool check_operations(struct walk list, bool (*is_allowed)(uint16_t op), const char *text,
                              struct vxc_result *result)
 {
     struct vxc_command command;
 
     while (walk_next(&list, &command)) {
-        if (!takes(command.op)) {
+        if (!is_allowed(command.op)) {
             vxc_result_fail(result, VXC_EINVAL, text);
             return false;
         }
@@ -141,13 +141,13 @@ static bool check_kinds(const struct vxc_command *transaction, unsigned format,
         return false;
     }
     while (walk_next(&compares, &command)) {
-        if (!is_compare(&command, format)) {
+        if (!is_valid_comparison(&command, format)) {
             vxc_result_fail(result, VXC_EINVAL, "the transaction contains an unknown comparison");
             return false;
         }
     }
-    return check_operations(then, fits_transaction, text, result) &&
-           check_operations(otherwise, fits_transaction, text, result);
+    return check_operations(then, is_allowed_in_transaction, text, result) &&
+           check_operations(otherwise, is_allowed_in_transaction, text, result);
 }
 
 /* An entry whose event is late must not expire between the comparisons and the writes. */
@@ -159,8 +159,8 @@ static void expire_late_entries(struct vxc_fsm *fsm, const struct vxc_command *t
 
     while (vxc_horizon_lags(fsm) && walk_next(&walk, &command)) {
         if (vxc_op_info(command.op)->object == VXC_OBJECT_MAP &&
-            vxc_op_does(command.op, VXC_EFFECT_GET | VXC_EFFECTS_ITEM)) {
-            vxc_map_entry_catch_up(fsm, &command);
+            vxc_op_has_effect(command.op, VXC_EFFECT_GET | VXC_EFFECTS_ITEM)) {
+            vxc_map_entry_expire_if_late(fsm, &command);
         }
     }
 }
@@ -169,7 +169,7 @@ static void expire_late_entries(struct vxc_fsm *fsm, const struct vxc_command *t
 
 static bool compare_holds(struct vxc_fsm *fsm, const struct vxc_command *compare)
 {
-    struct vxc_result answer = {0};
+    struct vxc_result actual = {0};
     bool equal;
 
     if (compare->op == VXC_OP_LOCK_INFO) {
@@ -177,23 +177,23 @@ static bool compare_holds(struct vxc_fsm *fsm, const struct vxc_command *compare
             fsm, compare->namespace_id,
             (struct vxc_lock_fence){.token = compare->b, .lock = compare->name});
     }
-    vxc_fsm_execute(fsm, compare, &answer); /* a colliding key counts as absent */
+    vxc_fsm_execute(fsm, compare, &actual); /* a colliding key counts as absent */
     equal = compare->op == VXC_OP_COUNTER_GET
-                ? answer.number == (int64_t)compare->b
-                : answer.found && vxc_slice_equal(answer.value, compare->expect);
+                ? actual.number == (int64_t)compare->b
+                : actual.found && vxc_slice_equal(actual.value, compare->expect);
     switch (compare->flags) {
     case VXC_COMPARE_EQUAL:
         return equal;
     case VXC_COMPARE_NOT_EQUAL:
         return !equal;
     case VXC_COMPARE_LESS:
-        return answer.number < (int64_t)compare->b;
+        return actual.number < (int64_t)compare->b;
     case VXC_COMPARE_GREATER:
-        return answer.number > (int64_t)compare->b;
+        return actual.number > (int64_t)compare->b;
     case VXC_COMPARE_EXISTS:
-        return answer.found;
+        return actual.found;
     default:
-        return !answer.found;
+        return !actual.found;
     }
 }
 
@@ -215,7 +215,7 @@ static bool compares_hold(struct vxc_fsm *fsm, const struct vxc_command *transac
 void vxc_operation_probe(struct vxc_fsm *fsm, const struct vxc_command *command,
                          struct vxc_result *before)
 {
-    const bool is_whole = vxc_op_does(command->op, VXC_EFFECTS_OBJECT | VXC_EFFECT_SIZE);
+    const bool is_whole = vxc_op_has_effect(command->op, VXC_EFFECTS_OBJECT | VXC_EFFECT_SIZE);
     struct vxc_command query = *command;
 
     switch (vxc_op_info(command->op)->object) {
@@ -264,7 +264,7 @@ static uint64_t growth_of(struct vxc_fsm *fsm, const struct vxc_command *command
 {
     const uint8_t object = vxc_op_info(command->op)->object;
 
-    if (!vxc_op_does(command->op, VXC_EFFECTS_STORE | VXC_EFFECT_CREATE)) {
+    if (!vxc_op_has_effect(command->op, VXC_EFFECTS_STORE | VXC_EFFECT_CREATE)) {
         return 0;
     }
     if (vxc_op_stores_entry(command->op)) {
@@ -282,7 +282,7 @@ static uint64_t growth_of(struct vxc_fsm *fsm, const struct vxc_command *command
     if (object == VXC_OBJECT_COUNTER) {
         return command->name.size + sizeof(uint64_t);
     }
-    if (vxc_op_does(command->op, VXC_EFFECT_CREATE)) {
+    if (vxc_op_has_effect(command->op, VXC_EFFECT_CREATE)) {
         return vxc_object_cost(command->name);
     }
     return command->key.size + (object == VXC_OBJECT_MULTIMAP ? command->value.size : 0) +
@@ -290,17 +290,17 @@ static uint64_t growth_of(struct vxc_fsm *fsm, const struct vxc_command *command
 }
 
 /* Only data and explicitly created locks count toward the quota here. */
-static uint64_t growth_now(struct vxc_fsm *fsm, const struct vxc_command *command)
+static uint64_t growth_of_command(struct vxc_fsm *fsm, const struct vxc_command *command)
 {
     struct vxc_result before = {0};
 
-    if (!vxc_op_is_on_data(command->op) && !fits_sync(command->op)) {
+    if (!vxc_op_is_on_data(command->op) && !is_allowed_in_sync(command->op)) {
         return 0;
     }
     vxc_buffer_clear(&fsm->scratch);
     vxc_operation_probe(fsm, command, &before);
-    if (before.code != 0 ||
-        vxc_op_does(command->op, before.found ? VXC_EFFECT_PUT_IF_ABSENT : VXC_EFFECTS_REPLACE)) {
+    if (before.code != 0 || vxc_op_has_effect(command->op, before.found ? VXC_EFFECT_PUT_IF_ABSENT
+                                                                        : VXC_EFFECTS_REPLACE)) {
         return 0;
     }
     return growth_of(fsm, command, &before);
@@ -316,7 +316,7 @@ static uint64_t growth_of_list(struct vxc_fsm *fsm, const struct vxc_command *co
     while (walk_next(&walk, &nested)) {
         /* An earlier operation of the list may have created or removed the entry. */
         nested.op = vxc_op_stores_entry(nested.op) ? VXC_OP_MAP_PUT : nested.op;
-        growth += growth_now(fsm, &nested);
+        growth += growth_of_command(fsm, &nested);
     }
     return growth;
 }
@@ -332,15 +332,15 @@ uint64_t vxc_fsm_quota_growth(struct vxc_fsm *fsm, const struct vxc_command *com
     case VXC_OP_NAMESPACE_ENSURE:
         return command->name.size + sizeof(uint64_t);
     default:
-        return growth_now(fsm, command);
+        return growth_of_command(fsm, command);
     }
 }
 
-static bool survey_operation(struct vxc_fsm *fsm, const struct vxc_command *command,
-                             struct survey *survey, struct vxc_result *result)
+static bool preflight_operation(struct vxc_fsm *fsm, const struct vxc_command *command,
+                                struct preflight *preflight, struct vxc_result *result)
 {
     struct vxc_result before = {0};
-    bool gives_value =
+    bool returns_value =
         command->op == VXC_OP_MAP_GET ||
         (!vxc_op_is_query(command->op) && (command->flags & VXC_COMMAND_WANT_OLD) != 0);
 
@@ -352,23 +352,24 @@ static bool survey_operation(struct vxc_fsm *fsm, const struct vxc_command *comm
     if (vxc_op_stores_entry(command->op) && !vxc_map_check_ttl(fsm, command->a, result)) {
         return false;
     }
-    survey->growth += growth_of(fsm, command, &before);
-    if (survey->limited) {
-        vxc_net_growth_add(&survey->writes, command, &before);
+    preflight->growth += growth_of(fsm, command, &before);
+    if (preflight->limited) {
+        vxc_net_growth_add(&preflight->writes, command, &before);
     }
-    survey->answer_size += ANSWER_SIZE_FIXED;
-    if (gives_value) {
-        survey->answer_size +=
-            before.value.size > survey->value_size_max ? before.value.size : survey->value_size_max;
+    preflight->result_size += RESULT_SIZE_FIXED;
+    if (returns_value) {
+        preflight->result_size += before.value.size > preflight->value_size_max
+                                      ? before.value.size
+                                      : preflight->value_size_max;
     }
-    if (vxc_op_stores_entry(command->op) && command->value.size > survey->value_size_max) {
-        survey->value_size_max = command->value.size;
+    if (vxc_op_stores_entry(command->op) && command->value.size > preflight->value_size_max) {
+        preflight->value_size_max = command->value.size;
     }
     return true;
 }
 
 /* Records `bytes` in fsm->work if it exceeds `plain_max` and may thus be hashed in a row key. */
-static void note_long_key(struct vxc_fsm *fsm, struct vxc_slice bytes, size_t plain_max)
+static void collect_long_key(struct vxc_fsm *fsm, struct vxc_slice bytes, size_t plain_max)
 {
     struct long_key key = {.bytes = bytes};
     uint8_t digest[32];
@@ -400,45 +401,45 @@ static bool long_keys_collide(const struct vxc_fsm *fsm)
     return false;
 }
 
-static bool survey_operations(struct vxc_fsm *fsm, struct walk walk, struct survey *survey,
-                              struct vxc_result *result)
+static bool preflight_operations(struct vxc_fsm *fsm, struct walk walk, struct preflight *preflight,
+                                 struct vxc_result *result)
 {
     struct vxc_command command;
 
     vxc_buffer_clear(&fsm->work);
     while (walk_next(&walk, &command)) {
-        if (!survey_operation(fsm, &command, survey, result)) {
+        if (!preflight_operation(fsm, &command, preflight, result)) {
             return false;
         }
-        note_long_key(fsm, command.name, VXC_ROW_KEY_PLAIN_MAX);
-        note_long_key(fsm, command.key, VXC_ROW_KEY_PLAIN_MAX);
+        collect_long_key(fsm, command.name, VXC_ROW_KEY_PLAIN_MAX);
+        collect_long_key(fsm, command.key, VXC_ROW_KEY_PLAIN_MAX);
         if (vxc_op_info(command.op)->object == VXC_OBJECT_MULTIMAP) {
             /* a long key leaves only about this much space */
-            note_long_key(fsm, command.value, HASH_SIZE);
+            collect_long_key(fsm, command.value, HASH_SIZE);
         }
     }
-    return !survey->limited ||
+    return !preflight->limited ||
            vxc_usage_admit(fsm, walk.namespace_id,
-                           vxc_net_growth(fsm, walk.namespace_id, &survey->writes), result);
+                           vxc_net_growth(fsm, walk.namespace_id, &preflight->writes), result);
 }
 
-static bool survey_list(struct vxc_fsm *fsm, const struct vxc_command *transaction,
-                        struct vxc_slice list, struct vxc_result *result)
+static bool preflight_list(struct vxc_fsm *fsm, const struct vxc_command *transaction,
+                           struct vxc_slice list, struct vxc_result *result)
 {
     struct vxc_limit_view limit;
-    struct survey survey = {.limited =
-                                vxc_fsm_namespace_limit(fsm, transaction->namespace_id, &limit)};
-    const bool passed = survey_operations(fsm, walk_of(transaction, list), &survey, result);
+    struct preflight preflight = {
+        .limited = vxc_fsm_namespace_limit(fsm, transaction->namespace_id, &limit)};
+    const bool passed = preflight_operations(fsm, walk_of(transaction, list), &preflight, result);
 
-    vxc_buffer_free(&survey.writes);
+    vxc_buffer_free(&preflight.writes);
     if (!passed) {
         return false;
     }
-    if (survey.growth != 0 && !vxc_quota_has_room(fsm, survey.growth)) {
+    if (preflight.growth != 0 && !vxc_quota_has_space(fsm, preflight.growth)) {
         vxc_result_fail(result, VXC_ENOSPC, VXC_TEXT_QUOTA);
         return false;
     }
-    if (survey.answer_size > VXC_VALUE_SIZE_MAX) {
+    if (preflight.result_size > VXC_VALUE_SIZE_MAX) {
         vxc_result_fail(result, VXC_ETOOBIG,
                         "the results of the transaction could exceed the maximum response size; "
                         "split the transaction");
@@ -497,26 +498,26 @@ void vxc_transaction_apply(struct vxc_fsm *fsm, const struct vxc_command *comman
     expire_late_entries(fsm, command, command->expect);
     holds = compares_hold(fsm, command);
     list = holds ? command->value : command->expect;
-    if (survey_list(fsm, command, list, result)) {
+    if (preflight_list(fsm, command, list, result)) {
         run_list(fsm, command, list, result);
         result->found = holds;
     }
 }
 
-bool vxc_transaction_run(struct vxc_fsm *fsm, const struct vxc_command *sync,
-                         struct vxc_result *result)
+bool vxc_transaction_run_state_sync(struct vxc_fsm *fsm, const struct vxc_command *sync,
+                                    struct vxc_result *result)
 {
     struct walk walk = walk_of(sync, sync->value);
 
     if (!check_count(walk.left, result) ||
-        !check_operations(walk, fits_sync,
+        !check_operations(walk, is_allowed_in_sync,
                           "a state sync can only write to maps, sets, multimaps and counters, and "
                           "create or destroy locks",
                           result)) {
         return false;
     }
     expire_late_entries(fsm, sync, sync->value);
-    if (!survey_list(fsm, sync, sync->value, result)) {
+    if (!preflight_list(fsm, sync, sync->value, result)) {
         return false;
     }
     run_list(fsm, sync, sync->value, result);

@@ -7,7 +7,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-struct work {
+struct catch_up {
     struct vxc_store *store; /* borrowed, as are the next three */
     struct vxc_log *log;
     const struct vxc_fsm_catch_up_options *options;
@@ -19,13 +19,13 @@ struct work {
     struct vxc_buffer configuration; /* the last Raft configuration seen */
 };
 
-static int commit(struct work *w, struct vxc_error *err)
+static int commit(struct catch_up *w, struct vxc_error *err)
 {
     vxc_fsm_flush(w->fsm, &w->meta);
-    return vxc_fsm_settle(w->store, w->table, &w->meta, err);
+    return vxc_fsm_sync_commit(w->store, w->table, &w->meta, err);
 }
 
-static int note_configuration(struct work *w, const struct vxc_log_entry *entry,
+static int save_configuration(struct catch_up *w, const struct vxc_log_entry *entry,
                               struct vxc_error *err)
 {
     vxc_buffer_clear(&w->configuration);
@@ -40,7 +40,7 @@ static int note_configuration(struct work *w, const struct vxc_log_entry *entry,
 /* Commits at the requested position. The rest of the entry is applied only in memory. */
 static void commit_at_position(void *data, uint32_t done)
 {
-    struct work *w = data;
+    struct catch_up *w = data;
 
     if (done == w->options->position) {
         w->partial_rv = commit(w, w->err);
@@ -48,7 +48,7 @@ static void commit_at_position(void *data, uint32_t done)
 }
 
 /* `skip` commands of the entry are already in the state (`--apply each`). */
-static int apply(struct work *w, const struct vxc_log_entry *entry, uint32_t skip,
+static int apply(struct catch_up *w, const struct vxc_log_entry *entry, uint32_t skip,
                  struct vxc_error *err)
 {
     int rv = 0;
@@ -58,15 +58,15 @@ static int apply(struct work *w, const struct vxc_log_entry *entry, uint32_t ski
                              entry->index > w->options->index ? commit_at_position : NULL, w, err);
     }
     if (entry->type == VXC_LOG_CHANGE) {
-        rv = note_configuration(w, entry, err);
+        rv = save_configuration(w, entry, err);
     }
     if (rv == 0) {
-        vxc_fsm_pass(w->fsm, entry->index, entry->term);
+        vxc_fsm_skip_entry(w->fsm, entry->index, entry->term);
     }
     return rv;
 }
 
-static bool is_too_late(const struct work *w, const struct vxc_log_entry *entry)
+static bool is_past_time_limit(const struct catch_up *w, const struct vxc_log_entry *entry)
 {
     struct vxc_entry_head head;
     struct vxc_slice rest;
@@ -76,7 +76,7 @@ static bool is_too_late(const struct work *w, const struct vxc_log_entry *entry)
            head.stamp_ms > w->options->time_ms;
 }
 
-static int replay(struct work *w, struct vxc_error *err)
+static int replay(struct catch_up *w, struct vxc_error *err)
 {
     const struct vxc_fsm_catch_up_options *o = w->options;
     const uint64_t last = vxc_min_u64(vxc_log_last_index(w->log), o->index + (o->position != 0));
@@ -97,7 +97,7 @@ static int replay(struct work *w, struct vxc_error *err)
         rv = o->is_canceled != NULL && o->is_canceled(o->data)
                  ? vxc_error_set(err, VXC_ECANCELED, "interrupted")
                  : vxc_log_get(w->log, i, &entry, err);
-        if (rv != 0 || is_too_late(w, &entry)) {
+        if (rv != 0 || is_past_time_limit(w, &entry)) {
             break;
         }
         rv = apply(w, &entry, skip, err);
@@ -105,7 +105,7 @@ static int replay(struct work *w, struct vxc_error *err)
         if (i > o->index) {
             return rv != 0 ? rv : w->partial_rv;
         }
-        if (rv == 0 && vxc_fsm_is_laden(w->table)) {
+        if (rv == 0 && vxc_fsm_needs_commit(w->table)) {
             rv = commit(w, err);
         }
         vxc_table_end_turn(w->table); /* limits the cache while few rows change */
@@ -119,12 +119,12 @@ int vxc_fsm_catch_up(struct vxc_store *store, struct vxc_log *log,
                      struct vxc_fsm_catch_up_report *report, struct vxc_error *err)
 {
     static const struct vxc_fsm_catch_up_options all = {.index = UINT64_MAX, .time_ms = UINT64_MAX};
-    struct work w = {.store = store,
-                     .log = log,
-                     .options = options != NULL ? options : &all,
-                     .err = err,
-                     .meta = *vxc_store_meta(store)};
-    int rv = vxc_table_create(store, VXC_CLEAN_BYTES_USUAL, &w.table);
+    struct catch_up w = {.store = store,
+                         .log = log,
+                         .options = options != NULL ? options : &all,
+                         .err = err,
+                         .meta = *vxc_store_meta(store)};
+    int rv = vxc_table_create(store, VXC_CLEAN_BYTES_DEFAULT, &w.table);
 
     *report = (struct vxc_fsm_catch_up_report){.state_index = w.meta.applied_index};
     rv = rv != 0 ? vxc_error_set(err, rv, "out of memory") : vxc_fsm_create(w.table, &w.fsm, err);

@@ -24,21 +24,21 @@ struct restore {
     size_t session_capacity;
 };
 
-static int commit_some(struct restore *r, struct vxc_error *err)
+static int commit_if_needed(struct restore *r, struct vxc_error *err)
 {
     struct vxc_store_meta meta = *vxc_store_meta(r->store);
 
     vxc_buffer_clear(&r->fsm->scratch);
-    if (!vxc_fsm_is_laden(r->table)) {
+    if (!vxc_fsm_needs_commit(r->table)) {
         return 0;
     }
     vxc_fsm_flush(r->fsm, &meta);
-    return vxc_fsm_settle(r->store, r->table, &meta, err);
+    return vxc_fsm_sync_commit(r->store, r->table, &meta, err);
 }
 
 /* ---- sessions ---- */
 
-static void note_session(void *data, const struct vxc_session_view *view)
+static void collect_session(void *data, const struct vxc_session_view *view)
 {
     struct restore *r = data;
 
@@ -58,12 +58,12 @@ static void note_session(void *data, const struct vxc_session_view *view)
 }
 
 /* Returns the first error that the table or a module has reported, or 0. */
-static int check(struct restore *r, struct vxc_error *err)
+static int check_corruption(struct restore *r, struct vxc_error *err)
 {
     int rv = vxc_table_error(r->table, err);
 
-    return rv == 0 && r->fsm->damage.code != 0
-               ? vxc_error_set(err, r->fsm->damage.code, "%s", r->fsm->damage.text)
+    return rv == 0 && r->fsm->corruption.code != 0
+               ? vxc_error_set(err, r->fsm->corruption.code, "%s", r->fsm->corruption.text)
                : rv;
 }
 
@@ -74,13 +74,13 @@ static int release_all(struct restore *r, enum vxc_owned_kind kind, struct vxc_e
 
     for (size_t i = 0; rv == 0 && i < r->session_count; i++) {
         vxc_session_release(r->fsm, r->sessions[i], 1u << kind, 0, NULL, NULL);
-        rv = check(r, err);
-        rv = rv != 0 ? rv : commit_some(r, err);
+        rv = check_corruption(r, err);
+        rv = rv != 0 ? rv : commit_if_needed(r, err);
     }
     return rv;
 }
 
-static bool is_of_sessions(const struct vxc_mark *mark)
+static bool is_session_mark(const struct vxc_mark *mark)
 {
     return mark->kind == VXC_MARK_SESSIONS || mark->kind == VXC_MARK_REGISTRATIONS ||
            mark->kind == VXC_MARK_EVENTS;
@@ -96,14 +96,14 @@ static int reclaim_sessions(struct restore *r, struct vxc_error *err)
     int rv = 0;
 
     while (rv == 0 && mark != NULL) {
-        if (is_of_sessions(mark)) {
+        if (is_session_mark(mark)) {
             (void)vxc_mark_step(r->fsm, mark, &items);
         } else {
             kept = mark;
         }
         mark = kept != NULL ? kept->by_key.next : r->fsm->marks->by_key;
-        rv = check(r, err);
-        rv = rv != 0 ? rv : commit_some(r, err);
+        rv = check_corruption(r, err);
+        rv = rv != 0 ? rv : commit_if_needed(r, err);
     }
     return rv;
 }
@@ -112,7 +112,7 @@ static int end_sessions(struct restore *r, struct vxc_error *err)
 {
     int rv;
 
-    vxc_fsm_each_session(r->fsm, note_session, r);
+    vxc_fsm_each_session(r->fsm, collect_session, r);
     r->report->sessions = r->session_count;
     rv = release_all(r, VXC_OWNED_WATCH, err);
     rv = rv != 0 ? rv : release_all(r, VXC_OWNED_WAIT, err);
@@ -122,8 +122,8 @@ static int end_sessions(struct restore *r, struct vxc_error *err)
         struct vxc_result result = {0};
 
         vxc_session_apply(r->fsm, &expire, &result);
-        rv = check(r, err);
-        rv = rv != 0 ? rv : commit_some(r, err);
+        rv = check_corruption(r, err);
+        rv = rv != 0 ? rv : commit_if_needed(r, err);
     }
     vxc_check(rv != 0 || r->fsm->stats.sessions == 0);
     return rv != 0 ? rv : reclaim_sessions(r, err);
@@ -139,7 +139,7 @@ bool vxc_fsm_is_restored(struct vxc_fsm *fsm)
            VXC_ENOTFOUND;
 }
 
-static void record(struct restore *r)
+static void write_restored_row(struct restore *r)
 {
     const struct vxc_fsm_restore_report *report = r->report;
     const uint64_t words[] = {
@@ -176,7 +176,7 @@ static void set_members(struct restore *r)
     }
 }
 
-static void begin_life(struct restore *r)
+static void init_new_cluster(struct restore *r)
 {
     struct vxc_fsm *fsm = r->fsm;
 
@@ -189,7 +189,7 @@ static void begin_life(struct restore *r)
     r->report->has_users = vxc_fsm_has_users(fsm);
 }
 
-static int edit(struct restore *r, struct vxc_error *err)
+static int rewrite_state(struct restore *r, struct vxc_error *err)
 {
     struct vxc_fsm *fsm = r->fsm;
     struct vxc_store_meta meta = *vxc_store_meta(r->store);
@@ -218,15 +218,15 @@ static int edit(struct restore *r, struct vxc_error *err)
     if (rv != 0) {
         return rv;
     }
-    begin_life(r);
-    record(r);
+    init_new_cluster(r);
+    write_restored_row(r);
     fsm->applied_position = 0;
-    vxc_fsm_pass(fsm, report->restored_index, report->term == 0 ? 1 : report->term);
+    vxc_fsm_skip_entry(fsm, report->restored_index, report->term == 0 ? 1 : report->term);
     vxc_fsm_flush(fsm, &meta);
     meta.configuration = r->options->configuration;
     meta.configuration_index = report->restored_index;
-    rv = vxc_fsm_settle(r->store, r->table, &meta, err);
-    return rv != 0 ? rv : check(r, err);
+    rv = vxc_fsm_sync_commit(r->store, r->table, &meta, err);
+    return rv != 0 ? rv : check_corruption(r, err);
 }
 
 int vxc_fsm_restore(struct vxc_store *store, const struct vxc_fsm_restore_options *options,
@@ -236,9 +236,9 @@ int vxc_fsm_restore(struct vxc_store *store, const struct vxc_fsm_restore_option
     int rv;
 
     *report = (struct vxc_fsm_restore_report){0};
-    rv = vxc_table_create(store, VXC_CLEAN_BYTES_USUAL, &r.table);
+    rv = vxc_table_create(store, VXC_CLEAN_BYTES_DEFAULT, &r.table);
     rv = rv != 0 ? vxc_error_set(err, rv, "out of memory") : vxc_fsm_create(r.table, &r.fsm, err);
-    rv = rv != 0 ? rv : edit(&r, err);
+    rv = rv != 0 ? rv : rewrite_state(&r, err);
     vxc_free(r.sessions);
     vxc_fsm_free(r.fsm);
     vxc_table_free(r.table);

@@ -3,12 +3,12 @@
 #include "base/check.h"
 
 enum {
-    ROWS_MAX = 100000,
-    BYTES_MAX = 64 * 1024 * 1024, /* dirty bytes; the same threshold as in a running node */
+    DIRTY_ROWS_MAX = 100000,
+    DIRTY_BYTES_MAX = 64 * 1024 * 1024, /* dirty bytes; the same threshold as in a running node */
 };
 
-int vxc_fsm_settle(struct vxc_store *store, struct vxc_table *table,
-                   const struct vxc_store_meta *meta, struct vxc_error *err)
+int vxc_fsm_sync_commit(struct vxc_store *store, struct vxc_table *table,
+                        const struct vxc_store_meta *meta, struct vxc_error *err)
 {
     struct vxc_store_stats stats;
 
@@ -22,15 +22,15 @@ int vxc_fsm_settle(struct vxc_store *store, struct vxc_table *table,
         vxc_store_abandon(store);
         return vxc_error_set(err, VXC_ENOSPC, "not enough disk space to write the state");
     }
-    vxc_table_thaw(table);
+    vxc_table_finish_commit(table);
     vxc_table_end_turn(table);
     return 0;
 }
 
-bool vxc_fsm_is_laden(const struct vxc_table *table)
+bool vxc_fsm_needs_commit(const struct vxc_table *table)
 {
     struct vxc_table_stats stats;
 
     vxc_table_stats(table, &stats);
-    return stats.dirty_rows >= ROWS_MAX || stats.dirty_bytes >= BYTES_MAX;
+    return stats.dirty_rows >= DIRTY_ROWS_MAX || stats.dirty_bytes >= DIRTY_BYTES_MAX;
 }

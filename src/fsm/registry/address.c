@@ -13,7 +13,7 @@ enum {
     HASH_SIZE = 16,
     HEADER_HEAD_SIZE = 8 + 4 + 4,
     ITEM_TAG = 1,
-    ITEMS_FIRST = 4,
+    ITEMS_INITIAL = 4,
     BUFFER_KEPT_MAX = 64 * 1024, /* bytes; larger edit buffers are freed after use */
 };
 
@@ -135,7 +135,7 @@ static void list_begin(struct vxc_buffer *list)
 struct vxc_address_item *vxc_address_push(struct vxc_address *address, struct vxc_address_item item)
 {
     if (address->count == address->capacity) {
-        address->capacity = address->capacity == 0 ? ITEMS_FIRST : address->capacity * 2;
+        address->capacity = address->capacity == 0 ? ITEMS_INITIAL : address->capacity * 2;
         address->items =
             vxc_must_realloc(address->items, address->capacity, sizeof *address->items);
     }
@@ -213,22 +213,22 @@ int vxc_address_decode(struct vxc_slice rows, struct vxc_address *address)
 
 /* ---- encoding a list directly from rows ---- */
 
-struct place {
+struct list_span {
     uint64_t order;
     uint32_t offset; /* of the pair in the list */
     uint32_t size;
 };
 
 /* Rows are in key order, which can differ from insertion order. */
-static void sort_list(struct vxc_buffer *list, struct place *places, uint32_t count)
+static void sort_list(struct vxc_buffer *list, struct list_span *spans, uint32_t count)
 {
     struct vxc_buffer sorted = {0};
 
-    qsort(places, count, sizeof *places, compare_orders);
+    qsort(spans, count, sizeof *spans, compare_orders);
     vxc_must(vxc_buffer_reserve(&sorted, list->size));
     vxc_must(vxc_buffer_put_u32(&sorted, 2 * count));
     for (uint32_t i = 0; i < count; i++) {
-        vxc_must(vxc_buffer_append(&sorted, list->data + places[i].offset, places[i].size));
+        vxc_must(vxc_buffer_append(&sorted, list->data + spans[i].offset, spans[i].size));
     }
     vxc_buffer_free(list);
     *list = sorted;
@@ -238,12 +238,12 @@ static void sort_list(struct vxc_buffer *list, struct place *places, uint32_t co
 static bool read_items(struct vxc_fsm *fsm, struct vxc_table_scan *scan, uint32_t count,
                        struct vxc_buffer *list)
 {
-    struct place *places = vxc_must_realloc(NULL, count, sizeof *places);
+    struct list_span *spans = vxc_must_realloc(NULL, count, sizeof *spans);
     struct vxc_address_item item;
     struct vxc_slice key;
     struct vxc_slice body;
     bool sorted = true;
-    uint32_t i = 0, shown = 0;
+    uint32_t i = 0, visible = 0;
 
     for (; i < count && vxc_table_scan_next(scan, &key, &body) &&
            vxc_address_key_of(key).size != key.size && item_decode(body, &item);
@@ -251,18 +251,18 @@ static bool read_items(struct vxc_fsm *fsm, struct vxc_table_scan *scan, uint32_
         if (vxc_registration_is_marked(fsm, item.session, key)) {
             continue;
         }
-        places[shown] =
-            (struct place){.order = item.order,
-                           .offset = (uint32_t)list->size,
-                           .size = (uint32_t)vxc_address_item_size(item.node_id, item.data)};
+        spans[visible] =
+            (struct list_span){.order = item.order,
+                               .offset = (uint32_t)list->size,
+                               .size = (uint32_t)vxc_address_item_size(item.node_id, item.data)};
         list_add(list, &item, item.data);
-        sorted = sorted && (shown == 0 || places[shown - 1].order < item.order);
-        shown++;
+        sorted = sorted && (visible == 0 || spans[visible - 1].order < item.order);
+        visible++;
     }
     if (i == count && !sorted) {
-        sort_list(list, places, shown);
+        sort_list(list, spans, visible);
     }
-    vxc_free(places);
+    vxc_free(spans);
     return i == count;
 }
 
@@ -291,7 +291,7 @@ bool vxc_address_read(struct vxc_fsm *fsm, struct vxc_table_scan *scan, struct v
             return true;
         }
     }
-    vxc_fsm_corrupt(fsm, VXC_DB_REGISTRATIONS, "malformed address");
+    vxc_fsm_report_corruption(fsm, VXC_DB_REGISTRATIONS, "malformed address");
     list_begin(list);
     return false;
 }
@@ -358,7 +358,7 @@ static bool begin_edit(struct vxc_fsm *fsm, struct vxc_address_edit *edit)
     edit->next_order = 0;
     edit->count = 0;
     edit->view_size = 4;
-    edit->clash = edit->changed = false;
+    edit->hash_collision = edit->changed = false;
     edit->watched =
         vxc_is_watched(fsm, VXC_WATCH_REGISTRATIONS, namespace_of(edit), vxc_slice(NULL, 0));
     list_begin(&edit->removed);
@@ -369,7 +369,7 @@ static bool begin_edit(struct vxc_fsm *fsm, struct vxc_address_edit *edit)
         return false;
     }
     if (body.size <= HEADER_HEAD_SIZE) {
-        vxc_fsm_corrupt(fsm, VXC_DB_REGISTRATIONS, "malformed address");
+        vxc_fsm_report_corruption(fsm, VXC_DB_REGISTRATIONS, "malformed address");
         return false;
     }
     edit->next_order = vxc_load_u64(body.data);
@@ -388,7 +388,7 @@ struct vxc_address_edit *vxc_address_open(struct vxc_fsm *fsm, uint64_t namespac
     vxc_check(edit->key.size == 0);
     vxc_address_key(&edit->key, namespace_id, name);
     if (begin_edit(fsm, edit)) {
-        edit->clash = !vxc_slice_equal(vxc_buffer_slice(&edit->name), name);
+        edit->hash_collision = !vxc_slice_equal(vxc_buffer_slice(&edit->name), name);
     } else {
         vxc_must(vxc_buffer_append(&edit->name, name.data, name.size));
     }
@@ -404,7 +404,7 @@ struct vxc_address_edit *vxc_address_open_row(struct vxc_fsm *fsm, struct vxc_sl
         vxc_address_close(fsm);
         key_append(&edit->key, key.data, key.size);
         if (key.size == 0 || !begin_edit(fsm, edit)) {
-            vxc_fsm_corrupt(fsm, VXC_DB_REGISTRATIONS, "registration without an address");
+            vxc_fsm_report_corruption(fsm, VXC_DB_REGISTRATIONS, "registration without an address");
         }
     }
     return edit;
@@ -433,7 +433,7 @@ static void write_header(struct vxc_fsm *fsm, const struct vxc_address_edit *edi
                   vxc_slice(head, sizeof head), vxc_buffer_slice(&edit->name));
 }
 
-static void shrink(struct vxc_buffer *buffer)
+static void free_if_large(struct vxc_buffer *buffer)
 {
     if (buffer->capacity > BUFFER_KEPT_MAX) {
         vxc_buffer_free(buffer);
@@ -461,8 +461,8 @@ void vxc_address_close(struct vxc_fsm *fsm)
         vxc_watch_notify(fsm, namespace_of(edit), &event);
     }
     vxc_row_key_begin(&edit->key);
-    shrink(&edit->removed);
-    shrink(&edit->added);
+    free_if_large(&edit->removed);
+    free_if_large(&edit->added);
 }
 
 bool vxc_address_get(struct vxc_fsm *fsm, struct vxc_slice row_key, struct vxc_address_item *item)
@@ -474,7 +474,7 @@ bool vxc_address_get(struct vxc_fsm *fsm, struct vxc_slice row_key, struct vxc_a
         return false;
     }
     if (!item_decode(body, item) || vxc_session_find(fsm, item->session) == NULL) {
-        vxc_fsm_corrupt(fsm, VXC_DB_REGISTRATIONS, "malformed registration");
+        vxc_fsm_report_corruption(fsm, VXC_DB_REGISTRATIONS, "malformed registration");
         return false;
     }
     return true;
@@ -506,7 +506,7 @@ int64_t vxc_address_row_usage(struct vxc_fsm *fsm, uint64_t namespace_id, struct
 static void disown(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice row_key)
 {
     vxc_session_disown(fsm, session, VXC_OWNED_REGISTRATION, row_key);
-    vxc_session_count_registrations(fsm, session, -1);
+    vxc_session_adjust_registration_count(fsm, session, -1);
 }
 
 void vxc_address_put(struct vxc_fsm *fsm, struct vxc_slice row_key, struct vxc_address_item item,
@@ -532,9 +532,9 @@ void vxc_address_put(struct vxc_fsm *fsm, struct vxc_slice row_key, struct vxc_a
         edit->view_size -= (uint32_t)vxc_address_item_size(old->node_id, old->data);
     }
     edit->view_size += (uint32_t)vxc_address_item_size(item.node_id, item.data);
-    vxc_usage_move(fsm, namespace_of(edit),
-                   vxc_address_item_cost(fsm, &item) -
-                       (old != NULL ? vxc_address_item_cost(fsm, old) : 0));
+    vxc_usage_adjust(fsm, namespace_of(edit),
+                     vxc_address_item_cost(fsm, &item) -
+                         (old != NULL ? vxc_address_item_cost(fsm, old) : 0));
     edit->changed = edit->changed || changed;
     if (changed && edit->watched) {
         list_add(&edit->added, &item, item.data);
@@ -546,13 +546,13 @@ void vxc_address_put(struct vxc_fsm *fsm, struct vxc_slice row_key, struct vxc_a
     vxc_must(vxc_buffer_put_bytes(&edit->head, item.node_id));
     vxc_table_put(fsm->table, VXC_DB_REGISTRATIONS, row_key, vxc_buffer_slice(&edit->head),
                   item.data);
-    vxc_skips_note_put(fsm, &edit->key);
+    vxc_skips_on_put(fsm, &edit->key);
     if (old != NULL && !owned) {
         disown(fsm, old->session, row_key);
     }
     if (!owned) {
         vxc_session_own(fsm, item.session, VXC_OWNED_REGISTRATION, row_key);
-        vxc_session_count_registrations(fsm, item.session, 1);
+        vxc_session_adjust_registration_count(fsm, item.session, 1);
     }
 }
 
@@ -563,7 +563,7 @@ void vxc_address_remove(struct vxc_fsm *fsm, struct vxc_slice row_key,
 
     edit->count--;
     edit->view_size -= (uint32_t)vxc_address_item_size(item->node_id, item->data);
-    vxc_usage_move(fsm, namespace_of(edit), -vxc_address_item_cost(fsm, item));
+    vxc_usage_adjust(fsm, namespace_of(edit), -vxc_address_item_cost(fsm, item));
     edit->changed = true;
     if (edit->watched) {
         list_add(&edit->removed, item, vxc_slice(NULL, 0));

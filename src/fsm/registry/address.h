@@ -34,7 +34,7 @@ struct vxc_address_item {
     uint64_t seq;
     struct vxc_slice node_id;
     struct vxc_slice data;
-    uint64_t taken_from; /* format 1: the owning session before this command, or 0 */
+    uint64_t previous_owner; /* format 1: the owning session before this command, or 0 */
 };
 
 /* Bytes that a registration adds to an encoded list. */
@@ -59,7 +59,7 @@ struct vxc_address {
     struct vxc_row_key key;
     uint64_t namespace_id;
     bool exists;
-    bool clash;            /* the row belongs to another long address with the same hash */
+    bool hash_collision;   /* the row belongs to another long address with the same hash */
     struct vxc_buffer row; /* owned; `name` and `items` point into it */
     struct vxc_slice name;
     struct vxc_address_item *items; /* owned */
@@ -81,7 +81,7 @@ int vxc_address_collect(struct vxc_buffer *rows, struct vxc_slice key, struct vx
 int vxc_address_decode(struct vxc_slice rows, struct vxc_address *address);
 /* Reads the next address of a scan: its key and name into `address`, which is zeroed or was read
  * before, and the encoded list of its unmarked registrations into `list`. False, with an empty
- * list, at the end or on corruption (vxc_fsm_corrupt). */
+ * list, at the end or on corruption (vxc_fsm_report_corruption). */
 bool vxc_address_read(struct vxc_fsm *fsm, struct vxc_table_scan *scan, struct vxc_address *address,
                       struct vxc_buffer *list);
 
@@ -95,8 +95,8 @@ struct vxc_address_edit {
     uint64_t next_order;
     uint32_t count;
     uint32_t view_size;
-    bool clash;   /* the header belongs to another address with the same hash */
-    bool changed; /* readers would see a change */
+    bool hash_collision; /* the header belongs to another address with the same hash */
+    bool changed;        /* readers would see a change */
     bool watched;
     struct vxc_buffer removed; /* lists for the event */
     struct vxc_buffer added;

@@ -50,8 +50,8 @@ void vxc_address_load_row(struct vxc_fsm *fsm, struct vxc_address *address)
     address->exists = true;
     fsm->extra_work += body.size / 64; /* every change walks the list several times */
     if (vxc_format1_decode(vxc_buffer_slice(&address->row), address) != 0) {
-        vxc_fsm_corrupt(fsm, VXC_DB_REGISTRATIONS, "malformed address");
-        address->clash = true; /* prevents further use of the address */
+        vxc_fsm_report_corruption(fsm, VXC_DB_REGISTRATIONS, "malformed address");
+        address->hash_collision = true; /* prevents further use of the address */
     }
 }
 
@@ -62,7 +62,7 @@ void vxc_address_load(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_sli
     address_key(&address->key, namespace_id, name);
     vxc_address_load_row(fsm, address);
     if (address->exists && !vxc_slice_equal(address->name, name)) {
-        address->clash = true;
+        address->hash_collision = true;
     }
     address->name = name;
 }
@@ -102,7 +102,7 @@ static struct vxc_address_item *find_item(const struct vxc_address *address,
     return NULL;
 }
 
-size_t vxc_address_count_of(const struct vxc_address *address, uint64_t session)
+size_t vxc_address_count_owned(const struct vxc_address *address, uint64_t session)
 {
     size_t count = 0;
 
@@ -135,7 +135,7 @@ void vxc_address_notify(struct vxc_fsm *fsm, const struct vxc_address *address)
     }
 }
 
-void vxc_address_settle_owner(struct vxc_fsm *fsm, const struct vxc_address *address,
+void vxc_address_update_owner(struct vxc_fsm *fsm, const struct vxc_address *address,
                               uint64_t session, size_t before, size_t after)
 {
     struct vxc_slice key = vxc_row_key_slice(&address->key);
@@ -143,7 +143,7 @@ void vxc_address_settle_owner(struct vxc_fsm *fsm, const struct vxc_address *add
     if (before == 0 && after != 0) {
         vxc_session_own(fsm, session, VXC_OWNED_REGISTRATION, key);
     }
-    vxc_session_count_registrations(fsm, session, (int64_t)after - (int64_t)before);
+    vxc_session_adjust_registration_count(fsm, session, (int64_t)after - (int64_t)before);
     if (before != 0 && after == 0) {
         vxc_session_disown(fsm, session, VXC_OWNED_REGISTRATION, key);
     }
@@ -164,9 +164,9 @@ static bool add_item(struct vxc_fsm *fsm, const struct vxc_command *command,
                      struct vxc_address *address)
 {
     struct vxc_address_item *item = find_item(address, command->key, (uint64_t)command->a);
-    size_t had = vxc_address_count_of(address, command->session);
-    uint64_t taken_from = 0;
-    size_t other_had = 0;
+    size_t count_before = vxc_address_count_owned(address, command->session);
+    uint64_t previous_owner = 0;
+    size_t other_count_before = 0;
     bool changed = item == NULL || !vxc_slice_equal(item->data, command->value);
 
     if (item == NULL) {
@@ -174,18 +174,19 @@ static bool add_item(struct vxc_fsm *fsm, const struct vxc_command *command,
                                                                    .seq = (uint64_t)command->a,
                                                                    .node_id = command->key});
     } else if (item->session != command->session) {
-        taken_from = item->session;
-        other_had = vxc_address_count_of(address, taken_from);
+        previous_owner = item->session;
+        other_count_before = vxc_address_count_owned(address, previous_owner);
     } else if (!changed) {
         return false;
     }
     item->session = command->session;
     item->data = command->value;
     vxc_address_store(fsm, address);
-    vxc_address_settle_owner(fsm, address, command->session, had,
-                             vxc_address_count_of(address, command->session));
-    if (taken_from != 0) {
-        vxc_address_settle_owner(fsm, address, taken_from, other_had, other_had - 1);
+    vxc_address_update_owner(fsm, address, command->session, count_before,
+                             vxc_address_count_owned(address, command->session));
+    if (previous_owner != 0) {
+        vxc_address_update_owner(fsm, address, previous_owner, other_count_before,
+                                 other_count_before - 1);
     }
     if (changed) {
         vxc_address_notify(fsm, address);
@@ -222,10 +223,10 @@ static void apply_remove(struct vxc_fsm *fsm, const struct vxc_command *command,
 
     if (item != NULL) {
         uint64_t owner = item->session;
-        size_t had = vxc_address_count_of(address, owner);
+        size_t count_before = vxc_address_count_owned(address, owner);
         item_remove(address, item);
         vxc_address_store(fsm, address);
-        vxc_address_settle_owner(fsm, address, owner, had, had - 1);
+        vxc_address_update_owner(fsm, address, owner, count_before, count_before - 1);
         vxc_address_notify(fsm, address);
         result->found = true;
     }
@@ -240,7 +241,7 @@ void vxc_format1_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
     int rv;
 
     vxc_address_load(fsm, command->namespace_id, command->name, &address);
-    rv = vxc_registration_check_clash(address.clash, &text);
+    rv = vxc_registration_check_collision(address.hash_collision, &text);
     if (rv != 0) {
         vxc_result_fail(result, rv, text);
     } else if (command->op == VXC_OP_REGISTRATION_ADD) {
@@ -255,14 +256,14 @@ void vxc_format1_disown(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice 
 {
     struct vxc_address address = {0};
     size_t kept = 0;
-    size_t had;
+    size_t count_before;
 
     vxc_row_key_set(&address.key, key);
     vxc_address_load_row(fsm, &address);
-    had = vxc_address_count_of(&address, session);
-    if (had == 0) {
-        vxc_fsm_corrupt(fsm, VXC_DB_REGISTRATIONS,
-                        "a session lists an address at which it is not registered");
+    count_before = vxc_address_count_owned(&address, session);
+    if (count_before == 0) {
+        vxc_fsm_report_corruption(fsm, VXC_DB_REGISTRATIONS,
+                                  "a session lists an address at which it is not registered");
     } else {
         for (size_t i = 0; i < address.count; i++) {
             if (address.items[i].session != session) {
@@ -271,7 +272,7 @@ void vxc_format1_disown(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice 
         }
         address.count = kept;
         vxc_address_store(fsm, &address);
-        vxc_address_settle_owner(fsm, &address, session, had, 0);
+        vxc_address_update_owner(fsm, &address, session, count_before, 0);
         vxc_address_notify(fsm, &address);
     }
     vxc_address_deinit(&address);
@@ -283,14 +284,14 @@ static bool read_row(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_slice
                      struct vxc_buffer *work, struct vxc_page_row *row)
 {
     struct vxc_address address = {0};
-    const bool is_sound = vxc_format1_decode(body, &address) == 0;
+    const bool is_valid = vxc_format1_decode(body, &address) == 0;
 
     (void)fsm, (void)key;
-    if (is_sound) {
+    if (is_valid) {
         *row = (struct vxc_page_row){address.name, vxc_address_encode(&address, work), true};
     }
     vxc_address_deinit(&address);
-    return is_sound;
+    return is_valid;
 }
 
 void vxc_format1_list(struct vxc_fsm *fsm, const struct vxc_command *query,
@@ -298,10 +299,10 @@ void vxc_format1_list(struct vxc_fsm *fsm, const struct vxc_command *query,
 {
     struct vxc_page_source source = {.db = VXC_DB_REGISTRATIONS,
                                      .match = query->value,
-                                     .damaged = "malformed address",
+                                     .corruption_text = "malformed address",
                                      .read = read_row};
 
     vxc_row_key_begin(&source.prefix);
     vxc_row_key_u64(&source.prefix, query->namespace_id);
-    vxc_page_rows(fsm, &source, query->key, query->b, NULL, result);
+    vxc_page_read_rows(fsm, &source, query->key, query->b, NULL, result);
 }

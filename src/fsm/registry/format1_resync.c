@@ -8,7 +8,7 @@
 #include <stdlib.h>
 
 /* End of the run of registrations that have the same address as adds[first]. */
-static size_t run_end(const struct vxc_wanted *wanted, size_t first)
+static size_t run_end(const struct vxc_resync_set *wanted, size_t first)
 {
     size_t end = first + 1;
 
@@ -22,7 +22,7 @@ static size_t run_end(const struct vxc_wanted *wanted, size_t first)
 static int compare_add_item(const void *key, const void *element)
 {
     const struct vxc_address_item *item = key;
-    const struct vxc_wanted_add *add = element;
+    const struct vxc_resync_item *add = element;
     int order = vxc_slice_compare(item->node_id, add->node_id);
 
     if (order == 0 && item->seq != add->seq) {
@@ -33,24 +33,24 @@ static int compare_add_item(const void *key, const void *element)
 
 /* Makes adds[0..count) the session's only registrations at the address, taking over matching ones
  * from other sessions. Returns true if readers would see a change. */
-static bool merge(struct vxc_address *address, const struct vxc_wanted_add *adds, size_t count,
+static bool merge(struct vxc_address *address, const struct vxc_resync_item *adds, size_t count,
                   uint64_t session)
 {
-    bool *kept = vxc_must_calloc(count, sizeof *kept);
+    bool *found = vxc_must_calloc(count, sizeof *found);
     size_t filled = 0;
     bool changed = false;
 
     for (size_t i = 0; i < address->count; i++) {
         struct vxc_address_item item = address->items[i];
-        const struct vxc_wanted_add *add =
+        const struct vxc_resync_item *add =
             bsearch(&item, adds, count, sizeof *adds, compare_add_item);
         if (add == NULL && item.session == session) {
             changed = true;
             continue;
         }
         if (add != NULL) {
-            kept[add - adds] = true;
-            item.taken_from = item.session == session ? 0 : item.session;
+            found[add - adds] = true;
+            item.previous_owner = item.session == session ? 0 : item.session;
             item.session = session;
             changed = changed || !vxc_slice_equal(item.data, add->data);
             item.data = add->data;
@@ -59,7 +59,7 @@ static bool merge(struct vxc_address *address, const struct vxc_wanted_add *adds
     }
     address->count = filled;
     for (size_t i = 0; i < count; i++) {
-        if (!kept[i]) {
+        if (!found[i]) {
             changed = true;
             (void)vxc_address_push(address, (struct vxc_address_item){.session = session,
                                                                       .seq = adds[i].seq,
@@ -67,12 +67,12 @@ static bool merge(struct vxc_address *address, const struct vxc_wanted_add *adds
                                                                       .data = adds[i].data});
         }
     }
-    vxc_free(kept);
+    vxc_free(found);
     return changed;
 }
 
 /* Checks every address for collisions and size before anything is written. */
-static int check_wanted(struct vxc_fsm *fsm, const struct vxc_wanted *wanted, const char **text)
+static int check_wanted(struct vxc_fsm *fsm, const struct vxc_resync_set *wanted, const char **text)
 {
     int rv = 0;
 
@@ -80,7 +80,7 @@ static int check_wanted(struct vxc_fsm *fsm, const struct vxc_wanted *wanted, co
         struct vxc_address address;
         end = run_end(wanted, first);
         vxc_address_load(fsm, wanted->namespace_id, wanted->adds[first].name, &address);
-        rv = vxc_registration_check_clash(address.clash, text);
+        rv = vxc_registration_check_collision(address.hash_collision, text);
         if (rv == 0) {
             (void)merge(&address, &wanted->adds[first], end - first, wanted->session);
             rv = vxc_address_view_size(&address) > VXC_ADDRESS_VIEW_SIZE_MAX ? VXC_ELIMIT : 0;
@@ -92,46 +92,47 @@ static int check_wanted(struct vxc_fsm *fsm, const struct vxc_wanted *wanted, co
 }
 
 /* Updates the previous owner of a taken-over registration, once per owner. */
-static void settle_taken(struct vxc_fsm *fsm, const struct vxc_address *address, size_t position)
+static void update_previous_owner(struct vxc_fsm *fsm, const struct vxc_address *address,
+                                  size_t position)
 {
-    uint64_t owner = address->items[position].taken_from;
+    uint64_t owner = address->items[position].previous_owner;
     size_t taken = 0;
-    size_t left = vxc_address_count_of(address, owner);
+    size_t left = vxc_address_count_owned(address, owner);
 
     for (size_t i = 0; i < address->count; i++) {
-        if (address->items[i].taken_from == owner) {
+        if (address->items[i].previous_owner == owner) {
             if (i < position) {
                 return; /* already updated at an earlier item */
             }
             taken++;
         }
     }
-    vxc_address_settle_owner(fsm, address, owner, left + taken, left);
+    vxc_address_update_owner(fsm, address, owner, left + taken, left);
 }
 
-static bool resync_address(struct vxc_fsm *fsm, const struct vxc_wanted *wanted, size_t first,
+static bool resync_address(struct vxc_fsm *fsm, const struct vxc_resync_set *wanted, size_t first,
                            size_t end)
 {
-    const struct vxc_wanted_add *adds = &wanted->adds[first];
+    const struct vxc_resync_item *adds = &wanted->adds[first];
     struct vxc_address address;
     uint64_t session = wanted->session;
-    size_t had;
+    size_t count_before;
     bool any_taken = false;
     bool changed;
 
     vxc_address_load(fsm, wanted->namespace_id, adds[0].name, &address);
-    had = vxc_address_count_of(&address, session);
+    count_before = vxc_address_count_owned(&address, session);
     changed = merge(&address, adds, end - first, session);
     for (size_t i = 0; i < address.count; i++) {
-        any_taken = any_taken || address.items[i].taken_from != 0;
+        any_taken = any_taken || address.items[i].previous_owner != 0;
     }
     if (changed || any_taken) {
         vxc_address_store(fsm, &address);
-        vxc_address_settle_owner(fsm, &address, session, had,
-                                 vxc_address_count_of(&address, session));
+        vxc_address_update_owner(fsm, &address, session, count_before,
+                                 vxc_address_count_owned(&address, session));
         for (size_t i = 0; any_taken && i < address.count; i++) {
-            if (address.items[i].taken_from != 0) {
-                settle_taken(fsm, &address, i);
+            if (address.items[i].previous_owner != 0) {
+                update_previous_owner(fsm, &address, i);
             }
         }
     }
@@ -145,18 +146,19 @@ static bool resync_address(struct vxc_fsm *fsm, const struct vxc_wanted *wanted,
 static int compare_name_add(const void *key, const void *element)
 {
     return vxc_slice_compare(*(const struct vxc_slice *)key,
-                             ((const struct vxc_wanted_add *)element)->name);
+                             ((const struct vxc_resync_item *)element)->name);
 }
 
 /* Removes the session from an address where it wants no registration. Returns true if it did. */
-static bool drop_surplus(struct vxc_fsm *fsm, const struct vxc_wanted *wanted, struct vxc_slice key)
+static bool drop_unwanted_address(struct vxc_fsm *fsm, const struct vxc_resync_set *wanted,
+                                  struct vxc_slice key)
 {
     struct vxc_slice body;
     struct vxc_reader reader;
     struct vxc_slice name;
 
     if (vxc_table_get(fsm->table, VXC_DB_REGISTRATIONS, key, &body) != 0) {
-        vxc_fsm_corrupt(fsm, VXC_DB_REGISTRATIONS, "a session lists a missing address");
+        vxc_fsm_report_corruption(fsm, VXC_DB_REGISTRATIONS, "a session lists a missing address");
         return false;
     }
     reader = vxc_reader(body);
@@ -170,7 +172,7 @@ static bool drop_surplus(struct vxc_fsm *fsm, const struct vxc_wanted *wanted, s
     return true;
 }
 
-int vxc_format1_resync(struct vxc_fsm *fsm, const struct vxc_wanted *wanted, bool *changed,
+int vxc_format1_resync(struct vxc_fsm *fsm, const struct vxc_resync_set *wanted, bool *changed,
                        const char **text)
 {
     struct vxc_owned_cursor owned = {0};
@@ -182,7 +184,7 @@ int vxc_format1_resync(struct vxc_fsm *fsm, const struct vxc_wanted *wanted, boo
     }
     vxc_owned_open(&owned, wanted->session, VXC_OWNED_REGISTRATION, vxc_slice(NULL, 0));
     while (vxc_owned_next(fsm, &owned, &key)) {
-        *changed |= drop_surplus(fsm, wanted, key);
+        *changed |= drop_unwanted_address(fsm, wanted, key);
     }
     vxc_owned_deinit(&owned);
     for (size_t first = 0, end; first < wanted->count; first = end) {

@@ -26,31 +26,32 @@ struct vxc_node_list {
 };
 
 struct vxc_node_registry *vxc_node_lists_create(void); /* NULL: out of memory */
-void vxc_node_lists_free(struct vxc_node_registry *set);
+void vxc_node_lists_free(struct vxc_node_registry *registry);
 /* Sorts every list into join order, after loading. */
-void vxc_node_lists_sort(struct vxc_node_registry *set);
+void vxc_node_lists_sort(struct vxc_node_registry *registry);
 
 /* NULL when no node has ever joined the namespace. */
-struct vxc_node_list *vxc_node_list_find(const struct vxc_node_registry *set,
+struct vxc_node_list *vxc_node_list_find(const struct vxc_node_registry *registry,
                                          uint64_t namespace_id);
-struct vxc_node_list *vxc_node_list_ensure(struct vxc_node_registry *set, uint64_t namespace_id);
+struct vxc_node_list *vxc_node_list_ensure(struct vxc_node_registry *registry,
+                                           uint64_t namespace_id);
 
 /* Frees the list, and forgets its departed nodes. */
-void vxc_node_list_drop(struct vxc_node_registry *set, struct vxc_node_list *space);
+void vxc_node_list_drop(struct vxc_node_registry *registry, struct vxc_node_list *list);
 
-void vxc_node_list_push(struct vxc_node_list *space, uint64_t order, struct vxc_slice node_id);
-void vxc_node_list_remove(struct vxc_node_list *space, uint64_t order);
+void vxc_node_list_push(struct vxc_node_list *list, uint64_t order, struct vxc_slice node_id);
+void vxc_node_list_remove(struct vxc_node_list *list, uint64_t order);
 /* Records a node that left at `epoch`; epochs must rise from call to call. */
-void vxc_node_list_add_departed(struct vxc_node_registry *set, struct vxc_node_list *space,
+void vxc_node_list_add_departed(struct vxc_node_registry *registry, struct vxc_node_list *list,
                                 uint64_t order, uint64_t epoch, struct vxc_slice node_id);
 
 /* Position of the first node whose join order is at least `order`. */
-size_t vxc_node_list_position(const struct vxc_node_list *space, uint64_t order);
+size_t vxc_node_list_position(const struct vxc_node_list *list, uint64_t order);
 /* The list of node ids in join order, borrowed until the next join or leave. */
-struct vxc_slice vxc_node_list_view(struct vxc_node_list *space);
+struct vxc_slice vxc_node_list_view(struct vxc_node_list *list);
 /* Writes the list as of an earlier epoch to `out`, without departed nodes that were forgotten
  * (VXC_DEPARTED_NODES_MAX). Returns the number of nodes examined. */
-size_t vxc_node_list_view_at(const struct vxc_node_list *space, uint64_t epoch,
+size_t vxc_node_list_view_at(const struct vxc_node_list *list, uint64_t epoch,
                              struct vxc_buffer *out);
 
 #endif

@@ -111,29 +111,29 @@ static bool row_get(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice
         return false;
     }
     if (row_decode(body, row) != 0) {
-        vxc_fsm_corrupt(fsm, VXC_DB_NODES, "malformed application node");
+        vxc_fsm_report_corruption(fsm, VXC_DB_NODES, "malformed application node");
         return false;
     }
     return true;
 }
 
 /* Reads the row of the node at `position`. Returns false if it is marked. */
-static bool row_at(struct vxc_fsm *fsm, const struct vxc_node_list *space, size_t position,
+static bool row_at(struct vxc_fsm *fsm, const struct vxc_node_list *list, size_t position,
                    struct node_row *row)
 {
-    if (!row_get(fsm, space->namespace_id, space->entries[position].node_id, row)) {
-        vxc_fsm_corrupt(fsm, VXC_DB_NODES, "missing application node");
+    if (!row_get(fsm, list->namespace_id, list->entries[position].node_id, row)) {
+        vxc_fsm_report_corruption(fsm, VXC_DB_NODES, "missing application node");
         return false;
     }
     return !vxc_node_is_marked(fsm, row->session);
 }
 
-static bool has_nodes(struct vxc_fsm *fsm, const struct vxc_node_list *space)
+static bool has_nodes(struct vxc_fsm *fsm, const struct vxc_node_list *list)
 {
     struct node_row row;
 
-    for (size_t i = 0; space != NULL && i < space->count; i++) {
-        if (!vxc_sessions_have_marks(fsm) || row_at(fsm, space, i, &row)) {
+    for (size_t i = 0; list != NULL && i < list->count; i++) {
+        if (!vxc_sessions_have_marks(fsm) || row_at(fsm, list, i, &row)) {
             return true;
         }
     }
@@ -158,13 +158,13 @@ int64_t vxc_node_row_usage(struct vxc_fsm *fsm, uint64_t namespace_id, struct vx
 }
 
 /* Adds `growth` to the usage of the namespace. False, with *result set, when it does not fit. */
-static bool charge(struct vxc_fsm *fsm, uint64_t namespace_id, int64_t growth,
-                   struct vxc_result *result)
+static bool charge_usage(struct vxc_fsm *fsm, uint64_t namespace_id, int64_t growth,
+                         struct vxc_result *result)
 {
     if (!vxc_usage_admit(fsm, namespace_id, growth, result)) {
         return false;
     }
-    vxc_usage_move(fsm, namespace_id, growth);
+    vxc_usage_adjust(fsm, namespace_id, growth);
     return true;
 }
 
@@ -175,15 +175,15 @@ static void epoch_key(struct vxc_row_key *key, uint64_t namespace_id)
     vxc_row_key_u8(key, 'e');
 }
 
-static void epoch_put(struct vxc_fsm *fsm, const struct vxc_node_list *space)
+static void epoch_put(struct vxc_fsm *fsm, const struct vxc_node_list *list)
 {
     struct vxc_row_key key;
     uint8_t body[8 + 1] = {[8] = 1};
 
-    epoch_key(&key, space->namespace_id);
-    vxc_store_u64(body, space->epoch);
+    epoch_key(&key, list->namespace_id);
+    vxc_store_u64(body, list->epoch);
     vxc_table_put(fsm->table, VXC_DB_NODES, vxc_row_key_slice(&key),
-                  vxc_slice(body, space->after_expiry ? 9 : 8), vxc_slice(NULL, 0));
+                  vxc_slice(body, list->after_expiry ? 9 : 8), vxc_slice(NULL, 0));
 }
 
 static int epoch_decode(struct vxc_slice body, uint64_t *epoch, bool *after_expiry)
@@ -198,23 +198,23 @@ static int epoch_decode(struct vxc_slice body, uint64_t *epoch, bool *after_expi
 
 /* ---- creation and teardown ---- */
 
-static int load_row(struct vxc_node_registry *set, struct vxc_slice key, struct vxc_slice body)
+static int load_row(struct vxc_node_registry *registry, struct vxc_slice key, struct vxc_slice body)
 {
     struct node_row row;
-    struct vxc_node_list *space;
+    struct vxc_node_list *list;
 
     if (key.size < EPOCH_KEY_SIZE) {
         return VXC_ECORRUPT;
     }
-    space = vxc_node_list_ensure(set, vxc_load_be64(key.data));
+    list = vxc_node_list_ensure(registry, vxc_load_be64(key.data));
     if (key.data[8] == 'e') {
-        return key.size == EPOCH_KEY_SIZE ? epoch_decode(body, &space->epoch, &space->after_expiry)
+        return key.size == EPOCH_KEY_SIZE ? epoch_decode(body, &list->epoch, &list->after_expiry)
                                           : VXC_ECORRUPT;
     }
     if (key.data[8] != 'n' || row_decode(body, &row) != 0) {
         return VXC_ECORRUPT;
     }
-    vxc_node_list_push(space, row.order, row.node_id);
+    vxc_node_list_push(list, row.order, row.node_id);
     return 0;
 }
 
@@ -251,20 +251,20 @@ void vxc_node_registry_free(struct vxc_fsm *fsm)
 
 bool vxc_node_registry_is_empty(const struct vxc_fsm *fsm, uint64_t namespace_id)
 {
-    const struct vxc_node_list *space = vxc_node_list_find(fsm->nodes, namespace_id);
+    const struct vxc_node_list *list = vxc_node_list_find(fsm->nodes, namespace_id);
 
-    return space == NULL || space->count == 0;
+    return list == NULL || list->count == 0;
 }
 
 void vxc_node_registry_drop(struct vxc_fsm *fsm, uint64_t namespace_id)
 {
-    struct vxc_node_list *space = vxc_node_list_find(fsm->nodes, namespace_id);
+    struct vxc_node_list *list = vxc_node_list_find(fsm->nodes, namespace_id);
     struct vxc_row_key key;
 
-    if (space != NULL) {
+    if (list != NULL) {
         epoch_key(&key, namespace_id);
         vxc_table_del(fsm->table, VXC_DB_NODES, vxc_row_key_slice(&key));
-        vxc_node_list_drop(fsm->nodes, space);
+        vxc_node_list_drop(fsm->nodes, list);
     }
 }
 
@@ -275,44 +275,44 @@ static struct vxc_slice info_of(const struct node_row *row)
     return row->has_info ? row->info : vxc_slice(NULL, 0);
 }
 
-static void notify(struct vxc_fsm *fsm, struct vxc_node_list *space, enum vxc_event_type type,
+static void notify(struct vxc_fsm *fsm, struct vxc_node_list *list, enum vxc_event_type type,
                    const struct node_row *row)
 {
     struct vxc_event event = {.type = type, .kind = VXC_WATCH_MEMBERS};
 
-    if (!vxc_is_watched(fsm, VXC_WATCH_MEMBERS, space->namespace_id, vxc_slice(NULL, 0))) {
+    if (!vxc_is_watched(fsm, VXC_WATCH_MEMBERS, list->namespace_id, vxc_slice(NULL, 0))) {
         return;
     }
     event.key = row->node_id;
     event.value = type == VXC_EVENT_NODE_LEFT ? vxc_slice(NULL, 0) : info_of(row);
-    event.number = (int64_t)space->epoch;
+    event.number = (int64_t)list->epoch;
     if (fsm->format == VXC_FORMAT_LISTS) {
-        event.view = vxc_node_list_view(space);
+        event.view = vxc_node_list_view(list);
     } else {
-        event.count = (uint32_t)space->count;
+        event.count = (uint32_t)list->count;
         event.join_order = type == VXC_EVENT_NODE_LEFT ? row->order : 0;
     }
-    vxc_watch_notify(fsm, space->namespace_id, &event);
+    vxc_watch_notify(fsm, list->namespace_id, &event);
 }
 
 /* Removes the session's node. row->node_id is copied to scratch memory. */
 static void leave(struct vxc_fsm *fsm, struct vxc_session *session, struct node_row *row)
 {
     uint64_t namespace_id = vxc_session_node_namespace(session);
-    struct vxc_node_list *space = vxc_node_list_find(fsm->nodes, namespace_id);
+    struct vxc_node_list *list = vxc_node_list_find(fsm->nodes, namespace_id);
 
-    vxc_check(space != NULL);
-    row->node_id = vxc_fsm_keep(fsm, row->node_id);
+    vxc_check(list != NULL);
+    row->node_id = vxc_fsm_copy_to_scratch(fsm, row->node_id);
     vxc_table_del(fsm->table, VXC_DB_NODES, vxc_row_key_slice(&row->key));
-    vxc_usage_move(fsm, namespace_id, -usage_of(row));
-    vxc_node_list_remove(space, row->order);
-    space->epoch++;
-    space->after_expiry = fsm->format >= VXC_FORMAT_EPHEMERAL && vxc_session_has_expired(session);
-    vxc_node_list_add_departed(fsm->nodes, space, row->order, space->epoch, row->node_id);
-    epoch_put(fsm, space);
+    vxc_usage_adjust(fsm, namespace_id, -usage_of(row));
+    vxc_node_list_remove(list, row->order);
+    list->epoch++;
+    list->after_expiry = fsm->format >= VXC_FORMAT_EPHEMERAL && vxc_session_has_expired(session);
+    vxc_node_list_add_departed(fsm->nodes, list, row->order, list->epoch, row->node_id);
+    epoch_put(fsm, list);
     vxc_session_disown(fsm, row->session, VXC_OWNED_NODE, vxc_row_key_slice(&row->key));
     vxc_session_set_node(fsm, session, 0, vxc_slice(NULL, 0));
-    notify(fsm, space, VXC_EVENT_NODE_LEFT, row);
+    notify(fsm, list, VXC_EVENT_NODE_LEFT, row);
 }
 
 void vxc_node_registry_disown(struct vxc_fsm *fsm, uint64_t id, struct vxc_slice key)
@@ -324,7 +324,7 @@ void vxc_node_registry_disown(struct vxc_fsm *fsm, uint64_t id, struct vxc_slice
     vxc_check(session != NULL);
     if (!row_get(fsm, vxc_session_node_namespace(session), vxc_session_node_id(session), &row) ||
         row.session != id) {
-        vxc_fsm_corrupt(fsm, VXC_DB_NODES, "a session lists a missing application node");
+        vxc_fsm_report_corruption(fsm, VXC_DB_NODES, "a session lists a missing application node");
         return;
     }
     leave(fsm, session, &row);
@@ -335,8 +335,8 @@ void vxc_node_registry_disown(struct vxc_fsm *fsm, uint64_t id, struct vxc_slice
 static int check_join(struct vxc_fsm *fsm, const struct vxc_command *command,
                       const struct vxc_session *session, const char **text)
 {
-    const struct vxc_node_list *space = vxc_node_list_find(fsm->nodes, command->namespace_id);
-    size_t view_size = space == NULL ? 4 : space->view_size;
+    const struct vxc_node_list *list = vxc_node_list_find(fsm->nodes, command->namespace_id);
+    size_t view_size = list == NULL ? 4 : list->view_size;
     struct vxc_slice own;
 
     if (session == NULL) {
@@ -369,46 +369,46 @@ static int check_join(struct vxc_fsm *fsm, const struct vxc_command *command,
 static void join_new(struct vxc_fsm *fsm, const struct vxc_command *command,
                      struct vxc_session *session, struct node_row *row)
 {
-    struct vxc_node_list *space = vxc_node_list_ensure(fsm->nodes, command->namespace_id);
+    struct vxc_node_list *list = vxc_node_list_ensure(fsm->nodes, command->namespace_id);
 
-    if (command->name.size != 0 && !has_nodes(fsm, space)) {
+    if (command->name.size != 0 && !has_nodes(fsm, list)) {
         vxc_map_clear_by_name(fsm, command->namespace_id, command->name);
     }
-    space->epoch++;
-    space->after_expiry = false;
-    epoch_put(fsm, space);
-    row->order = space->epoch;
+    list->epoch++;
+    list->after_expiry = false;
+    epoch_put(fsm, list);
+    row->order = list->epoch;
     row->session = command->session;
     row->joined_ms = fsm->time_ms;
     row->has_info = command->value.size != 0;
     row->node_id = command->key;
     row->info = command->value;
     row_put(fsm, row);
-    vxc_node_list_push(space, row->order, command->key);
+    vxc_node_list_push(list, row->order, command->key);
     vxc_session_own(fsm, command->session, VXC_OWNED_NODE, vxc_row_key_slice(&row->key));
     vxc_session_set_node(fsm, session, command->namespace_id, command->key);
-    notify(fsm, space, VXC_EVENT_NODE_JOINED, row);
+    notify(fsm, list, VXC_EVENT_NODE_JOINED, row);
 }
 
 /* Rejoins a node, under the same session or one that takes it over. */
 static void join_again(struct vxc_fsm *fsm, const struct vxc_command *command,
                        struct vxc_session *session, struct node_row *row)
 {
-    struct vxc_node_list *space = vxc_node_list_find(fsm->nodes, command->namespace_id);
+    struct vxc_node_list *list = vxc_node_list_find(fsm->nodes, command->namespace_id);
     bool new_info =
         command->value.size != 0 && !(row->has_info && vxc_slice_equal(row->info, command->value));
-    struct vxc_session *before = vxc_session_find(fsm, row->session);
+    struct vxc_session *previous_owner = vxc_session_find(fsm, row->session);
 
-    if (before == NULL) {
-        vxc_fsm_corrupt(fsm, VXC_DB_NODES, "application node of a missing session");
+    if (previous_owner == NULL) {
+        vxc_fsm_report_corruption(fsm, VXC_DB_NODES, "application node of a missing session");
         return;
     }
     row->node_id = command->key;
-    row->info = new_info ? command->value : vxc_fsm_keep(fsm, row->info);
+    row->info = new_info ? command->value : vxc_fsm_copy_to_scratch(fsm, row->info);
     row->has_info = row->has_info || new_info;
-    if (before != session) {
+    if (previous_owner != session) {
         vxc_session_disown(fsm, row->session, VXC_OWNED_NODE, vxc_row_key_slice(&row->key));
-        vxc_session_set_node(fsm, before, 0, vxc_slice(NULL, 0));
+        vxc_session_set_node(fsm, previous_owner, 0, vxc_slice(NULL, 0));
         row->session = command->session;
         vxc_session_own(fsm, command->session, VXC_OWNED_NODE, vxc_row_key_slice(&row->key));
         vxc_session_set_node(fsm, session, command->namespace_id, command->key);
@@ -417,23 +417,23 @@ static void join_again(struct vxc_fsm *fsm, const struct vxc_command *command,
     }
     row_put(fsm, row);
     if (new_info) {
-        notify(fsm, space, VXC_EVENT_NODE_INFO, row);
+        notify(fsm, list, VXC_EVENT_NODE_INFO, row);
     }
 }
 
 static struct vxc_session *live_session(struct vxc_fsm *fsm, uint64_t id)
 {
-    return vxc_session_live(fsm, id) ? vxc_session_find(fsm, id) : NULL;
+    return vxc_session_is_live(fsm, id) ? vxc_session_find(fsm, id) : NULL;
 }
 
 /* Removes now any marked node that would block the join. */
-static void settle_marked(struct vxc_fsm *fsm, const struct vxc_command *command)
+static void remove_blocking_marked_nodes(struct vxc_fsm *fsm, const struct vxc_command *command)
 {
     struct node_row row;
 
-    vxc_node_settle(fsm, command->session);
+    vxc_node_remove_if_marked(fsm, command->session);
     if (row_get(fsm, command->namespace_id, command->key, &row)) {
-        vxc_node_settle(fsm, row.session);
+        vxc_node_remove_if_marked(fsm, row.session);
     }
 }
 
@@ -441,14 +441,14 @@ static void apply_join(struct vxc_fsm *fsm, const struct vxc_command *command,
                        struct vxc_result *result)
 {
     if (vxc_sessions_have_marks(fsm)) {
-        settle_marked(fsm, command);
+        remove_blocking_marked_nodes(fsm, command);
     }
     struct vxc_session *session = live_session(fsm, command->session);
     const char *text = NULL;
     int rv = check_join(fsm, command, session, &text);
-    struct vxc_node_list *space = vxc_node_list_find(fsm->nodes, command->namespace_id);
+    struct vxc_node_list *list = vxc_node_list_find(fsm->nodes, command->namespace_id);
     const bool has_patterns = fsm->format >= VXC_FORMAT_EPHEMERAL && command->expect.size != 0;
-    const bool destroys = has_patterns && !has_nodes(fsm, space);
+    const bool destroys = has_patterns && !has_nodes(fsm, list);
     struct node_row row;
 
     if (rv == 0 && has_patterns) {
@@ -465,13 +465,13 @@ static void apply_join(struct vxc_fsm *fsm, const struct vxc_command *command,
         if (!destroys && !vxc_usage_admit(fsm, command->namespace_id, cost, result)) {
             return;
         }
-        vxc_usage_move(fsm, command->namespace_id, cost);
+        vxc_usage_adjust(fsm, command->namespace_id, cost);
         join_new(fsm, command, session, &row);
         result->found = true;
     } else if (vxc_slice_equal(row.node_id, command->key)) {
         if (command->value.size != 0 &&
-            !charge(fsm, command->namespace_id,
-                    (int64_t)command->value.size - (int64_t)row.info.size, result)) {
+            !charge_usage(fsm, command->namespace_id,
+                          (int64_t)command->value.size - (int64_t)row.info.size, result)) {
             return;
         }
         join_again(fsm, command, session, &row);
@@ -480,12 +480,12 @@ static void apply_join(struct vxc_fsm *fsm, const struct vxc_command *command,
                         "hash collision with another node id; use a different id");
         return;
     }
-    space = vxc_node_list_ensure(fsm->nodes, command->namespace_id);
+    list = vxc_node_list_ensure(fsm->nodes, command->namespace_id);
     if (fsm->format == VXC_FORMAT_LISTS) {
-        result->value = vxc_node_list_view(space);
-        fsm->extra_work += result->value.size / VXC_WORK_UNIT_BYTES + space->count / 16;
+        result->value = vxc_node_list_view(list);
+        fsm->extra_work += result->value.size / VXC_WORK_UNIT_BYTES + list->count / 16;
     }
-    result->number = (int64_t)space->epoch;
+    result->number = (int64_t)list->epoch;
     if (destroys) {
         vxc_ephemeral_destroy(fsm, command->namespace_id, command->expect, result);
     }
@@ -494,9 +494,9 @@ static void apply_join(struct vxc_fsm *fsm, const struct vxc_command *command,
 /* ---- the other commands ---- */
 
 /* Finds the session's node. Returns false, with *result set, if it has none or the key differs. */
-static bool own_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
-                      struct vxc_session **session, struct vxc_slice *node_id,
-                      struct vxc_result *result)
+static bool find_session_node(struct vxc_fsm *fsm, const struct vxc_command *command,
+                              struct vxc_session **session, struct vxc_slice *node_id,
+                              struct vxc_result *result)
 {
     *session = live_session(fsm, command->session);
     if (*session == NULL) {
@@ -526,7 +526,7 @@ static void apply_leave(struct vxc_fsm *fsm, const struct vxc_command *command,
     struct vxc_session *session;
     struct vxc_slice node_id;
 
-    if (!own_entry(fsm, command, &session, &node_id, result)) {
+    if (!find_session_node(fsm, command, &session, &node_id, result)) {
         if (result->code == VXC_ENOTFOUND) {
             *result = (struct vxc_result){0}; /* leaving twice is not an error */
         }
@@ -541,23 +541,23 @@ static void apply_set_info(struct vxc_fsm *fsm, const struct vxc_command *comman
 {
     struct vxc_session *session;
     struct vxc_slice node_id;
-    struct vxc_node_list *space;
+    struct vxc_node_list *list;
     struct node_row row;
 
-    if (!own_entry(fsm, command, &session, &node_id, result)) {
+    if (!find_session_node(fsm, command, &session, &node_id, result)) {
         return;
     }
     if (command->value.size > NODE_INFO_SIZE_MAX) {
         vxc_result_fail(result, VXC_ETOOBIG, "the node info exceeds the limit of 64 KiB");
         return;
     }
-    space = vxc_node_list_find(fsm->nodes, vxc_session_node_namespace(session));
+    list = vxc_node_list_find(fsm->nodes, vxc_session_node_namespace(session));
     if (!row_get(fsm, vxc_session_node_namespace(session), node_id, &row)) {
-        vxc_fsm_corrupt(fsm, VXC_DB_NODES, "a session lists a missing application node");
+        vxc_fsm_report_corruption(fsm, VXC_DB_NODES, "a session lists a missing application node");
         return;
     }
-    if (!charge(fsm, vxc_session_node_namespace(session),
-                (int64_t)command->value.size - (int64_t)row.info.size, result)) {
+    if (!charge_usage(fsm, vxc_session_node_namespace(session),
+                      (int64_t)command->value.size - (int64_t)row.info.size, result)) {
         return;
     }
     result->found = true;
@@ -566,9 +566,9 @@ static void apply_set_info(struct vxc_fsm *fsm, const struct vxc_command *comman
     }
     row.node_id = node_id;
     row.has_info = true;
-    row.info = vxc_fsm_keep(fsm, command->value);
+    row.info = vxc_fsm_copy_to_scratch(fsm, command->value);
     row_put(fsm, &row);
-    notify(fsm, space, VXC_EVENT_NODE_INFO, &row);
+    notify(fsm, list, VXC_EVENT_NODE_INFO, &row);
 }
 
 void vxc_node_registry_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
@@ -605,13 +605,13 @@ static void query_get(struct vxc_fsm *fsm, const struct vxc_command *query,
     result->number = (int64_t)row.order;
     result->token = row.session;
     if (row.has_info) {
-        result->value = vxc_fsm_keep(fsm, row.info);
+        result->value = vxc_fsm_copy_to_scratch(fsm, row.info);
     }
 }
 
 /* Finds the first position after the cursor (byte 1, join order). False if the cursor is
  * malformed. */
-static bool list_position(const struct vxc_node_list *space, struct vxc_slice cursor,
+static bool list_position(const struct vxc_node_list *list, struct vxc_slice cursor,
                           size_t *position)
 {
     *position = 0;
@@ -621,21 +621,20 @@ static bool list_position(const struct vxc_node_list *space, struct vxc_slice cu
     if (cursor.size != 1 + 8 || cursor.data[0] != 1) {
         return false;
     }
-    *position =
-        space == NULL ? 0 : vxc_node_list_position(space, vxc_load_be64(cursor.data + 1) + 1);
+    *position = list == NULL ? 0 : vxc_node_list_position(list, vxc_load_be64(cursor.data + 1) + 1);
     return true;
 }
 
 static void query_list(struct vxc_fsm *fsm, const struct vxc_command *query,
                        struct vxc_result *result)
 {
-    struct vxc_node_list *space = vxc_node_list_find(fsm->nodes, query->namespace_id);
+    struct vxc_node_list *list = vxc_node_list_find(fsm->nodes, query->namespace_id);
     struct vxc_page page;
     uint8_t tail[8];
     size_t position;
     bool more = false;
 
-    if (!list_position(space, query->key, &position)) {
+    if (!list_position(list, query->key, &position)) {
         vxc_result_fail(result, VXC_EINVAL, VXC_TEXT_CURSOR);
         return;
     }
@@ -644,13 +643,13 @@ static void query_list(struct vxc_fsm *fsm, const struct vxc_command *query,
         page.row_count_max = UINT32_MAX;
         page.size_max = NODE_LIST_SIZE_MAX;
     }
-    for (; space != NULL && position < space->count; position++) {
-        const struct vxc_node_entry *entry = &space->entries[position];
+    for (; list != NULL && position < list->count; position++) {
+        const struct vxc_node_entry *entry = &list->entries[position];
         struct node_row row;
-        if (!row_at(fsm, space, position, &row)) {
+        if (!row_at(fsm, list, position, &row)) {
             continue;
         }
-        more = !vxc_page_has_room(&page, row.node_id.size + row.info.size);
+        more = !vxc_page_has_space(&page, row.node_id.size + row.info.size);
         if (more) {
             break;
         }
@@ -658,7 +657,7 @@ static void query_list(struct vxc_fsm *fsm, const struct vxc_command *query,
         vxc_page_add(&page, vxc_slice(tail, sizeof tail), row.node_id, &row.info);
     }
     vxc_page_end(&page, more, result);
-    result->number = space == NULL ? 0 : (int64_t)space->epoch;
+    result->number = list == NULL ? 0 : (int64_t)list->epoch;
 }
 
 void vxc_node_registry_query(struct vxc_fsm *fsm, const struct vxc_command *query,
@@ -695,19 +694,19 @@ void vxc_nodes_omit_marked(struct vxc_fsm *fsm, uint64_t namespace_id, struct vx
 enum vxc_presence vxc_fsm_node_presence(struct vxc_fsm *fsm, uint64_t namespace_id,
                                         bool (*is_alive)(void *data, uint64_t session), void *data)
 {
-    const struct vxc_node_list *space = vxc_node_list_find(fsm->nodes, namespace_id);
-    enum vxc_presence presence = space != NULL && space->count == 0 && space->after_expiry
+    const struct vxc_node_list *list = vxc_node_list_find(fsm->nodes, namespace_id);
+    enum vxc_presence presence = list != NULL && list->count == 0 && list->after_expiry
                                      ? VXC_PRESENCE_EXPIRED
                                      : VXC_PRESENCE_NONE;
 
-    for (size_t i = 0; space != NULL && i < space->count; i++) {
+    for (size_t i = 0; list != NULL && i < list->count; i++) {
         struct node_row row = {0};
 
-        if (row_at(fsm, space, i, &row)) {
+        if (row_at(fsm, list, i, &row)) {
             if (is_alive(data, row.session)) {
                 return VXC_PRESENCE_ALIVE;
             }
-            presence = VXC_PRESENCE_SILENT;
+            presence = VXC_PRESENCE_UNRESPONSIVE;
         } else if (presence == VXC_PRESENCE_NONE && vxc_session_is_marked(fsm, row.session) &&
                    vxc_session_has_expired(vxc_session_find(fsm, row.session))) {
             presence = VXC_PRESENCE_EXPIRED;

@@ -36,9 +36,9 @@ int vxc_registration_check_names(struct vxc_slice address, struct vxc_slice node
     return 0;
 }
 
-int vxc_registration_check_clash(bool clash, const char **text)
+int vxc_registration_check_collision(bool hash_collision, const char **text)
 {
-    if (clash) {
+    if (hash_collision) {
         *text = "hash collision with another address; use a different address";
         return VXC_EEXISTS;
     }
@@ -75,7 +75,7 @@ size_t vxc_registration_list_size(struct vxc_fsm *fsm, uint64_t namespace_id, si
 /* ---- commands ---- */
 
 /* Adds or removes a registration at the open address. */
-static int change_one(struct vxc_fsm *fsm, const struct vxc_command *command, const char **text)
+static int add_or_remove(struct vxc_fsm *fsm, const struct vxc_command *command, const char **text)
 {
     const struct vxc_address_item item = {.session = command->session,
                                           .seq = (uint64_t)command->a,
@@ -112,8 +112,8 @@ static int change_one(struct vxc_fsm *fsm, const struct vxc_command *command, co
     return rv;
 }
 
-static void apply_one(struct vxc_fsm *fsm, const struct vxc_command *command,
-                      struct vxc_result *result)
+static void apply_add_or_remove(struct vxc_fsm *fsm, const struct vxc_command *command,
+                                struct vxc_result *result)
 {
     const char *text = NULL;
     int rv = vxc_registration_check_names(command->name, command->key, &text);
@@ -124,8 +124,8 @@ static void apply_one(struct vxc_fsm *fsm, const struct vxc_command *command,
         const struct vxc_address_edit *edit =
             vxc_address_open(fsm, command->namespace_id, command->name);
 
-        rv = vxc_registration_check_clash(edit->clash, &text);
-        rv = rv != 0 ? rv : change_one(fsm, command, &text);
+        rv = vxc_registration_check_collision(edit->hash_collision, &text);
+        rv = rv != 0 ? rv : add_or_remove(fsm, command, &text);
         result->found = edit->changed;
         result->number = edit->count;
         vxc_address_close(fsm);
@@ -138,12 +138,12 @@ static void apply_one(struct vxc_fsm *fsm, const struct vxc_command *command,
 void vxc_registration_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
                             struct vxc_result *result)
 {
-    if (!vxc_session_live(fsm, command->session)) {
+    if (!vxc_session_is_live(fsm, command->session)) {
         vxc_result_fail(result, VXC_ESESSION, "a registration requires an open session");
     } else if (command->op == VXC_OP_REGISTRATION_RESYNC) {
         vxc_registration_resync(fsm, command, result);
     } else {
-        apply_one(fsm, command, result);
+        apply_add_or_remove(fsm, command, result);
     }
 }
 
@@ -157,13 +157,14 @@ void vxc_registration_disown(struct vxc_fsm *fsm, uint64_t session, struct vxc_s
     }
     (void)vxc_address_open_row(fsm, key);
     if (!vxc_address_get(fsm, key, &item) || item.session != session) {
-        vxc_fsm_corrupt(fsm, VXC_DB_REGISTRATIONS, "a session lists a missing registration");
+        vxc_fsm_report_corruption(fsm, VXC_DB_REGISTRATIONS,
+                                  "a session lists a missing registration");
         return;
     }
     vxc_address_remove(fsm, key, &item);
 }
 
-void vxc_registration_disowned(struct vxc_fsm *fsm)
+void vxc_registration_disown_finish(struct vxc_fsm *fsm)
 {
     vxc_address_close(fsm);
 }
@@ -183,14 +184,14 @@ struct vxc_slice vxc_registration_view(struct vxc_fsm *fsm, uint64_t namespace_i
         vxc_address_key(&address.key, namespace_id, name);
         scan = vxc_table_scan_open(fsm->table, VXC_DB_REGISTRATIONS,
                                    vxc_row_key_slice(&address.key), vxc_slice(NULL, 0), false);
-        address.clash =
+        address.hash_collision =
             vxc_address_read(fsm, scan, &address, out) && !vxc_slice_equal(address.name, name);
         vxc_table_scan_close(scan);
     }
-    if (address.clash) {
+    if (address.hash_collision) {
         address.count = 0; /* the row belongs to another address */
     }
-    if (address.clash || fsm->format == VXC_FORMAT_LISTS) {
+    if (address.hash_collision || fsm->format == VXC_FORMAT_LISTS) {
         (void)vxc_address_encode(&address, out);
     }
     vxc_address_deinit(&address);
@@ -260,10 +261,10 @@ static void query_list(struct vxc_fsm *fsm, const struct vxc_command *query,
                                                 address.key.size - (size_t)VXC_ADDRESS_PREFIX_SIZE);
 
         if (vxc_load_u32(view.data) == 0) {
-            more = vxc_page_pass(&page, tail);
+            more = vxc_page_skip_absent(&page, tail);
             continue;
         }
-        more = !vxc_page_has_room(&page, 4 + address.name.size + 4 + view.size);
+        more = !vxc_page_has_space(&page, 4 + address.name.size + 4 + view.size);
         if (!more) {
             vxc_page_add(&page, tail, address.name, &view);
         }
@@ -288,7 +289,7 @@ void vxc_registration_query(struct vxc_fsm *fsm, const struct vxc_command *query
 
 /* ---- dumps ---- */
 
-static void describe(const struct vxc_address *address, struct vxc_json *json)
+static void describe_address(const struct vxc_address *address, struct vxc_json *json)
 {
     vxc_json_u64(json, "namespace_id", address->namespace_id);
     vxc_json_bytes(json, "address", address->name);
@@ -323,7 +324,7 @@ int vxc_registration_describe_row(struct vxc_slice key, struct vxc_slice body,
         address.namespace_id = vxc_load_be64(key.data);
     }
     if (rv == 0) {
-        describe(&address, json);
+        describe_address(&address, json);
         rv = json->code;
     }
     vxc_buffer_clear(rows);

@@ -5,10 +5,10 @@
 #include "fsm/registry/address.h"
 
 /* The registrations that a resync requests, sorted by (name, node id, seq), without duplicates. */
-struct vxc_wanted {
+struct vxc_resync_set {
     uint64_t namespace_id;
     uint64_t session;
-    struct vxc_wanted_add {
+    struct vxc_resync_item {
         struct vxc_slice name;
         struct vxc_slice node_id;
         uint64_t seq;
@@ -20,7 +20,7 @@ struct vxc_wanted {
 /* Each check returns 0, or an error code with a message in *text. */
 int vxc_registration_check_names(struct vxc_slice address, struct vxc_slice node_id,
                                  const char **text);
-int vxc_registration_check_clash(bool clash, const char **text);
+int vxc_registration_check_collision(bool hash_collision, const char **text);
 /* Checks that the session may add `more` registrations, and that an address's list may have `size`
  * bytes. */
 int vxc_registration_check_limits(struct vxc_fsm *fsm, uint64_t session, uint64_t more, size_t size,

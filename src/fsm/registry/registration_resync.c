@@ -30,14 +30,14 @@ struct resync {
     struct vxc_task task;
     struct vxc_buffer request; /* `wanted` points into this */
     struct vxc_slice unparsed;
-    size_t announced; /* number of adds in the request */
-    struct vxc_wanted wanted;
+    size_t declared_count; /* number of adds in the request */
+    struct vxc_resync_set wanted;
     enum phase phase;
     size_t next; /* index in wanted.adds; while sorting, the heap size */
     struct vxc_owned_cursor owned;
     uint64_t view_size; /* resulting list size of the address being checked */
     int64_t growth;     /* growth of the namespace's usage, so far */
-    bool marks;
+    bool uses_mark;
     bool changed;
     int code;
     const char *text;
@@ -45,8 +45,8 @@ struct resync {
 
 static int compare_adds(const void *a, const void *b)
 {
-    const struct vxc_wanted_add *left = a;
-    const struct vxc_wanted_add *right = b;
+    const struct vxc_resync_item *left = a;
+    const struct vxc_resync_item *right = b;
     int order = vxc_slice_compare(left->name, right->name);
 
     if (order == 0) {
@@ -60,8 +60,8 @@ static int compare_adds(const void *a, const void *b)
 
 static int compare_names(const void *a, const void *b)
 {
-    return vxc_slice_compare(((const struct vxc_wanted_add *)a)->name,
-                             ((const struct vxc_wanted_add *)b)->name);
+    return vxc_slice_compare(((const struct vxc_resync_item *)a)->name,
+                             ((const struct vxc_resync_item *)b)->name);
 }
 
 static void fail(struct resync *r, int code, const char *text)
@@ -72,7 +72,7 @@ static void fail(struct resync *r, int code, const char *text)
 
 /* ---- reading the request: heapsort, because it can stop after each element ---- */
 
-static void heap_push(struct vxc_wanted_add *heap, size_t at, struct vxc_wanted_add add)
+static void heap_push(struct vxc_resync_item *heap, size_t at, struct vxc_resync_item add)
 {
     for (; at > 0 && compare_adds(&heap[(at - 1) / 2], &add) < 0; at = (at - 1) / 2) {
         heap[at] = heap[(at - 1) / 2];
@@ -81,10 +81,10 @@ static void heap_push(struct vxc_wanted_add *heap, size_t at, struct vxc_wanted_
 }
 
 /* Moves the greatest element to heap[size - 1]. */
-static void heap_pop(struct vxc_wanted_add *heap, size_t size)
+static void heap_pop(struct vxc_resync_item *heap, size_t size)
 {
-    const struct vxc_wanted_add greatest = heap[0];
-    const struct vxc_wanted_add last = heap[--size];
+    const struct vxc_resync_item greatest = heap[0];
+    const struct vxc_resync_item last = heap[--size];
     size_t at = 0;
 
     for (size_t child = 1; child < size; child = 2 * at + 1) {
@@ -101,22 +101,22 @@ static void parse_one(struct resync *r)
     struct vxc_command add;
     struct vxc_slice item;
 
-    if (r->wanted.count == r->announced && r->unparsed.size == 0) {
+    if (r->wanted.count == r->declared_count && r->unparsed.size == 0) {
         r->phase = SORT;
         r->next = r->wanted.count;
-    } else if (r->wanted.count == r->announced || vxc_list_next(&r->unparsed, &item) != 0 ||
+    } else if (r->wanted.count == r->declared_count || vxc_list_next(&r->unparsed, &item) != 0 ||
                vxc_command_decode(item, &add) != 0 || add.op != VXC_OP_REGISTRATION_ADD) {
         fail(r, VXC_EINVAL, "malformed resync: expected a list of registration_add commands");
     } else {
         r->code = vxc_registration_check_names(add.name, add.key, &r->text);
         heap_push(r->wanted.adds, r->wanted.count++,
-                  (struct vxc_wanted_add){add.name, add.key, (uint64_t)add.a, add.value});
+                  (struct vxc_resync_item){add.name, add.key, (uint64_t)add.a, add.value});
     }
 }
 
 static void sort_one(struct vxc_fsm *fsm, struct resync *r)
 {
-    struct vxc_wanted_add *adds = r->wanted.adds;
+    struct vxc_resync_item *adds = r->wanted.adds;
 
     if (r->next > 0) {
         heap_pop(adds, r->next--);
@@ -133,7 +133,8 @@ static void sort_one(struct vxc_fsm *fsm, struct resync *r)
         const uint64_t owned =
             vxc_session_owned_count(fsm, r->wanted.session, VXC_OWNED_REGISTRATION);
 
-        r->marks = owned > r->wanted.count && !vxc_removal_fits(fsm, owned - r->wanted.count);
+        r->uses_mark =
+            owned > r->wanted.count && !vxc_removal_try_charge(fsm, owned - r->wanted.count);
         r->phase = CHECK;
     }
 }
@@ -158,10 +159,11 @@ static size_t visible_size(struct vxc_fsm *fsm, struct vxc_slice key,
 static void remove_unwanted(struct vxc_fsm *fsm, struct resync *r, struct vxc_slice key)
 {
     struct vxc_address_item item;
-    struct vxc_wanted_add add = {.name = vxc_buffer_slice(&fsm->address->name)};
+    struct vxc_resync_item add = {.name = vxc_buffer_slice(&fsm->address->name)};
 
     if (!vxc_address_get(fsm, key, &item)) {
-        vxc_fsm_corrupt(fsm, VXC_DB_REGISTRATIONS, "a session lists a missing registration");
+        vxc_fsm_report_corruption(fsm, VXC_DB_REGISTRATIONS,
+                                  "a session lists a missing registration");
         return;
     }
     add.node_id = item.node_id;
@@ -177,7 +179,7 @@ static void remove_unwanted(struct vxc_fsm *fsm, struct resync *r, struct vxc_sl
     }
 }
 
-static void put_wanted(struct vxc_fsm *fsm, struct resync *r, const struct vxc_wanted_add *add)
+static void put_wanted(struct vxc_fsm *fsm, struct resync *r, const struct vxc_resync_item *add)
 {
     const struct vxc_address_item item = {
         .session = r->wanted.session, .seq = add->seq, .node_id = add->node_id, .data = add->data};
@@ -201,19 +203,19 @@ static void open_wanted(struct vxc_fsm *fsm, struct resync *r, struct vxc_slice 
 {
     const struct vxc_address_edit *edit = vxc_address_open(fsm, r->wanted.namespace_id, name);
 
-    r->code = vxc_registration_check_clash(edit->clash, &r->text);
+    r->code = vxc_registration_check_collision(edit->hash_collision, &r->text);
     r->view_size = r->phase == CHECK
                        ? vxc_registration_list_size(fsm, r->wanted.namespace_id, r->request.size)
                        : 0;
     vxc_owned_open(&r->owned, r->wanted.session, VXC_OWNED_REGISTRATION,
                    vxc_row_key_slice(&edit->key));
     /* A new address needs no scan, nor does one whose unwanted registrations are marked. */
-    r->owned.more = edit->count > 0 && (r->phase == CHECK || !r->marks);
+    r->owned.more = edit->count > 0 && (r->phase == CHECK || !r->uses_mark);
 }
 
 static void visit_wanted(struct vxc_fsm *fsm, struct resync *r)
 {
-    const struct vxc_wanted_add *adds = r->wanted.adds;
+    const struct vxc_resync_item *adds = r->wanted.adds;
     struct vxc_slice key;
 
     if (r->next == r->wanted.count) {
@@ -246,8 +248,8 @@ static bool is_in_namespace(const struct resync *r, struct vxc_slice key)
 /* Opens the address of a registration of the session. True when nothing is wanted there. */
 static bool is_surplus(struct vxc_fsm *fsm, const struct resync *r, struct vxc_slice key)
 {
-    const struct vxc_wanted_add add = {.name =
-                                           vxc_buffer_slice(&vxc_address_open_row(fsm, key)->name)};
+    const struct vxc_resync_item add = {
+        .name = vxc_buffer_slice(&vxc_address_open_row(fsm, key)->name)};
 
     return !is_in_namespace(r, key) ||
            bsearch(&add, r->wanted.adds, r->wanted.count, sizeof add, compare_names) == NULL;
@@ -274,13 +276,13 @@ static void drop_surplus(struct vxc_fsm *fsm, struct resync *r)
 {
     struct vxc_slice key;
 
-    if (r->marks) {
+    if (r->uses_mark) {
         r->changed = vxc_session_registration_count(fsm, r->wanted.session) > 0;
         vxc_registrations_mark(fsm, r->wanted.session, 0);
         /* otherwise repeated resyncs could outrun reclamation */
         fsm->reclaim.added += r->wanted.count;
     }
-    if (r->marks || !vxc_owned_next(fsm, &r->owned, &key)) {
+    if (r->uses_mark || !vxc_owned_next(fsm, &r->owned, &key)) {
         close_address(fsm, r);
         r->phase = APPLY;
         return;
@@ -317,8 +319,8 @@ static bool resync_step(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_r
         break;
     case DONE:
         if (vxc_session_registration_count(fsm, r->wanted.session) != r->wanted.count) {
-            vxc_fsm_corrupt(fsm, VXC_DB_REGISTRATIONS,
-                            "some registrations of a session are missing");
+            vxc_fsm_report_corruption(fsm, VXC_DB_REGISTRATIONS,
+                                      "some registrations of a session are missing");
         }
         result->found = r->changed;
         result->number = (int64_t)r->wanted.count;
@@ -357,9 +359,9 @@ void vxc_registration_resync(struct vxc_fsm *fsm, const struct vxc_command *comm
     r->task = (struct vxc_task){.step = resync_step, .free = resync_free};
     vxc_must(vxc_buffer_append(&r->request, rest.data, rest.size));
     r->unparsed = vxc_buffer_slice(&r->request);
-    r->announced = count;
-    r->wanted = (struct vxc_wanted){.namespace_id = command->namespace_id,
-                                    .session = command->session,
-                                    .adds = vxc_must_calloc(count, sizeof *r->wanted.adds)};
+    r->declared_count = count;
+    r->wanted = (struct vxc_resync_set){.namespace_id = command->namespace_id,
+                                        .session = command->session,
+                                        .adds = vxc_must_calloc(count, sizeof *r->wanted.adds)};
     vxc_task_run(fsm, &r->task, result);
 }

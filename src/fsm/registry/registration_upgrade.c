@@ -45,19 +45,19 @@ static bool open_next_list(struct vxc_fsm *fsm, struct upgrade *upgrade)
     return found;
 }
 
-static void convert(struct vxc_fsm *fsm, struct vxc_slice list_key,
-                    const struct vxc_address_item *item)
+static void convert_registration(struct vxc_fsm *fsm, struct vxc_slice list_key,
+                                 const struct vxc_address_item *item)
 {
     struct vxc_row_key key;
 
     if (vxc_session_registration_count(fsm, item->session) == 0) {
-        vxc_fsm_corrupt(fsm, VXC_DB_REGISTRATIONS, "registration without a session");
+        vxc_fsm_report_corruption(fsm, VXC_DB_REGISTRATIONS, "registration without a session");
         return;
     }
     if (vxc_session_owns(fsm, item->session, VXC_OWNED_REGISTRATION, list_key)) {
         vxc_session_disown(fsm, item->session, VXC_OWNED_REGISTRATION, list_key);
     }
-    vxc_session_count_registrations(fsm, item->session, -1);
+    vxc_session_adjust_registration_count(fsm, item->session, -1);
     vxc_address_item_key(fsm, &key, item->node_id, item->seq);
     vxc_address_put(fsm, vxc_row_key_slice(&key), *item, NULL);
 }
@@ -70,7 +70,7 @@ static bool upgrade_step(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_
         fsm->format < VXC_FORMAT_EXPIRY && upgrade->format >= VXC_FORMAT_EXPIRY;
 
     if (upgrade->next < list->count) {
-        convert(fsm, vxc_row_key_slice(&list->key), &list->items[upgrade->next++]);
+        convert_registration(fsm, vxc_row_key_slice(&list->key), &list->items[upgrade->next++]);
         return false;
     }
     vxc_address_close(fsm);
@@ -89,7 +89,7 @@ static bool upgrade_step(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_
         vxc_deadlines_load(fsm);
     }
     if (enables_marks) {
-        fsm->flagged_id = fsm->next_id;
+        fsm->first_flagged_id = fsm->next_id;
         vxc_deadlines_enable_marks(fsm);
     }
     fsm->meta_dirty = true;

@@ -9,26 +9,26 @@
 /* History events searched per resume: about 1 ms, as many sessions resume in one turn. */
 enum { SEARCH_STEPS_MAX = 4096 };
 
-struct judge {
+struct checker {
     void *data;
-    bool (*allows)(void *data, const struct vxc_holding *);
+    bool (*allows)(void *data, const struct vxc_owned_item *);
 };
 
 static const char *forbidden_watch(struct vxc_fsm *fsm, struct vxc_session *session,
-                                   const struct judge *judge)
+                                   const struct checker *checker)
 {
     for (const struct vxc_watch *watch = LIST_FIRST(&session->watches.list); watch != NULL;
          watch = LIST_NEXT(watch, of_session)) {
         const struct vxc_topic *topic = watch->topic;
         const struct vxc_topic *object = vxc_topic_object(watch->topic);
-        struct vxc_holding holding = {"a watch", VXC_LEVEL_READ, topic->namespace_id, {NULL, 0}};
+        struct vxc_owned_item item = {"a watch", VXC_LEVEL_READ, topic->namespace_id, {NULL, 0}};
 
-        if (!vxc_watch_is_of_state(topic->kind)) {
-            holding.name = object->name;
+        if (!vxc_watch_has_stored_events(topic->kind)) {
+            item.name = object->name;
         }
         fsm->extra_work++;
-        if (!judge->allows(judge->data, &holding)) {
-            return holding.what;
+        if (!checker->allows(checker->data, &item)) {
+            return item.what;
         }
     }
     return NULL;
@@ -36,7 +36,7 @@ static const char *forbidden_watch(struct vxc_fsm *fsm, struct vxc_session *sess
 
 /* Checks the lock or waiter with row key `key`. A missing row is allowed. */
 static bool allows_lock(struct vxc_fsm *fsm, enum vxc_owned_kind kind, struct vxc_slice key,
-                        const struct judge *judge, struct vxc_holding *holding)
+                        const struct checker *checker, struct vxc_owned_item *item)
 {
     struct vxc_waiter waiter;
     struct vxc_slice body;
@@ -54,15 +54,15 @@ static bool allows_lock(struct vxc_fsm *fsm, enum vxc_owned_kind kind, struct vx
         vxc_lock_decode(body, &lock) != 0) {
         return true;
     }
-    holding->namespace_id = vxc_load_be64(key.data + 1);
-    holding->name = vxc_must_copy(lock.name); /* copied because the callback reads other rows */
-    allowed = judge->allows(judge->data, holding);
-    vxc_slice_free(&holding->name);
+    item->namespace_id = vxc_load_be64(key.data + 1);
+    item->name = vxc_must_copy(lock.name); /* copied because the callback reads other rows */
+    allowed = checker->allows(checker->data, item);
+    vxc_slice_free(&item->name);
     return allowed;
 }
 
 static const char *forbidden_owned(struct vxc_fsm *fsm, uint64_t session, enum vxc_owned_kind kind,
-                                   const char *what, const struct judge *judge)
+                                   const char *what, const struct checker *checker)
 {
     struct vxc_owned_cursor cursor = {0};
     struct vxc_slice key;
@@ -70,13 +70,13 @@ static const char *forbidden_owned(struct vxc_fsm *fsm, uint64_t session, enum v
 
     vxc_owned_open(&cursor, session, kind, vxc_slice(NULL, 0));
     while (allowed && vxc_owned_next(fsm, &cursor, &key)) {
-        struct vxc_holding holding = {.what = what, .level = VXC_LEVEL_WRITE};
+        struct vxc_owned_item item = {.what = what, .level = VXC_LEVEL_WRITE};
 
         if (kind == VXC_OWNED_REGISTRATION) { /* keys of format 1 have no tag */
-            holding.namespace_id = vxc_load_be64(key.data + (key.data[0] == VXC_ADDRESS_TAG));
-            allowed = judge->allows(judge->data, &holding);
+            item.namespace_id = vxc_load_be64(key.data + (key.data[0] == VXC_ADDRESS_TAG));
+            allowed = checker->allows(checker->data, &item);
         } else {
-            allowed = allows_lock(fsm, kind, key, judge, &holding);
+            allowed = allows_lock(fsm, kind, key, checker, &item);
         }
     }
     vxc_owned_deinit(&cursor);
@@ -84,7 +84,7 @@ static const char *forbidden_owned(struct vxc_fsm *fsm, uint64_t session, enum v
 }
 
 const char *vxc_session_find_forbidden(struct vxc_fsm *fsm, uint64_t id, void *data,
-                                       bool (*allows)(void *data, const struct vxc_holding *))
+                                       bool (*allows)(void *data, const struct vxc_owned_item *))
 {
     static const struct {
         enum vxc_owned_kind kind;
@@ -92,7 +92,7 @@ const char *vxc_session_find_forbidden(struct vxc_fsm *fsm, uint64_t id, void *d
     } owned[] = {{VXC_OWNED_LOCK, "a lock"},
                  {VXC_OWNED_WAIT, "a lock request"},
                  {VXC_OWNED_REGISTRATION, "a registration"}};
-    const struct judge judge = {data, allows};
+    const struct checker checker = {data, allows};
     struct vxc_session *session = vxc_session_find_open(fsm, id);
     const char *what;
 
@@ -100,17 +100,17 @@ const char *vxc_session_find_forbidden(struct vxc_fsm *fsm, uint64_t id, void *d
         return NULL;
     }
     if (session->owned[VXC_OWNED_NODE] > 0) {
-        const struct vxc_holding node = {
+        const struct vxc_owned_item node = {
             "an application node", VXC_LEVEL_WRITE, session->node_namespace, {NULL, 0}};
 
         if (!allows(data, &node)) {
             return node.what;
         }
     }
-    what = forbidden_watch(fsm, session, &judge);
+    what = forbidden_watch(fsm, session, &checker);
     for (size_t i = 0; what == NULL && i < sizeof owned / sizeof owned[0]; i++) {
         if (session->owned[owned[i].kind] > 0) {
-            what = forbidden_owned(fsm, id, owned[i].kind, owned[i].what, &judge);
+            what = forbidden_owned(fsm, id, owned[i].kind, owned[i].what, &checker);
         }
     }
     return what;
@@ -120,7 +120,7 @@ bool vxc_session_may_have_events(struct vxc_fsm *fsm, uint64_t id, struct vxc_in
 {
     struct vxc_session *session = vxc_session_find_open(fsm, id);
     struct vxc_replay *replay;
-    bool may = true;
+    bool may_have = true;
 
     if (range.after >= range.until || session == NULL) {
         return false;
@@ -138,11 +138,11 @@ bool vxc_session_may_have_events(struct vxc_fsm *fsm, uint64_t id, struct vxc_in
 
         fsm->extra_work++;
         if (status != VXC_FEED_AGAIN) {
-            may = status == VXC_FEED_EVENT ? record->event.index <= range.until
-                                           : status != VXC_FEED_EMPTY;
+            may_have = status == VXC_FEED_EVENT ? record->event.index <= range.until
+                                                : status != VXC_FEED_EMPTY;
             break;
         }
     }
     vxc_replay_free(replay);
-    return may;
+    return may_have;
 }

@@ -6,7 +6,7 @@
 #include "fsm/fsm.h"
 
 /* A session's watch, lock, lock request, registration or node entry. */
-struct vxc_holding {
+struct vxc_owned_item {
     const char *what; /* for messages, such as "a watch" */
     enum vxc_level level;
     uint64_t namespace_id;
@@ -15,7 +15,7 @@ struct vxc_holding {
 
 /* Returns `what` of the first item that `allows` rejects; NULL if it accepts all. */
 const char *vxc_session_find_forbidden(struct vxc_fsm *fsm, uint64_t session, void *data,
-                                       bool (*allows)(void *data, const struct vxc_holding *));
+                                       bool (*allows)(void *data, const struct vxc_owned_item *));
 
 /* The log indexes above `after`, up to and including `until`. */
 struct vxc_index_range {

@@ -70,7 +70,7 @@ void vxc_session_remove(struct vxc_fsm *fsm, struct vxc_session *session);
 
 /* ---- owned items (owned.c) ---- */
 
-uint64_t vxc_session_items(const struct vxc_session *session);
+uint64_t vxc_session_item_count(const struct vxc_session *session);
 void vxc_session_release_item(struct vxc_fsm *fsm, uint64_t session, enum vxc_owned_kind kind,
                               struct vxc_slice key);
 /* The version at which the registration with this row key was added; 0 if the session had no mark
@@ -83,8 +83,8 @@ void vxc_session_row_key(struct vxc_row_key *key, uint8_t kind, uint64_t id);
 /* Builds the key of the 'o' row for the item with row key `key` (owned.c). */
 void vxc_session_owned_key(struct vxc_row_key *row, uint64_t session, enum vxc_owned_kind kind,
                            struct vxc_slice key);
-void vxc_session_lease_dirty(struct vxc_fsm *fsm, struct vxc_session *session);
-void vxc_session_replies_dirty(struct vxc_fsm *fsm, struct vxc_session *session);
+void vxc_session_set_lease_dirty(struct vxc_fsm *fsm, struct vxc_session *session);
+void vxc_session_set_replies_dirty(struct vxc_fsm *fsm, struct vxc_session *session);
 /* Loads fsm->sessions from the rows. May return VXC_ECORRUPT. */
 int vxc_session_rows_load(struct vxc_fsm *fsm, struct vxc_error *err);
 

@@ -22,14 +22,14 @@ static void check_replies(const struct vxc_fsm *fsm, const struct vxc_reply_wind
 
     vxc_check(window->count <= window->capacity);
     vxc_check(window->count <= VXC_SESSION_REPLIES_MAX + 1);
-    vxc_check(window->heard_index <= fsm->applied_index + 1);
+    vxc_check(window->last_command_index <= fsm->applied_index + 1);
     for (uint32_t i = 0; i < window->count; i++) {
         const struct vxc_reply_slot *slot =
             &window->slots[(window->head + i) & (window->capacity - 1)];
 
         vxc_check(slot->sequence > sequence);
         sequence = slot->sequence;
-        bytes += (uint64_t)VXC_REPLY_WEIGHT + slot->value_size + slot->next_size;
+        bytes += (uint64_t)VXC_REPLY_OVERHEAD_BYTES + slot->value_size + slot->next_size;
     }
     vxc_check(bytes == window->bytes);
 }
@@ -153,7 +153,7 @@ static void check_owner(const struct vxc_fsm *fsm, uint64_t id, enum vxc_owned_k
               VXC_ENOTFOUND);
 }
 
-static bool is_same(struct vxc_waiter_ref a, struct vxc_waiter_ref b)
+static bool is_same_waiter(struct vxc_waiter_ref a, struct vxc_waiter_ref b)
 {
     return a.session == b.session && a.ticket == b.ticket;
 }
@@ -169,7 +169,7 @@ static void check_follows(const struct vxc_fsm *fsm, uint64_t lock_id, struct vx
     vxc_waiter_key(&key, lock_id, ref);
     rv = peek_waiter(fsm, vxc_row_key_slice(&key), &waiter);
     vxc_check(rv != VXC_ENOTFOUND);
-    vxc_check(rv != 0 || is_same(waiter.before, before));
+    vxc_check(rv != 0 || is_same_waiter(waiter.previous, before));
     vxc_check(rv != 0 || waiter.order >= order_min);
 }
 
@@ -181,7 +181,7 @@ static void check_lock(const struct vxc_fsm *fsm, struct vxc_slice key)
         return;
     }
     vxc_check((lock.waiter_count == 0) == (lock.first.session == 0));
-    vxc_check((lock.waiter_count <= 1) == is_same(lock.first, lock.last));
+    vxc_check((lock.waiter_count <= 1) == is_same_waiter(lock.first, lock.last));
     if (lock.holder == 0) {
         /* A release grants the lock to the next waiter. */
         vxc_check(lock.waiter_count == 0 ? lock.created
@@ -205,16 +205,16 @@ static void check_waiter(const struct vxc_fsm *fsm, struct vxc_slice key)
         return;
     }
     check_owner(fsm, waiter.ref.session, VXC_OWNED_WAIT, key);
-    if (waiter.behind.session != 0) {
-        check_follows(fsm, waiter.lock_id, waiter.behind, waiter.ref, waiter.order + 1);
+    if (waiter.next.session != 0) {
+        check_follows(fsm, waiter.lock_id, waiter.next, waiter.ref, waiter.order + 1);
     }
     rv = peek_lock(fsm, vxc_row_key_slice(&waiter.lock_key), &lock);
     vxc_check(rv != VXC_ENOTFOUND);
     if (rv == 0) {
         vxc_check(lock.id == waiter.lock_id);
         vxc_check(waiter.order < lock.next_order);
-        vxc_check((waiter.before.session == 0) == is_same(lock.first, waiter.ref));
-        vxc_check((waiter.behind.session == 0) == is_same(lock.last, waiter.ref));
+        vxc_check((waiter.previous.session == 0) == is_same_waiter(lock.first, waiter.ref));
+        vxc_check((waiter.next.session == 0) == is_same_waiter(lock.last, waiter.ref));
     }
 }
 
@@ -256,7 +256,7 @@ void vxc_sessions_invariant(const struct vxc_fsm *fsm, uint64_t step)
     const struct vxc_session_set *set = fsm->sessions;
     struct vxc_table_stats table;
 
-    if (fsm->damage.code != 0 || vxc_table_error(fsm->table, NULL) != 0) {
+    if (fsm->corruption.code != 0 || vxc_table_error(fsm->table, NULL) != 0) {
         return; /* corrupt input; the node is about to report it and exit */
     }
     vxc_check(HASH_CNT(by_legacy, set->by_legacy) == fsm->stats.legacy_sessions);

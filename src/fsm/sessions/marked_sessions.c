@@ -28,7 +28,8 @@ static struct vxc_session *next_covered(const struct vxc_fsm *fsm, const struct 
     return next != NULL && next->id < mark->id ? next : NULL;
 }
 
-static void hide(struct vxc_fsm *fsm, struct vxc_session *session, const struct vxc_mark *mark)
+static void hide_session(struct vxc_fsm *fsm, struct vxc_session *session,
+                         const struct vxc_mark *mark)
 {
     vxc_session_unlist(fsm, session);
     session->ending = session->is_marked = true;
@@ -39,15 +40,15 @@ static void hide(struct vxc_fsm *fsm, struct vxc_session *session, const struct 
 void vxc_sessions_load_marks(struct vxc_fsm *fsm)
 {
     /* A session's own mark is older than a mark on all sessions, so it is applied first. */
-    for (int of_all = 0; of_all <= 1; of_all++) {
+    for (int covers_all = 0; covers_all <= 1; covers_all++) {
         for (struct vxc_mark *mark = fsm->marks->by_key; mark != NULL; mark = mark->by_key.next) {
             if (mark->kind != VXC_MARK_SESSIONS ||
-                (vxc_load_be64(mark->subject.data) == ALL_SESSIONS) != of_all) {
+                (vxc_load_be64(mark->subject.data) == ALL_SESSIONS) != covers_all) {
                 continue;
             }
             for (struct vxc_session *s = NULL; (s = next_covered(fsm, mark, s)) != NULL;) {
                 if (!s->is_marked) {
-                    hide(fsm, s, mark);
+                    hide_session(fsm, s, mark);
                 }
             }
         }
@@ -67,8 +68,8 @@ void vxc_sessions_mark(struct vxc_fsm *fsm, uint64_t id, enum vxc_event_type typ
         struct vxc_subscriber *subscriber = s->watches.subscriber;
 
         if (!s->is_marked) {
-            mark->rows += vxc_session_items(s);
-            hide(fsm, s, mark);
+            mark->rows += vxc_session_item_count(s);
+            hide_session(fsm, s, mark);
             s->watches.subscriber = NULL;
             vxc_session_notify_end(fsm, s->id, subscriber, type);
         }
@@ -97,7 +98,7 @@ static bool release_batch(struct vxc_fsm *fsm, struct vxc_mark *mark, uint64_t s
 
     for (const struct vxc_row_key *row = batch.keys; row < batch.keys + batch.count; row++) {
         if (row->size <= VXC_OWNED_HEAD_SIZE) {
-            vxc_fsm_corrupt(fsm, VXC_DB_SESSIONS, "malformed resource of a session");
+            vxc_fsm_report_corruption(fsm, VXC_DB_SESSIONS, "malformed resource of a session");
             break;
         }
         const uint8_t kind = row->data[VXC_OWNED_HEAD_SIZE - 1];
@@ -105,13 +106,13 @@ static bool release_batch(struct vxc_fsm *fsm, struct vxc_mark *mark, uint64_t s
             vxc_slice(row->data + VXC_OWNED_HEAD_SIZE, row->size - (size_t)VXC_OWNED_HEAD_SIZE);
 
         if (kind != VXC_OWNED_REGISTRATION) {
-            vxc_registration_disowned(fsm);
+            vxc_registration_disown_finish(fsm);
         }
         if (kind != VXC_OWNED_REGISTRATION || vxc_registration_is_marked(fsm, session, key)) {
             vxc_session_release_item(fsm, session, kind, key);
         }
     }
-    vxc_registration_disowned(fsm);
+    vxc_registration_disown_finish(fsm);
     *items += batch.count;
     return is_last;
 }
@@ -168,13 +169,13 @@ bool vxc_registrations_reclaim(struct vxc_fsm *fsm, struct vxc_mark *mark, uint6
 {
     const uint64_t session = vxc_load_be64(mark->subject.data);
 
-    if (!vxc_session_live(fsm, session)) {
+    if (!vxc_session_is_live(fsm, session)) {
         return true; /* the ending session removes them itself */
     }
     if (!release_batch(fsm, mark, session, VXC_OWNED_HEAD_SIZE, items) && mark->rows > 0) {
         return false;
     }
-    vxc_node_settle(fsm, session);
+    vxc_node_remove_if_marked(fsm, session);
     return true;
 }
 
@@ -185,10 +186,10 @@ bool vxc_node_is_marked(const struct vxc_fsm *fsm, uint64_t session)
     const struct vxc_mark *mark = vxc_registrations_find_mark(fsm, session);
 
     return vxc_session_is_marked(fsm, session) ||
-           (mark != NULL && (mark->flags & VXC_MARK_LEAVES) != 0);
+           (mark != NULL && (mark->flags & VXC_MARK_NODE_ENTRY) != 0);
 }
 
-void vxc_node_settle(struct vxc_fsm *fsm, uint64_t session)
+void vxc_node_remove_if_marked(struct vxc_fsm *fsm, uint64_t session)
 {
     struct vxc_mark *mark = vxc_registrations_find_mark(fsm, session);
 
@@ -197,7 +198,7 @@ void vxc_node_settle(struct vxc_fsm *fsm, uint64_t session)
         vxc_node_registry_disown(fsm, session, vxc_slice(NULL, 0));
     }
     if (mark != NULL) {
-        mark->flags &= (uint8_t)~VXC_MARK_LEAVES;
+        mark->flags &= (uint8_t)~VXC_MARK_NODE_ENTRY;
         vxc_mark_changed(fsm, mark);
     }
 }

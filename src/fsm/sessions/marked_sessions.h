@@ -15,7 +15,7 @@ void vxc_sessions_load_marks(struct vxc_fsm *fsm);
 
 /* Ends a session, or all if `id` is 0, with the event `type`. */
 void vxc_sessions_mark(struct vxc_fsm *fsm, uint64_t id, enum vxc_event_type type);
-/* Marks a session's registrations for removal; with VXC_MARK_LEAVES also its node entry. */
+/* Marks a session's registrations for removal; with VXC_MARK_NODE_ENTRY also its node entry. */
 void vxc_registrations_mark(struct vxc_fsm *fsm, uint64_t session, uint8_t flags);
 
 /* If false, the *_is_marked() functions are false too. */
@@ -35,6 +35,6 @@ struct vxc_mark *vxc_registrations_find_mark(const struct vxc_fsm *fsm, uint64_t
 /* Removes marked nodes from an encoded list of node ids (node_registry.c). */
 void vxc_nodes_omit_marked(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_buffer *list);
 /* Removes the session's node entry now if it is marked. */
-void vxc_node_settle(struct vxc_fsm *fsm, uint64_t session);
+void vxc_node_remove_if_marked(struct vxc_fsm *fsm, uint64_t session);
 
 #endif

@@ -31,7 +31,7 @@ static uint64_t *stat_of(struct vxc_fsm *fsm, enum vxc_owned_kind kind)
         return &fsm->stats.watches;
     case VXC_OWNED_NODE:
         return &fsm->stats.nodes;
-    case VXC_OWNED_REGISTRATION: /* vxc_session_count_registrations() counts them */
+    case VXC_OWNED_REGISTRATION: /* vxc_session_adjust_registration_count() counts them */
     default:
         return NULL;
     }
@@ -47,7 +47,7 @@ static void count_owned(struct vxc_fsm *fsm, struct vxc_session *session, enum v
         *stat += change;
         fsm->meta_dirty = true;
     }
-    vxc_session_lease_dirty(fsm, session);
+    vxc_session_set_lease_dirty(fsm, session);
 }
 
 static struct vxc_mark *find_mark(const struct vxc_fsm *fsm, uint64_t id, enum vxc_owned_kind kind)
@@ -121,7 +121,7 @@ uint64_t vxc_session_owned_count(struct vxc_fsm *fsm, uint64_t id, enum vxc_owne
     return session == NULL ? 0 : session->owned[kind];
 }
 
-uint64_t vxc_session_items(const struct vxc_session *session)
+uint64_t vxc_session_item_count(const struct vxc_session *session)
 {
     uint64_t items = 0;
 
@@ -131,19 +131,19 @@ uint64_t vxc_session_items(const struct vxc_session *session)
     return items;
 }
 
-void vxc_session_count_registrations(struct vxc_fsm *fsm, uint64_t id, int64_t more)
+void vxc_session_adjust_registration_count(struct vxc_fsm *fsm, uint64_t id, int64_t delta)
 {
     struct vxc_session *session = vxc_session_find(fsm, id);
 
-    if (more == 0) {
+    if (delta == 0) {
         return;
     }
     vxc_check(session != NULL);
-    vxc_check(more > 0 || session->registrations >= (uint64_t)-more);
-    session->registrations += (uint64_t)more;
-    fsm->stats.registrations += (uint64_t)more;
+    vxc_check(delta > 0 || session->registrations >= (uint64_t)-delta);
+    session->registrations += (uint64_t)delta;
+    fsm->stats.registrations += (uint64_t)delta;
     fsm->meta_dirty = true;
-    vxc_session_lease_dirty(fsm, session);
+    vxc_session_set_lease_dirty(fsm, session);
 }
 
 uint64_t vxc_session_registration_count(struct vxc_fsm *fsm, uint64_t id)
@@ -164,7 +164,7 @@ void vxc_session_set_node(struct vxc_fsm *fsm, struct vxc_session *session, uint
     vxc_slice_free(&session->node_id);
     session->node_id = copy;
     session->node_namespace = namespace_id;
-    vxc_session_lease_dirty(fsm, session);
+    vxc_session_set_lease_dirty(fsm, session);
 }
 
 /* ---- cursors ---- */
@@ -262,7 +262,8 @@ void vxc_session_release_item(struct vxc_fsm *fsm, uint64_t session, enum vxc_ow
         vxc_node_registry_disown(fsm, session, key);
         break;
     default:
-        vxc_fsm_corrupt(fsm, VXC_DB_SESSIONS, "a session owns a resource of an unknown kind");
+        vxc_fsm_report_corruption(fsm, VXC_DB_SESSIONS,
+                                  "a session owns a resource of an unknown kind");
     }
     fsm->released_bytes += vxc_max_u64(dirty_bytes(fsm), before) - before;
 }
@@ -290,10 +291,10 @@ static bool release_step(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_
         return false;
     }
     if (release->kind == VXC_OWNED_REGISTRATION) {
-        vxc_registration_disowned(fsm);
+        vxc_registration_disown_finish(fsm);
     }
     if (release->kind != 0 && vxc_session_owned_count(fsm, release->session, release->kind) != 0) {
-        vxc_fsm_corrupt(fsm, VXC_DB_SESSIONS, "a resource owned by a session is missing");
+        vxc_fsm_report_corruption(fsm, VXC_DB_SESSIONS, "a resource owned by a session is missing");
         return true;
     }
     if (next_kind(fsm, release)) {
@@ -337,11 +338,12 @@ void vxc_session_withdraw(struct vxc_fsm *fsm, uint64_t session, uint64_t argume
 {
     const unsigned kinds = 1u << VXC_OWNED_REGISTRATION | (done != NULL ? 1u << VXC_OWNED_NODE : 0);
 
-    if (vxc_removal_fits(fsm, vxc_session_owned_count(fsm, session, VXC_OWNED_REGISTRATION))) {
+    if (vxc_removal_try_charge(fsm,
+                               vxc_session_owned_count(fsm, session, VXC_OWNED_REGISTRATION))) {
         vxc_session_release(fsm, session, kinds, argument, result, done);
         return;
     }
-    vxc_registrations_mark(fsm, session, done != NULL ? VXC_MARK_LEAVES : 0);
+    vxc_registrations_mark(fsm, session, done != NULL ? VXC_MARK_NODE_ENTRY : 0);
     if (done != NULL) {
         done(fsm, session, argument, result);
     }

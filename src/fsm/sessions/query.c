@@ -155,7 +155,7 @@ static void query_list(struct vxc_fsm *fsm, const struct vxc_command *query,
         vxc_buffer_clear(&record);
         record_encode(fsm, session, &record);
         names_size += vxc_fsm_namespace_name(fsm, session->namespace_id, &name) ? name.size : 0;
-        if (!vxc_page_has_room(&page, record.size + names_size)) {
+        if (!vxc_page_has_space(&page, record.size + names_size)) {
             more = true;
             break;
         }

@@ -8,7 +8,7 @@
 
 enum {
     SLOT_SIZE = 128, /* two cache lines */
-    SLOTS_FIRST = 8,
+    SLOTS_INITIAL = 8,
     SLOTS_KEPT = 64, /* a ring this small is not shrunk */
 };
 
@@ -30,9 +30,9 @@ static struct vxc_reply_slot *slot_at(const struct vxc_reply_window *window, uin
     return &window->slots[(window->head + position) & (window->capacity - 1)];
 }
 
-static uint64_t slot_weight(const struct vxc_reply_slot *slot)
+static uint64_t slot_bytes(const struct vxc_reply_slot *slot)
 {
-    return (uint64_t)VXC_REPLY_WEIGHT + slot->value_size + slot->next_size;
+    return (uint64_t)VXC_REPLY_OVERHEAD_BYTES + slot->value_size + slot->next_size;
 }
 
 static void slot_write(struct vxc_reply_slot *slot, uint64_t sequence,
@@ -53,7 +53,7 @@ static void slot_write(struct vxc_reply_slot *slot, uint64_t sequence,
     slot->flags =
         (uint8_t)((result->found ? SLOT_FOUND : 0) | (result->value.data != NULL ? SLOT_VALUE : 0) |
                   (result->next.data != NULL ? SLOT_NEXT : 0));
-    if (size > VXC_REPLY_SMALL_SIZE) {
+    if (size > VXC_REPLY_INLINE_SIZE) {
         at = vxc_must_calloc(1, size);
         slot->data.block = at;
         slot->flags |= SLOT_BLOCK;
@@ -141,7 +141,7 @@ static bool is_above_all(const struct vxc_reply_window *window, uint64_t sequenc
     return window->count == 0 || slot_at(window, window->count - 1)->sequence < sequence;
 }
 
-static void forget(struct vxc_reply_window *window, uint64_t floor)
+static void raise_floor(struct vxc_reply_window *window, uint64_t floor)
 {
     if (floor <= window->floor) {
         return;
@@ -149,7 +149,7 @@ static void forget(struct vxc_reply_window *window, uint64_t floor)
     window->floor = floor;
     while (window->count > 0 && slot_at(window, 0)->sequence <= floor) {
         struct vxc_reply_slot *slot = slot_at(window, 0);
-        window->bytes -= slot_weight(slot);
+        window->bytes -= slot_bytes(slot);
         slot_clear(slot);
         window->head = (window->head + 1) & (window->capacity - 1);
         window->count--;
@@ -163,7 +163,7 @@ static void insert(struct vxc_reply_window *window, uint64_t sequence, uint16_t 
     uint32_t position;
 
     if (window->count == window->capacity) {
-        resize(window, window->capacity == 0 ? SLOTS_FIRST : window->capacity * 2);
+        resize(window, window->capacity == 0 ? SLOTS_INITIAL : window->capacity * 2);
     }
     position = is_above_all(window, sequence) ? window->count : lower_bound(window, sequence);
     for (uint32_t i = window->count; i > position; i--) {
@@ -171,7 +171,7 @@ static void insert(struct vxc_reply_window *window, uint64_t sequence, uint16_t 
     }
     slot_write(slot_at(window, position), sequence, result);
     slot_at(window, position)->op = op;
-    window->bytes += slot_weight(slot_at(window, position));
+    window->bytes += slot_bytes(slot_at(window, position));
     window->count++;
 }
 
@@ -189,7 +189,7 @@ void vxc_reply_window_deinit(struct vxc_reply_window *window)
 int vxc_reply_window_admit(struct vxc_reply_window *window, uint64_t sequence, uint64_t floor,
                            uint16_t op, struct vxc_result *result)
 {
-    forget(window, floor);
+    raise_floor(window, floor);
     if (sequence <= window->floor) {
         return VXC_ESEQUENCE;
     }
@@ -238,7 +238,7 @@ void vxc_reply_window_remember(struct vxc_reply_window *window, uint64_t sequenc
     vxc_check(window->count <= VXC_SESSION_REPLIES_MAX);
     vxc_check(is_above_all(window, sequence) || find(window, sequence) == NULL);
     insert(window, sequence, op, result);
-    window->heard_index = index;
+    window->last_command_index = index;
 }
 
 bool vxc_reply_window_amend(struct vxc_reply_window *window, uint64_t sequence,
@@ -249,10 +249,10 @@ bool vxc_reply_window_amend(struct vxc_reply_window *window, uint64_t sequence,
     if (slot == NULL) {
         return false;
     }
-    window->bytes -= slot_weight(slot);
+    window->bytes -= slot_bytes(slot);
     slot_clear(slot);
     slot_write(slot, sequence, result);
-    window->bytes += slot_weight(slot);
+    window->bytes += slot_bytes(slot);
     return true;
 }
 
@@ -260,13 +260,13 @@ bool vxc_reply_window_amend(struct vxc_reply_window *window, uint64_t sequence,
 
 bool vxc_reply_window_is_blank(const struct vxc_reply_window *window)
 {
-    return window->floor == 0 && window->heard_index == 0 && window->count == 0;
+    return window->floor == 0 && window->last_command_index == 0 && window->count == 0;
 }
 
 void vxc_reply_window_encode(struct vxc_reply_window *window, struct vxc_buffer *out)
 {
     vxc_must(vxc_buffer_put_u64(out, window->floor));
-    vxc_must(vxc_buffer_put_u64(out, window->heard_index));
+    vxc_must(vxc_buffer_put_u64(out, window->last_command_index));
     vxc_must(vxc_buffer_put_u32(out, window->count));
     for (uint32_t i = 0; i < window->count; i++) {
         const struct vxc_reply_slot *slot = slot_at(window, i);
@@ -318,7 +318,7 @@ int vxc_reply_window_decode(struct vxc_slice body, struct vxc_reply_window *wind
     int rv;
 
     read.floor = vxc_reader_u64(&reader);
-    read.heard_index = vxc_reader_u64(&reader);
+    read.last_command_index = vxc_reader_u64(&reader);
     count = vxc_reader_u32(&reader);
     if (!vxc_reader_ok(&reader) || count > VXC_SESSION_REPLIES_MAX + 1) {
         return VXC_ECORRUPT;

@@ -24,8 +24,9 @@
 #include <stdint.h>
 
 enum {
-    VXC_REPLY_SMALL_SIZE = 72, /* bytes of value and cursor kept inside a slot */
-    VXC_REPLY_WEIGHT = 48,     /* bytes charged per result, in addition to its value and cursor */
+    VXC_REPLY_INLINE_SIZE = 72, /* bytes of value and cursor kept inside a slot */
+    VXC_REPLY_OVERHEAD_BYTES =
+        48, /* bytes charged per result, in addition to its value and cursor */
 };
 
 struct vxc_reply_slot {
@@ -40,16 +41,16 @@ struct vxc_reply_slot {
     uint16_t op; /* the command's operation */
     uint8_t flags;
     union {
-        uint8_t small[VXC_REPLY_SMALL_SIZE]; /* inline storage: value, then cursor */
+        uint8_t small[VXC_REPLY_INLINE_SIZE]; /* inline storage: value, then cursor */
         uint8_t *block;
     } data;
 };
 
 /* Zero-initialize; free with vxc_reply_window_deinit(). */
 struct vxc_reply_window {
-    uint64_t floor;       /* all sequences <= floor are forgotten */
-    uint64_t heard_index; /* log index of the last remembered command */
-    uint64_t bytes;       /* size of the results, for the byte limit */
+    uint64_t floor;              /* all sequences <= floor are forgotten */
+    uint64_t last_command_index; /* log index of the last remembered command */
+    uint64_t bytes;              /* size of the results, for the byte limit */
     struct vxc_reply_slot *slots;
     uint32_t capacity; /* a power of two, 0 before the first result */
     uint32_t head;     /* position of the lowest sequence */

@@ -37,13 +37,13 @@ static void link_dirty(struct vxc_fsm *fsm, struct vxc_session *session)
     }
 }
 
-void vxc_session_lease_dirty(struct vxc_fsm *fsm, struct vxc_session *session)
+void vxc_session_set_lease_dirty(struct vxc_fsm *fsm, struct vxc_session *session)
 {
     link_dirty(fsm, session);
     session->lease_dirty = true;
 }
 
-void vxc_session_replies_dirty(struct vxc_fsm *fsm, struct vxc_session *session)
+void vxc_session_set_replies_dirty(struct vxc_fsm *fsm, struct vxc_session *session)
 {
     link_dirty(fsm, session);
     session->replies_dirty = true;
@@ -274,7 +274,7 @@ static int describe_replies(struct vxc_slice body, struct vxc_json *json)
         return rv;
     }
     vxc_json_u64(json, "floor", window.floor);
-    vxc_json_u64(json, "heard_index", window.heard_index);
+    vxc_json_u64(json, "heard_index", window.last_command_index);
     vxc_json_u64(json, "replies", window.count);
     if (window.awaits_restart) {
         vxc_json_bool(json, "awaits_restart", true);

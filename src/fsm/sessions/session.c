@@ -68,7 +68,7 @@ struct vxc_session *vxc_session_find_open(struct vxc_fsm *fsm, uint64_t id)
     return session != NULL && session->is_marked ? NULL : session;
 }
 
-bool vxc_session_live(const struct vxc_fsm *fsm, uint64_t id)
+bool vxc_session_is_live(const struct vxc_fsm *fsm, uint64_t id)
 {
     const struct vxc_session *session = vxc_session_lookup(fsm->sessions, id);
 
@@ -181,8 +181,8 @@ void vxc_session_remove(struct vxc_fsm *fsm, struct vxc_session *session)
     struct vxc_session_set *set = fsm->sessions;
     struct vxc_row_key key;
 
-    if (vxc_session_items(session) != 0) {
-        vxc_fsm_corrupt(fsm, VXC_DB_SESSIONS, "a resource owned by a session is missing");
+    if (vxc_session_item_count(session) != 0) {
+        vxc_fsm_report_corruption(fsm, VXC_DB_SESSIONS, "a resource owned by a session is missing");
         return;
     }
     vxc_session_row_key(&key, 's', session->id);
@@ -243,8 +243,8 @@ void vxc_sessions_free(struct vxc_fsm *fsm)
 /* ---- exactly once ---- */
 
 /* The floor may pass a queued acquire, whose retries are then answered from the lock's rows. */
-static bool is_passed_acquire(const struct vxc_fsm *fsm, const struct vxc_session *session,
-                              const struct vxc_command *command)
+static bool is_acquire_below_floor(const struct vxc_fsm *fsm, const struct vxc_session *session,
+                                   const struct vxc_command *command)
 {
     return command->op == VXC_OP_LOCK_ACQUIRE && command->sequence <= session->replies.floor &&
            fsm->format >= VXC_FORMAT_SHARED_LOCKS && !VXC_PLANTED(passed_acquire_forgotten);
@@ -256,11 +256,11 @@ bool vxc_fsm_is_retry(struct vxc_fsm *fsm, const struct vxc_command *command)
         command->sequence != 0 ? vxc_session_find_open(fsm, command->session) : NULL;
 
     return session != NULL && (vxc_reply_window_has(&session->replies, command->sequence) ||
-                               is_passed_acquire(fsm, session, command));
+                               is_acquire_below_floor(fsm, session, command));
 }
 
-int vxc_session_admit(struct vxc_fsm *fsm, const struct vxc_command *command,
-                      struct vxc_result *result)
+int vxc_session_check_sequence(struct vxc_fsm *fsm, const struct vxc_command *command,
+                               struct vxc_result *result)
 {
     struct vxc_session *session = vxc_session_find_open(fsm, command->session);
     int rv;
@@ -283,16 +283,17 @@ int vxc_session_admit(struct vxc_fsm *fsm, const struct vxc_command *command,
         rv = vxc_reply_window_order(replies, command->sequence, rv);
     }
     if (replies->floor != floor || replies->awaits_restart != awaited_restart) {
-        vxc_session_replies_dirty(fsm, session);
+        vxc_session_set_replies_dirty(fsm, session);
     }
-    if (is_passed_acquire(fsm, session, command) && vxc_lock_recall(fsm, command, result)) {
+    if (is_acquire_below_floor(fsm, session, command) &&
+        vxc_lock_rebuild_reply(fsm, command, result)) {
         return 1;
     }
     return rv;
 }
 
-void vxc_session_remember(struct vxc_fsm *fsm, const struct vxc_command *command,
-                          const struct vxc_result *result)
+void vxc_session_cache_reply(struct vxc_fsm *fsm, const struct vxc_command *command,
+                             const struct vxc_result *result)
 {
     struct vxc_session *session = vxc_session_find_open(fsm, command->session);
 
@@ -301,16 +302,16 @@ void vxc_session_remember(struct vxc_fsm *fsm, const struct vxc_command *command
     }
     vxc_reply_window_remember(&session->replies, command->sequence, fsm->index, command->op,
                               result);
-    vxc_session_replies_dirty(fsm, session);
+    vxc_session_set_replies_dirty(fsm, session);
 }
 
-void vxc_session_amend(struct vxc_fsm *fsm, uint64_t id, uint64_t sequence,
-                       const struct vxc_result *result)
+void vxc_session_update_reply(struct vxc_fsm *fsm, uint64_t id, uint64_t sequence,
+                              const struct vxc_result *result)
 {
     struct vxc_session *session = vxc_session_find(fsm, id);
 
     if (session != NULL && vxc_reply_window_amend(&session->replies, sequence, result)) {
-        vxc_session_replies_dirty(fsm, session);
+        vxc_session_set_replies_dirty(fsm, session);
     }
 }
 
@@ -318,7 +319,7 @@ void vxc_session_set_notified(struct vxc_fsm *fsm, struct vxc_session *session, 
 {
     if (session->notified_index != index) {
         session->notified_index = index;
-        vxc_session_lease_dirty(fsm, session);
+        vxc_session_set_lease_dirty(fsm, session);
     }
 }
 
@@ -375,7 +376,7 @@ static void apply_open(struct vxc_fsm *fsm, const struct vxc_command *command,
             return;
         }
         session = vxc_must_calloc(1, sizeof *session);
-        session->id = vxc_fsm_take_id(fsm);
+        session->id = vxc_fsm_allocate_id(fsm);
         session->namespace_id = command->namespace_id;
         session->opened_index = fsm->index;
         session->timeout_ms = (uint32_t)command->a;
@@ -391,7 +392,7 @@ static void apply_open(struct vxc_fsm *fsm, const struct vxc_command *command,
             session->process = vxc_must_copy(command->key);
         }
         vxc_session_attach(fsm, session);
-        vxc_session_lease_dirty(fsm, session);
+        vxc_session_set_lease_dirty(fsm, session);
         id = session->id;
     }
     session = vxc_session_find(fsm, id);
@@ -414,7 +415,7 @@ static void end_session(struct vxc_fsm *fsm, struct vxc_session *session, enum v
                         struct vxc_result *result)
 {
     vxc_check(!session->ending);
-    if (!vxc_removal_fits(fsm, vxc_session_items(session))) {
+    if (!vxc_removal_try_charge(fsm, vxc_session_item_count(session))) {
         vxc_sessions_mark(fsm, session->id, type);
         result->found = true;
         return;
@@ -465,9 +466,9 @@ void vxc_sessions_expire_all(struct vxc_fsm *fsm, struct vxc_result *result)
     uint64_t items = 0;
 
     for (const struct vxc_session *s = fsm->sessions->by_id; s != NULL; s = s->by_id.next) {
-        items += 1 + vxc_session_items(s);
+        items += 1 + vxc_session_item_count(s);
     }
-    if (vxc_marks_exist(fsm, VXC_MARK_SESSIONS) || !vxc_removal_fits(fsm, items)) {
+    if (vxc_marks_exist(fsm, VXC_MARK_SESSIONS) || !vxc_removal_try_charge(fsm, items)) {
         vxc_sessions_mark(fsm, 0, VXC_EVENT_SESSION_EXPIRED);
         result->found = true;
         return;
@@ -494,18 +495,20 @@ static void apply_close(struct vxc_fsm *fsm, const struct vxc_command *command,
     end_session(fsm, session, VXC_EVENT_SESSION_CLOSED, result);
 }
 
-static bool is_spared(const struct vxc_fsm *fsm, const struct vxc_session *session, uint64_t flags)
+static bool is_spared_from_expiry(const struct vxc_fsm *fsm, const struct vxc_session *session,
+                                  uint64_t flags)
 {
     return fsm->format >= VXC_FORMAT_SHARED_LOCKS && !VXC_PLANTED(grace_spares_nothing) &&
            ((flags & VXC_COMMAND_WITHDRAW) != 0 ||
-            ((flags & VXC_COMMAND_SPARE_HOLDER) != 0 && session->owned[VXC_OWNED_LOCK] > 0));
+            ((flags & VXC_COMMAND_WITHDRAW_IF_HOLDER) != 0 && session->owned[VXC_OWNED_LOCK] > 0));
 }
 
-static void withdraw(struct vxc_fsm *fsm, struct vxc_session *session, struct vxc_result *result)
+static void withdraw_registrations(struct vxc_fsm *fsm, struct vxc_session *session,
+                                   struct vxc_result *result)
 {
     if (vxc_session_registration_count(fsm, session->id) > 0) {
         session->withdrawn_index = fsm->index;
-        vxc_session_lease_dirty(fsm, session);
+        vxc_session_set_lease_dirty(fsm, session);
         vxc_session_withdraw(fsm, session->id, 0, result, NULL);
     }
 }
@@ -515,11 +518,11 @@ static void apply_expire(struct vxc_fsm *fsm, const struct vxc_command *command,
 {
     struct vxc_session *session = vxc_session_find_open(fsm, (uint64_t)command->a);
 
-    if (session == NULL || (command->b != 0 && session->replies.heard_index > command->b)) {
+    if (session == NULL || (command->b != 0 && session->replies.last_command_index > command->b)) {
         return;
     }
-    if (is_spared(fsm, session, command->flags)) {
-        withdraw(fsm, session, result);
+    if (is_spared_from_expiry(fsm, session, command->flags)) {
+        withdraw_registrations(fsm, session, result);
     } else {
         end_session(fsm, session, VXC_EVENT_SESSION_EXPIRED, result);
     }

@@ -111,7 +111,7 @@ static void head_encode(const struct limit *limit, uint64_t used, uint8_t head[H
     vxc_store_u64(head + 17, limit->ttl_writes);
 }
 
-static bool is_of_namespace(const struct limit *limit)
+static bool is_namespace_limit(const struct limit *limit)
 {
     return limit->view.resource == VXC_RESOURCE_NAMESPACE_BYTES;
 }
@@ -136,7 +136,7 @@ static void write_row(struct vxc_fsm *fsm, struct limit *limit)
 {
     uint8_t head[HEAD_SIZE];
 
-    head_encode(limit, is_of_namespace(limit) ? limit->view.used : 0, head);
+    head_encode(limit, is_namespace_limit(limit) ? limit->view.used : 0, head);
     vxc_table_put(fsm->table, VXC_DB_CLUSTER, limit->key, vxc_slice(head, sizeof head),
                   limit->view.name);
     mark_clean(limit);
@@ -152,7 +152,7 @@ static struct limit *find(const struct vxc_fsm *fsm, struct vxc_slice key)
     return limit;
 }
 
-static struct limit *find_namespace(struct vxc_fsm *fsm, uint64_t namespace_id)
+static struct limit *find_namespace_limit(struct vxc_fsm *fsm, uint64_t namespace_id)
 {
     struct vxc_limits *limits = fsm->limits;
 
@@ -167,8 +167,8 @@ static struct limit *find_namespace(struct vxc_fsm *fsm, uint64_t namespace_id)
     return limits->recent;
 }
 
-static struct limit *find_user(const struct vxc_fsm *fsm, enum vxc_resource resource,
-                               struct vxc_slice user)
+static struct limit *find_user_limit(const struct vxc_fsm *fsm, enum vxc_resource resource,
+                                     struct vxc_slice user)
 {
     VXC_UNINITIALIZED struct vxc_row_key key;
 
@@ -176,8 +176,8 @@ static struct limit *find_user(const struct vxc_fsm *fsm, enum vxc_resource reso
     return find(fsm, vxc_row_key_slice(&key));
 }
 
-static struct limit *attach(struct vxc_fsm *fsm, struct vxc_slice key,
-                            const struct vxc_limit_view *view)
+static struct limit *attach_limit(struct vxc_fsm *fsm, struct vxc_slice key,
+                                  const struct vxc_limit_view *view)
 {
     struct limit *limit = vxc_must_calloc(1, sizeof *limit);
 
@@ -186,16 +186,16 @@ static struct limit *attach(struct vxc_fsm *fsm, struct vxc_slice key,
     limit->key = vxc_must_copy(key);
     HASH_ADD_KEYPTR(by_key, fsm->limits->by_key, limit->key.data, limit->key.size, limit);
     fsm->limits->has_recent = false;
-    fsm->limited_namespaces += is_of_namespace(limit);
+    fsm->limited_namespaces += is_namespace_limit(limit);
     return limit;
 }
 
-static void detach(struct vxc_fsm *fsm, struct limit *limit)
+static void free_limit(struct vxc_fsm *fsm, struct limit *limit)
 {
     HASH_DELETE(by_key, fsm->limits->by_key, limit);
     mark_clean(limit);
     fsm->limits->has_recent = false;
-    fsm->limited_namespaces -= is_of_namespace(limit);
+    fsm->limited_namespaces -= is_namespace_limit(limit);
     vxc_slice_free(&limit->view.name);
     vxc_slice_free(&limit->key);
     vxc_free(limit);
@@ -218,7 +218,7 @@ int vxc_limits_create(struct vxc_fsm *fsm, struct vxc_error *err)
         ok = row_decode(body, &view, &ttl_writes) && key.size > KEY_HEAD_SIZE &&
              key.data[1] == view.resource;
         if (ok) {
-            attach(fsm, key, &view)->ttl_writes = ttl_writes;
+            attach_limit(fsm, key, &view)->ttl_writes = ttl_writes;
         }
     }
     vxc_table_scan_close(scan);
@@ -236,7 +236,7 @@ void vxc_limits_free(struct vxc_fsm *fsm)
     }
     HASH_ITER(by_key, fsm->limits->by_key, limit, next)
     {
-        detach(fsm, limit);
+        free_limit(fsm, limit);
     }
     vxc_free(fsm->limits);
     fsm->limits = NULL;
@@ -252,11 +252,11 @@ void vxc_limits_flush(struct vxc_fsm *fsm)
 /* ---- usage ---- */
 
 /* Returns the limit's view, with the expired entries counted so far subtracted from its usage. */
-static struct vxc_limit_view visible(const struct vxc_fsm *fsm, const struct limit *limit)
+static struct vxc_limit_view visible_view(const struct vxc_fsm *fsm, const struct limit *limit)
 {
     struct vxc_limit_view view = limit->view;
 
-    if (is_of_namespace(limit)) {
+    if (is_namespace_limit(limit)) {
         view.used -= vxc_expired_usage(fsm, vxc_load_be64(limit->key.data + KEY_HEAD_SIZE));
     }
     return view;
@@ -265,29 +265,29 @@ static struct vxc_limit_view visible(const struct vxc_fsm *fsm, const struct lim
 static uint64_t exact_usage(struct vxc_fsm *fsm, const struct limit *limit)
 {
     vxc_expired_count(fsm, UINT64_MAX);
-    return visible(fsm, limit).used;
+    return visible_view(fsm, limit).used;
 }
 
-bool vxc_limit_has_room(struct vxc_fsm *fsm, uint64_t namespace_id, uint64_t growth)
+bool vxc_limit_has_space(struct vxc_fsm *fsm, uint64_t namespace_id, uint64_t growth)
 {
-    const struct limit *limit = find_namespace(fsm, namespace_id);
+    const struct limit *limit = find_namespace_limit(fsm, namespace_id);
 
-    return limit == NULL || visible(fsm, limit).used + growth <= limit->view.limit ||
+    return limit == NULL || visible_view(fsm, limit).used + growth <= limit->view.limit ||
            exact_usage(fsm, limit) + growth <= limit->view.limit;
 }
 
-static void move(struct limit *limit, int64_t change)
+static void adjust_used(struct limit *limit, int64_t change)
 {
     vxc_check(change >= 0 || limit->view.used >= (uint64_t)-change);
     limit->view.used += (uint64_t)change;
 }
 
-void vxc_limit_move(struct vxc_fsm *fsm, uint64_t namespace_id, int64_t bytes)
+void vxc_limit_adjust_usage(struct vxc_fsm *fsm, uint64_t namespace_id, int64_t bytes)
 {
-    struct limit *limit = find_namespace(fsm, namespace_id);
+    struct limit *limit = find_namespace_limit(fsm, namespace_id);
 
     if (limit != NULL) {
-        move(limit, bytes);
+        adjust_used(limit, bytes);
         mark_dirty(fsm->limits, limit);
     }
 }
@@ -302,9 +302,9 @@ bool vxc_usage_may_exceed(struct vxc_fsm *fsm, uint64_t namespace_id, uint64_t s
 
 /* Sweeps obsolete deadlines before format 7. They count against no namespace, so alternating writes
  * and clears could otherwise grow the state past any limit. */
-void vxc_limit_note_ttl(struct vxc_fsm *fsm, uint64_t namespace_id)
+void vxc_limit_on_ttl_added(struct vxc_fsm *fsm, uint64_t namespace_id)
 {
-    struct limit *limit = find_namespace(fsm, namespace_id);
+    struct limit *limit = find_namespace_limit(fsm, namespace_id);
 
     if (limit != NULL && fsm->format < VXC_FORMAT_MARKS) {
         mark_dirty(fsm->limits, limit);
@@ -316,38 +316,38 @@ void vxc_limit_note_ttl(struct vxc_fsm *fsm, uint64_t namespace_id)
 
 void vxc_limit_count_session(struct vxc_fsm *fsm, struct vxc_slice user, int change)
 {
-    struct limit *limit = find_user(fsm, VXC_RESOURCE_USER_SESSIONS, user);
+    struct limit *limit = find_user_limit(fsm, VXC_RESOURCE_USER_SESSIONS, user);
 
     if (limit != NULL) {
-        move(limit, change);
+        adjust_used(limit, change);
     }
 }
 
 /* ---- commands ---- */
 
-static bool drop(struct vxc_fsm *fsm, struct limit *limit)
+static bool drop_limit(struct vxc_fsm *fsm, struct limit *limit)
 {
     if (limit == NULL) {
         return false;
     }
     vxc_table_del(fsm->table, VXC_DB_CLUSTER, limit->key);
-    detach(fsm, limit);
+    free_limit(fsm, limit);
     return true;
 }
 
 void vxc_limits_drop_namespace(struct vxc_fsm *fsm, uint64_t namespace_id)
 {
-    (void)drop(fsm, find_namespace(fsm, namespace_id));
+    (void)drop_limit(fsm, find_namespace_limit(fsm, namespace_id));
 }
 
 void vxc_limits_drop_user(struct vxc_fsm *fsm, struct vxc_slice user)
 {
-    (void)drop(fsm, find_user(fsm, VXC_RESOURCE_USER_CONNECTIONS, user));
-    (void)drop(fsm, find_user(fsm, VXC_RESOURCE_USER_SESSIONS, user));
+    (void)drop_limit(fsm, find_user_limit(fsm, VXC_RESOURCE_USER_CONNECTIONS, user));
+    (void)drop_limit(fsm, find_user_limit(fsm, VXC_RESOURCE_USER_SESSIONS, user));
 }
 
-static void store(struct vxc_fsm *fsm, struct limit *limit, uint64_t value,
-                  struct vxc_result *result)
+static void store_limit(struct vxc_fsm *fsm, struct limit *limit, uint64_t value,
+                        struct vxc_result *result)
 {
     limit->view.limit = value;
     write_row(fsm, limit);
@@ -355,7 +355,7 @@ static void store(struct vxc_fsm *fsm, struct limit *limit, uint64_t value,
     result->number = (int64_t)exact_usage(fsm, limit);
 }
 
-static bool may_add(const struct vxc_fsm *fsm, struct vxc_result *result)
+static bool check_limit_count(const struct vxc_fsm *fsm, struct vxc_result *result)
 {
     if (HASH_CNT(by_key, fsm->limits->by_key) >= VXC_TENANT_LIMITS_MAX) {
         vxc_result_fail(result, VXC_ELIMIT,
@@ -381,7 +381,8 @@ static bool measure_step(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_
     }
     measure->view.used = measure->scan.bytes;
     namespace_key(&key, measure->scan.namespace_id);
-    store(fsm, attach(fsm, vxc_row_key_slice(&key), &measure->view), measure->view.limit, result);
+    store_limit(fsm, attach_limit(fsm, vxc_row_key_slice(&key), &measure->view),
+                measure->view.limit, result);
     result->found = measure->existed;
     return true;
 }
@@ -392,41 +393,43 @@ static void measure_free(struct vxc_task *task)
     vxc_free(task);
 }
 
-static void add_namespace(struct vxc_fsm *fsm, const struct vxc_command *command,
-                          struct vxc_result *result)
+static void add_namespace_limit(struct vxc_fsm *fsm, const struct vxc_command *command,
+                                struct vxc_result *result)
 {
-    struct vxc_result space = {0};
+    struct vxc_result namespace_result = {0};
     struct measure *measure;
 
-    vxc_namespace_apply(
-        fsm, &(struct vxc_command){.op = VXC_OP_NAMESPACE_ENSURE, .name = command->name}, &space);
-    if (space.code != 0) {
-        *result = space;
+    vxc_namespace_apply(fsm,
+                        &(struct vxc_command){.op = VXC_OP_NAMESPACE_ENSURE, .name = command->name},
+                        &namespace_result);
+    if (namespace_result.code != 0) {
+        *result = namespace_result;
         return;
     }
     measure = vxc_must_calloc(1, sizeof *measure);
     measure->task = (struct vxc_task){.step = measure_step, .free = measure_free};
-    measure->scan.namespace_id = (uint64_t)space.number;
+    measure->scan.namespace_id = (uint64_t)namespace_result.number;
     measure->view = (struct vxc_limit_view){.resource = VXC_RESOURCE_NAMESPACE_BYTES,
                                             .name = vxc_must_copy(command->name),
                                             .limit = command->b};
-    measure->existed = space.found;
+    measure->existed = namespace_result.found;
     vxc_task_run(fsm, &measure->task, result);
 }
 
-static void set_namespace(struct vxc_fsm *fsm, const struct vxc_command *command,
-                          struct vxc_result *result)
+static void set_namespace_limit(struct vxc_fsm *fsm, const struct vxc_command *command,
+                                struct vxc_result *result)
 {
     const struct vxc_command query = {.op = VXC_OP_NAMESPACE_FIND, .name = command->name};
-    struct vxc_result space = {0};
+    struct vxc_result namespace_result = {0};
     struct limit *limit;
 
-    vxc_namespace_query(fsm, &query, &space);
-    limit = space.found ? find_namespace(fsm, (uint64_t)space.number) : NULL;
+    vxc_namespace_query(fsm, &query, &namespace_result);
+    limit = namespace_result.found ? find_namespace_limit(fsm, (uint64_t)namespace_result.number)
+                                   : NULL;
     if (command->b == 0) {
-        result->found = drop(fsm, limit);
+        result->found = drop_limit(fsm, limit);
     } else if (limit != NULL) {
-        store(fsm, limit, command->b, result);
+        store_limit(fsm, limit, command->b, result);
     } else if (vxc_slice_equal(command->name, vxc_slice_of_string("*"))) {
         vxc_result_fail(result, VXC_EINVAL,
                         "a limit applies to one namespace, and * is not a wildcard here: set a "
@@ -434,8 +437,8 @@ static void set_namespace(struct vxc_fsm *fsm, const struct vxc_command *command
     } else if (command->name.size > VXC_LIMITED_NAME_SIZE_MAX) {
         vxc_result_fail(result, VXC_ETOOBIG,
                         "a namespace whose name is longer than 4 KiB cannot have a limit");
-    } else if (may_add(fsm, result)) {
-        add_namespace(fsm, command, result);
+    } else if (check_limit_count(fsm, result)) {
+        add_namespace_limit(fsm, command, result);
     }
 }
 
@@ -450,31 +453,31 @@ static bool user_exists(struct vxc_fsm *fsm, const struct vxc_command *command)
 {
     struct vxc_user_view user;
 
-    return vxc_user_name_is_valid(command->name) && !vxc_user_is_refusal(command->name) &&
+    return vxc_user_name_is_valid(command->name) && !vxc_user_is_revocation(command->name) &&
            (vxc_slice_equal(command->name, command->key) ||
             vxc_fsm_user(fsm, command->name, &user) == 0);
 }
 
-static void set_user(struct vxc_fsm *fsm, const struct vxc_command *command,
-                     struct vxc_result *result)
+static void set_user_limit(struct vxc_fsm *fsm, const struct vxc_command *command,
+                           struct vxc_result *result)
 {
     struct vxc_limit_view view = {.resource = (enum vxc_resource)command->a, .name = command->name};
-    struct limit *limit = find_user(fsm, view.resource, view.name);
+    struct limit *limit = find_user_limit(fsm, view.resource, view.name);
     struct vxc_row_key key;
 
     if (command->b == 0) {
-        result->found = drop(fsm, limit);
+        result->found = drop_limit(fsm, limit);
     } else if (limit != NULL) {
-        store(fsm, limit, command->b, result);
+        store_limit(fsm, limit, command->b, result);
     } else if (!user_exists(fsm, command)) {
         vxc_result_fail(result, VXC_ENOTFOUND, "user not found (see vxc user list)");
-    } else if (may_add(fsm, result)) {
+    } else if (check_limit_count(fsm, result)) {
         if (view.resource == VXC_RESOURCE_USER_SESSIONS) {
             vxc_fsm_each_session(fsm, count_if_owned, &view);
             fsm->extra_work += fsm->stats.sessions;
         }
         user_key(&key, view.resource, view.name);
-        store(fsm, attach(fsm, vxc_row_key_slice(&key), &view), command->b, result);
+        store_limit(fsm, attach_limit(fsm, vxc_row_key_slice(&key), &view), command->b, result);
     }
 }
 
@@ -488,9 +491,9 @@ void vxc_limit_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
     } else if (command->b > INT64_MAX) {
         vxc_result_fail(result, VXC_EINVAL, "a limit must be below 2^63");
     } else if (command->a == VXC_RESOURCE_NAMESPACE_BYTES) {
-        set_namespace(fsm, command, result);
+        set_namespace_limit(fsm, command, result);
     } else {
-        set_user(fsm, command, result);
+        set_user_limit(fsm, command, result);
     }
 }
 
@@ -500,7 +503,7 @@ static bool view_of(const struct vxc_fsm *fsm, const struct limit *limit,
                     struct vxc_limit_view *view)
 {
     if (limit != NULL) {
-        *view = visible(fsm, limit);
+        *view = visible_view(fsm, limit);
     }
     return limit != NULL;
 }
@@ -508,20 +511,20 @@ static bool view_of(const struct vxc_fsm *fsm, const struct limit *limit,
 bool vxc_fsm_namespace_limit(struct vxc_fsm *fsm, uint64_t namespace_id,
                              struct vxc_limit_view *view)
 {
-    return view_of(fsm, find_namespace(fsm, namespace_id), view);
+    return view_of(fsm, find_namespace_limit(fsm, namespace_id), view);
 }
 
 bool vxc_fsm_user_limit(struct vxc_fsm *fsm, enum vxc_resource resource, struct vxc_slice user,
                         struct vxc_limit_view *view)
 {
-    return view_of(fsm, find_user(fsm, resource, user), view);
+    return view_of(fsm, find_user_limit(fsm, resource, user), view);
 }
 
 void vxc_fsm_each_limit(struct vxc_fsm *fsm,
                         void (*each)(void *data, const struct vxc_limit_view *view), void *data)
 {
     for (const struct limit *l = fsm->limits->by_key; l != NULL; l = l->by_key.next) {
-        const struct vxc_limit_view view = visible(fsm, l);
+        const struct vxc_limit_view view = visible_view(fsm, l);
 
         each(data, &view);
     }
@@ -549,11 +552,11 @@ void vxc_limit_query(struct vxc_fsm *fsm, const struct vxc_command *query,
                      struct vxc_result *result)
 {
     struct vxc_page_source source = {
-        .db = VXC_DB_CLUSTER, .damaged = "malformed limit", .read = read_row};
+        .db = VXC_DB_CLUSTER, .corruption_text = "malformed limit", .read = read_row};
 
     vxc_row_key_begin(&source.prefix);
     vxc_row_key_u8(&source.prefix, TAG);
-    vxc_page_rows(fsm, &source, query->key, query->b, NULL, result);
+    vxc_page_read_rows(fsm, &source, query->key, query->b, NULL, result);
 }
 
 int vxc_limit_describe_row(struct vxc_slice body, struct vxc_json *json)

@@ -55,7 +55,7 @@ bool vxc_usage_scan_step(struct vxc_fsm *fsm, struct vxc_usage_scan *scan)
         const int64_t bytes = source->usage(fsm, scan->namespace_id, key, body);
 
         if (bytes < 0) {
-            vxc_fsm_corrupt(fsm, source->db, "cannot determine the size of the row");
+            vxc_fsm_report_corruption(fsm, source->db, "cannot determine the size of the row");
             break;
         }
         scan->bytes += (uint64_t)bytes;

@@ -2,7 +2,7 @@
  *
  * The usage of a namespace is the sum of vxc_usage_cost() over its items. It is tracked only while
  * the namespace has a limit: setting one measures the existing rows, and from then on each module
- * calls vxc_usage_admit() before it adds anything and vxc_usage_move() after every change.
+ * calls vxc_usage_admit() before it adds anything and vxc_usage_adjust() after every change.
  *
  *   item                     bytes given to vxc_usage_cost()
  *   map, set, multimap       name
@@ -46,15 +46,15 @@ void vxc_limit_count_session(struct vxc_fsm *fsm, struct vxc_slice user, int cha
 bool vxc_usage_may_exceed(struct vxc_fsm *fsm, uint64_t namespace_id, uint64_t size);
 
 /* Slow paths of the inline vxc_usage functions below. */
-bool vxc_limit_has_room(struct vxc_fsm *fsm, uint64_t namespace_id, uint64_t growth);
-void vxc_limit_move(struct vxc_fsm *fsm, uint64_t namespace_id, int64_t bytes);
-void vxc_limit_note_ttl(struct vxc_fsm *fsm, uint64_t namespace_id);
+bool vxc_limit_has_space(struct vxc_fsm *fsm, uint64_t namespace_id, uint64_t growth);
+void vxc_limit_adjust_usage(struct vxc_fsm *fsm, uint64_t namespace_id, int64_t bytes);
+void vxc_limit_on_ttl_added(struct vxc_fsm *fsm, uint64_t namespace_id);
 
 /* A change that does not grow always fits, even above the limit. */
 static inline bool vxc_usage_fits(struct vxc_fsm *fsm, uint64_t namespace_id, int64_t growth)
 {
     return fsm->limited_namespaces == 0 || growth <= 0 || fsm->usage_admitted ||
-           vxc_limit_has_room(fsm, namespace_id, (uint64_t)growth);
+           vxc_limit_has_space(fsm, namespace_id, (uint64_t)growth);
 }
 
 /* Like vxc_usage_fits(), but fails *result if the growth does not fit. */
@@ -68,18 +68,18 @@ static inline bool vxc_usage_admit(struct vxc_fsm *fsm, uint64_t namespace_id, i
     return false;
 }
 
-static inline void vxc_usage_move(struct vxc_fsm *fsm, uint64_t namespace_id, int64_t bytes)
+static inline void vxc_usage_adjust(struct vxc_fsm *fsm, uint64_t namespace_id, int64_t bytes)
 {
     if (fsm->limited_namespaces != 0 && bytes != 0) {
-        vxc_limit_move(fsm, namespace_id, bytes);
+        vxc_limit_adjust_usage(fsm, namespace_id, bytes);
     }
 }
 
 /* Call after a map entry gets a TTL. Invalidates object pointers. */
-static inline void vxc_usage_note_ttl(struct vxc_fsm *fsm, uint64_t namespace_id)
+static inline void vxc_usage_on_ttl_added(struct vxc_fsm *fsm, uint64_t namespace_id)
 {
     if (fsm->limited_namespaces != 0) {
-        vxc_limit_note_ttl(fsm, namespace_id);
+        vxc_limit_on_ttl_added(fsm, namespace_id);
     }
 }
 

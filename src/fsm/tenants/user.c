@@ -52,7 +52,7 @@ bool vxc_certificate_name_is_valid(struct vxc_slice name)
                                                     : name);
 }
 
-bool vxc_grant_is_of_all(const struct vxc_grant *grant)
+bool vxc_grant_covers_all_namespaces(const struct vxc_grant *grant)
 {
     return grant->namespace_name.size == 1 && grant->namespace_name.data[0] == '*';
 }
@@ -78,7 +78,7 @@ int vxc_grant_decode(struct vxc_slice item, struct vxc_grant *grant)
     }
     /* Operator and monitor are cluster-wide. Admin allows no prefix, because sessions have no
      * names. */
-    return (level >= VXC_LEVEL_OPERATOR && !vxc_grant_is_of_all(grant)) ||
+    return (level >= VXC_LEVEL_OPERATOR && !vxc_grant_covers_all_namespaces(grant)) ||
                    (level >= VXC_LEVEL_ADMIN && grant->prefix.size > 0)
                ? VXC_EINVAL
                : 0;
@@ -114,7 +114,8 @@ static bool is_hash(struct vxc_slice item)
     return item.size == VXC_USER_HASH_SIZE;
 }
 
-static bool is_list_of(struct vxc_slice list, uint32_t count_max, bool (*is_one)(struct vxc_slice))
+static bool is_list_of(struct vxc_slice list, uint32_t count_max,
+                       bool (*is_valid_item)(struct vxc_slice))
 {
     struct vxc_slice rest, item;
     uint32_t count;
@@ -123,7 +124,7 @@ static bool is_list_of(struct vxc_slice list, uint32_t count_max, bool (*is_one)
         return false;
     }
     for (uint32_t i = 0; i < count; i++) {
-        if (vxc_list_next(&rest, &item) != 0 || !is_one(item)) {
+        if (vxc_list_next(&rest, &item) != 0 || !is_valid_item(item)) {
             return false;
         }
     }
@@ -160,27 +161,28 @@ int vxc_fsm_user(struct vxc_fsm *fsm, struct vxc_slice name, struct vxc_user_vie
         return VXC_ENOTFOUND;
     }
     if (!row_decode(body, view)) {
-        vxc_fsm_corrupt(fsm, VXC_DB_CLUSTER, "malformed user");
+        vxc_fsm_report_corruption(fsm, VXC_DB_CLUSTER, "malformed user");
         return VXC_ENOTFOUND;
     }
     return 0;
 }
 
-struct vxc_name_owner vxc_fsm_name_owner(struct vxc_fsm *fsm, struct vxc_slice certificate)
+struct vxc_certificate_owner vxc_fsm_certificate_owner(struct vxc_fsm *fsm,
+                                                       struct vxc_slice certificate)
 {
     struct vxc_row_key key;
     struct vxc_slice body;
 
     if (!vxc_certificate_name_is_valid(certificate)) {
-        return (struct vxc_name_owner){0};
+        return (struct vxc_certificate_owner){0};
     }
     row_key_of(CERTIFICATE_TAG, certificate, &key);
     if (vxc_table_get(fsm->table, VXC_DB_CLUSTER, vxc_row_key_slice(&key), &body) != 0) {
-        return (struct vxc_name_owner){0};
+        return (struct vxc_certificate_owner){0};
     }
     return body.size > 0 && body.data[0] == 0
-               ? (struct vxc_name_owner){vxc_slice(body.data + 1, body.size - 1), true}
-               : (struct vxc_name_owner){body, false};
+               ? (struct vxc_certificate_owner){vxc_slice(body.data + 1, body.size - 1), true}
+               : (struct vxc_certificate_owner){body, false};
 }
 
 /* ---- creation and teardown ---- */
@@ -240,9 +242,9 @@ uint64_t vxc_fsm_user_changes(const struct vxc_fsm *fsm)
 /* ---- changes ---- */
 
 /* Concatenates both lists, keeping the newest VXC_USER_TOKENS_MAX tokens. */
-static void join_tokens(struct vxc_slice young, struct vxc_slice old, struct vxc_buffer *out)
+static void merge_tokens(struct vxc_slice newer, struct vxc_slice older, struct vxc_buffer *out)
 {
-    const struct vxc_slice lists[] = {young, old};
+    const struct vxc_slice lists[] = {newer, older};
     uint32_t kept = 0;
 
     vxc_must(vxc_buffer_put_u32(out, 0));
@@ -260,17 +262,18 @@ static void join_tokens(struct vxc_slice young, struct vxc_slice old, struct vxc
 }
 
 /* Whether another user owns any of these certificate names. */
-static bool is_taken(struct vxc_fsm *fsm, struct vxc_slice name, struct vxc_slice certificates)
+static bool is_owned_by_other(struct vxc_fsm *fsm, struct vxc_slice name,
+                              struct vxc_slice certificates)
 {
     struct vxc_slice rest, item;
     uint32_t count;
 
     vxc_must(vxc_list_read_head(certificates, &count, &rest));
     for (; count > 0; count--) {
-        struct vxc_name_owner owner;
+        struct vxc_certificate_owner owner;
 
         vxc_must(vxc_list_next(&rest, &item));
-        owner = vxc_fsm_name_owner(fsm, item);
+        owner = vxc_fsm_certificate_owner(fsm, item);
         if (owner.user.size > 0 && !owner.is_retired && !vxc_slice_equal(owner.user, name)) {
             return true;
         }
@@ -280,7 +283,7 @@ static bool is_taken(struct vxc_fsm *fsm, struct vxc_slice name, struct vxc_slic
 
 /* An empty owner.user deletes the row. */
 static void set_owner(struct vxc_fsm *fsm, struct vxc_slice certificate,
-                      struct vxc_name_owner owner)
+                      struct vxc_certificate_owner owner)
 {
     static const uint8_t retired = 0;
     struct vxc_row_key key;
@@ -295,8 +298,8 @@ static void set_owner(struct vxc_fsm *fsm, struct vxc_slice certificate,
 }
 
 /* `certificates` must not point into a row, because writes invalidate row slices. */
-static void give_certificates(struct vxc_fsm *fsm, struct vxc_slice certificates,
-                              struct vxc_name_owner owner)
+static void assign_certificates(struct vxc_fsm *fsm, struct vxc_slice certificates,
+                                struct vxc_certificate_owner owner)
 {
     struct vxc_slice rest, item;
     uint32_t count;
@@ -309,20 +312,20 @@ static void give_certificates(struct vxc_fsm *fsm, struct vxc_slice certificates
 }
 
 /* The owner to record for a name that `user` gives up. */
-static struct vxc_name_owner former(const struct vxc_fsm *fsm, struct vxc_slice user)
+static struct vxc_certificate_owner retired_owner(const struct vxc_fsm *fsm, struct vxc_slice user)
 {
-    return fsm->format < VXC_FORMAT_ACCESS || vxc_user_is_refusal(user)
-               ? (struct vxc_name_owner){0}
-               : (struct vxc_name_owner){user, true};
+    return fsm->format < VXC_FORMAT_ACCESS || vxc_user_is_revocation(user)
+               ? (struct vxc_certificate_owner){0}
+               : (struct vxc_certificate_owner){user, true};
 }
 
 /* Retires or deletes the certificate names of a stored user. */
-static void take_certificates(struct vxc_fsm *fsm, struct vxc_slice name,
-                              const struct vxc_user_view *user)
+static void release_certificates(struct vxc_fsm *fsm, struct vxc_slice name,
+                                 const struct vxc_user_view *user)
 {
     struct vxc_slice copy = vxc_must_copy(user->lists.certificates);
 
-    give_certificates(fsm, copy, former(fsm, name));
+    assign_certificates(fsm, copy, retired_owner(fsm, name));
     vxc_slice_free(&copy);
 }
 
@@ -331,14 +334,14 @@ static bool is_empty(struct vxc_slice list)
     return is_list_of(list, 0, is_hash);
 }
 
-bool vxc_user_is_refusal(struct vxc_slice name)
+bool vxc_user_is_revocation(struct vxc_slice name)
 {
-    return vxc_slice_has_prefix(name, vxc_slice_of_string(VXC_USER_REFUSED));
+    return vxc_slice_has_prefix(name, vxc_slice_of_string(VXC_USER_REVOKED_PREFIX));
 }
 
 static bool is_key_name(struct vxc_slice name)
 {
-    return vxc_slice_has_prefix(name, vxc_slice_of_string(VXC_USER_KEY));
+    return vxc_slice_has_prefix(name, vxc_slice_of_string(VXC_USER_KEY_PREFIX));
 }
 
 static bool is_format_1_grant(struct vxc_slice item)
@@ -347,7 +350,8 @@ static bool is_format_1_grant(struct vxc_slice item)
 }
 
 /* Reads the lists of a USER_SET. Returns why they are invalid, or NULL. */
-static const char *lists_problem(const struct vxc_command *command, struct vxc_user_lists *lists)
+static const char *read_and_validate_lists(const struct vxc_command *command,
+                                           struct vxc_user_lists *lists)
 {
     struct vxc_reader reader = vxc_reader(command->value);
 
@@ -368,7 +372,7 @@ static const char *lists_problem(const struct vxc_command *command, struct vxc_u
         return "a certificate name must be 1 to 253 characters (letters, digits and -_.@:/) and "
                "may start with \"*.\"";
     }
-    if (vxc_user_is_refusal(command->name) &&
+    if (vxc_user_is_revocation(command->name) &&
         !(is_empty(lists->grants) && is_empty(lists->tokens) &&
           is_list_of(lists->certificates, 1, is_key_name))) {
         return "a revoked certificate cannot have grants, tokens or certificate names";
@@ -380,9 +384,9 @@ bool vxc_user_set_needs_format_3(const struct vxc_command *command)
 {
     struct vxc_user_lists lists;
 
-    return lists_problem(command, &lists) == NULL &&
+    return read_and_validate_lists(command, &lists) == NULL &&
            (command->b != 0 || !is_list_of(lists.grants, UINT32_MAX, is_format_1_grant) ||
-            !is_list_of(lists.certificates, vxc_user_is_refusal(command->name) ? 0 : UINT32_MAX,
+            !is_list_of(lists.certificates, vxc_user_is_revocation(command->name) ? 0 : UINT32_MAX,
                         vxc_user_name_is_valid));
 }
 
@@ -391,7 +395,7 @@ bool vxc_user_set_needs_format_3(const struct vxc_command *command)
 static int check_lists(const struct vxc_fsm *fsm, const struct vxc_command *command,
                        struct vxc_user_lists *lists, struct vxc_result *result)
 {
-    const char *text = lists_problem(command, lists);
+    const char *text = read_and_validate_lists(command, lists);
 
     if (text == NULL && fsm->format < VXC_FORMAT_ACCESS && vxc_user_set_needs_format_3(command)) {
         text = VXC_TEXT_NEEDS_FORMAT_3;
@@ -403,20 +407,21 @@ static int check_lists(const struct vxc_fsm *fsm, const struct vxc_command *comm
 }
 
 /* Whether the update is allowed; `size` is that of the new row. If not, *result is the error. */
-static bool may_become(struct vxc_fsm *fsm, const struct vxc_command *command, bool known,
-                       const struct vxc_user_lists *wanted, size_t size, struct vxc_result *result)
+static bool check_update(struct vxc_fsm *fsm, const struct vxc_command *command, bool exists,
+                         const struct vxc_user_lists *wanted, size_t size,
+                         struct vxc_result *result)
 {
-    if (known && (command->a & VXC_USER_NEW) != 0) {
+    if (exists && (command->a & VXC_USER_MUST_BE_NEW) != 0) {
         vxc_result_fail(result, VXC_EEXISTS, "a user with this name already exists");
-    } else if (!known && (command->a & VXC_USER_KNOWN) != 0) {
+    } else if (!exists && (command->a & VXC_USER_MUST_EXIST) != 0) {
         vxc_result_fail(result, VXC_ENOTFOUND, "user not found");
-    } else if (!known && fsm->users->count >= VXC_USERS_MAX) {
+    } else if (!exists && fsm->users->count >= VXC_USERS_MAX) {
         vxc_result_fail(result, VXC_ELIMIT,
                         "the limit of 10000 users is reached; remove a user first");
     } else if (size > VXC_USER_SIZE_MAX) {
         vxc_result_fail(result, VXC_ETOOBIG,
                         "the grants and certificate names of the user exceed the limit of 4 KiB");
-    } else if (is_taken(fsm, command->name, wanted->certificates)) {
+    } else if (is_owned_by_other(fsm, command->name, wanted->certificates)) {
         vxc_result_fail(result, VXC_ECONFLICT,
                         "this certificate name already belongs to another user");
     }
@@ -431,12 +436,12 @@ static void apply_set(struct vxc_fsm *fsm, const struct vxc_command *command,
     struct vxc_user_view old = {0};
     struct vxc_user_lists wanted;
     struct vxc_row_key key;
-    bool known;
+    bool exists;
 
     if (check_lists(fsm, command, &wanted, result) != 0) {
         return;
     }
-    known = vxc_fsm_user(fsm, command->name, &old) == 0;
+    exists = vxc_fsm_user(fsm, command->name, &old) == 0;
     if (command->b != 0 && command->b != old.index) {
         vxc_result_fail(result, VXC_ECONFLICT, "the user was changed concurrently; retry");
         return;
@@ -448,29 +453,29 @@ static void apply_set(struct vxc_fsm *fsm, const struct vxc_command *command,
         wanted.certificates = old.lists.certificates;
     }
     if ((command->a & VXC_USER_KEEP_TOKENS) != 0) {
-        join_tokens(wanted.tokens, old.lists.tokens, &tokens);
+        merge_tokens(wanted.tokens, old.lists.tokens, &tokens);
         wanted.tokens = vxc_buffer_slice(&tokens);
     }
     vxc_must(vxc_buffer_put_u64(&body, fsm->index));
     vxc_must(vxc_user_lists_encode(&wanted, &body));
-    if (may_become(fsm, command, known, &wanted, body.size, result)) {
+    if (check_update(fsm, command, exists, &wanted, body.size, result)) {
         struct vxc_user_view view;
-        struct vxc_name_owner own;
+        struct vxc_certificate_owner own;
 
         (void)row_decode(vxc_buffer_slice(&body), &view); /* the view borrows only from `body` */
-        take_certificates(fsm, command->name, &old);
-        own = vxc_fsm_name_owner(fsm, command->name);
-        if (own.is_retired && (!known || vxc_slice_equal(own.user, command->name))) {
-            set_owner(fsm, command->name, (struct vxc_name_owner){0});
+        release_certificates(fsm, command->name, &old);
+        own = vxc_fsm_certificate_owner(fsm, command->name);
+        if (own.is_retired && (!exists || vxc_slice_equal(own.user, command->name))) {
+            set_owner(fsm, command->name, (struct vxc_certificate_owner){0});
         }
-        give_certificates(fsm, view.lists.certificates,
-                          (struct vxc_name_owner){command->name, false});
+        assign_certificates(fsm, view.lists.certificates,
+                            (struct vxc_certificate_owner){command->name, false});
         row_key_of(USER_TAG, command->name, &key);
         vxc_table_put(fsm->table, VXC_DB_CLUSTER, vxc_row_key_slice(&key), vxc_buffer_slice(&body),
                       vxc_slice(NULL, 0));
-        fsm->users->count += known ? 0 : 1;
+        fsm->users->count += exists ? 0 : 1;
         fsm->users->changes++;
-        result->found = !known;
+        result->found = !exists;
     }
     vxc_buffer_free(&tokens);
     vxc_buffer_free(&body);
@@ -485,9 +490,9 @@ static void apply_remove(struct vxc_fsm *fsm, const struct vxc_command *command,
     if (vxc_fsm_user(fsm, command->name, &old) != 0) {
         return;
     }
-    take_certificates(fsm, command->name, &old);
-    if (vxc_fsm_name_owner(fsm, command->name).user.size == 0) {
-        set_owner(fsm, command->name, former(fsm, command->name));
+    release_certificates(fsm, command->name, &old);
+    if (vxc_fsm_certificate_owner(fsm, command->name).user.size == 0) {
+        set_owner(fsm, command->name, retired_owner(fsm, command->name));
     }
     row_key_of(USER_TAG, command->name, &key);
     vxc_table_del(fsm->table, VXC_DB_CLUSTER, vxc_row_key_slice(&key));
@@ -522,11 +527,11 @@ static bool read_row(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_slice
 void vxc_user_query(struct vxc_fsm *fsm, const struct vxc_command *query, struct vxc_result *result)
 {
     struct vxc_page_source source = {
-        .db = VXC_DB_CLUSTER, .damaged = "malformed user", .read = read_row};
+        .db = VXC_DB_CLUSTER, .corruption_text = "malformed user", .read = read_row};
 
     vxc_row_key_begin(&source.prefix);
     vxc_row_key_u8(&source.prefix, USER_TAG);
-    vxc_page_rows(fsm, &source, query->key, query->b, NULL, result);
+    vxc_page_read_rows(fsm, &source, query->key, query->b, NULL, result);
 }
 
 static void describe_grants(struct vxc_slice list, struct vxc_json *json)

@@ -25,17 +25,17 @@ enum { VXC_USER_HASH_SIZE = 32 };
 
 /* User name prefix that revokes a certificate, followed by its SHA-256 in hex. Such a user has no
  * permissions. */
-#define VXC_USER_REFUSED "refused:"
+#define VXC_USER_REVOKED_PREFIX "refused:"
 /* Prefix of a revocation's certificate name, followed by a public key's SHA-256 in hex. It revokes
  * every certificate for that key. */
-#define VXC_USER_KEY "key:"
+#define VXC_USER_KEY_PREFIX "key:"
 
 #define VXC_TEXT_NEEDS_FORMAT_3 "this feature needs state format 3" VXC_TEXT_FORMAT_REMEDY
 
 /* Flags of USER_SET in `a`. */
 enum vxc_user_set_flags {
-    VXC_USER_NEW = 1,               /* VXC_EEXISTS if the user exists */
-    VXC_USER_KNOWN = 2,             /* VXC_ENOTFOUND if the user does not exist */
+    VXC_USER_MUST_BE_NEW = 1,       /* VXC_EEXISTS if the user exists */
+    VXC_USER_MUST_EXIST = 2,        /* VXC_ENOTFOUND if the user does not exist */
     VXC_USER_KEEP_GRANTS = 4,       /* ignore the given grants */
     VXC_USER_KEEP_TOKENS = 8,       /* prepend the given tokens, dropping the oldest */
     VXC_USER_KEEP_CERTIFICATES = 16 /* ignore the given certificates */
@@ -60,8 +60,8 @@ struct vxc_grant {
 bool vxc_user_name_is_valid(struct vxc_slice name);
 /* Accepts a user name, or a wildcard name ("*.shop.example"), which is compared literally. */
 bool vxc_certificate_name_is_valid(struct vxc_slice name);
-bool vxc_user_is_refusal(struct vxc_slice name); /* starts with VXC_USER_REVOKED_PREFIX */
-bool vxc_grant_is_of_all(const struct vxc_grant *grant);
+bool vxc_user_is_revocation(struct vxc_slice name); /* starts with VXC_USER_REVOKED_PREFIX */
+bool vxc_grant_covers_all_namespaces(const struct vxc_grant *grant);
 
 int vxc_grant_encode(const struct vxc_grant *grant, struct vxc_buffer *out);
 /* Slices borrow from `item`. VXC_EINVAL if it is malformed. */
@@ -75,12 +75,13 @@ bool vxc_user_set_needs_format_3(const struct vxc_command *command);
 
 /* Returns 0 or VXC_ENOTFOUND. */
 int vxc_fsm_user(struct vxc_fsm *fsm, struct vxc_slice name, struct vxc_user_view *view);
-struct vxc_name_owner {
+struct vxc_certificate_owner {
     struct vxc_slice user; /* size 0 = none; borrowed until the next apply */
     bool is_retired;       /* that user was removed, or dropped the name */
 };
 /* The user to whom a certificate name was assigned. */
-struct vxc_name_owner vxc_fsm_name_owner(struct vxc_fsm *fsm, struct vxc_slice certificate);
+struct vxc_certificate_owner vxc_fsm_certificate_owner(struct vxc_fsm *fsm,
+                                                       struct vxc_slice certificate);
 bool vxc_fsm_has_users(const struct vxc_fsm *fsm);
 struct vxc_store;
 /* Checks whether a stored state has users, even if its format is newer than this release. */

@@ -34,7 +34,7 @@ struct vxc_audit_record {
     uint64_t member;    /* if nonzero, logged instead of the name */
     bool has_namespace;
     bool has_cursor; /* a prune request had a cursor */
-    char space[VXC_AUDIT_TEXT_SIZE];
+    char namespace_text[VXC_AUDIT_TEXT_SIZE];
 };
 
 /* ---- records ---- */
@@ -78,7 +78,7 @@ static int begin_record(struct vxc_pending *r)
 static void set_namespace(struct vxc_pending *r, uint64_t id)
 {
     r->audit->has_namespace = true;
-    vxc_audit_namespace(r->caller->gateway, id, r->audit->space);
+    vxc_audit_format_namespace(r->caller->gateway, id, r->audit->namespace_text);
 }
 
 static int add_line(struct vxc_audit_record *record, enum branch branch, const char *what,
@@ -116,8 +116,9 @@ struct details {
     int rv;
 };
 
-static void put(struct details *d, const char *format, ...) __attribute__((format(printf, 2, 3)));
-static void put(struct details *d, const char *format, ...)
+static void append_details(struct details *d, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+static void append_details(struct details *d, const char *format, ...)
 {
     va_list args;
 
@@ -142,7 +143,7 @@ static void format_grant(struct vxc_slice item, char text[DETAILS_SIZE])
         VXC_LEVEL_MAP(X)
 #undef X
     };
-    char space[VXC_AUDIT_TEXT_SIZE];
+    char namespace_text[VXC_AUDIT_TEXT_SIZE];
     char prefix[VXC_AUDIT_TEXT_SIZE];
     struct vxc_grant grant;
     size_t used;
@@ -155,10 +156,10 @@ static void format_grant(struct vxc_slice item, char text[DETAILS_SIZE])
     if (grant.level == VXC_LEVEL_OPERATOR || grant.level == VXC_LEVEL_MONITOR) {
         return;
     }
-    vxc_audit_escape(grant.namespace_name, GRANT_NAME_SIZE_MAX, space);
+    vxc_audit_escape(grant.namespace_name, GRANT_NAME_SIZE_MAX, namespace_text);
     vxc_audit_escape(grant.prefix, GRANT_NAME_SIZE_MAX, prefix);
     text[used++] = ':';
-    for (const char *c = space; *c != '\0'; c++) {
+    for (const char *c = namespace_text; *c != '\0'; c++) {
         if (*c == '/') {
             text[used++] = '\\';
         }
@@ -180,7 +181,9 @@ static void format_certificate(struct vxc_slice item, char text[DETAILS_SIZE])
 static void put_list(struct details *d, const char *key, struct vxc_list list,
                      void (*format)(struct vxc_slice item, char text[DETAILS_SIZE]))
 {
-    enum { FRAME_SIZE = 48 }; /* bytes for this key, its quotes and a following empty list */
+    enum {
+        LIST_OVERHEAD_SIZE = 48
+    }; /* bytes for this key, its quotes and a following empty list */
     struct vxc_slice item;
     bool is_open = false;
 
@@ -188,34 +191,35 @@ static void put_list(struct details *d, const char *key, struct vxc_list list,
         return; /* the request will fail */
     }
     if (list.count == 0) {
-        put(d, " %s=\"\"", key);
+        append_details(d, " %s=\"\"", key);
     }
     while (vxc_list_next_item(&list, &item)) {
         char text[DETAILS_SIZE];
 
         format(item, text);
-        if (d->used + strlen(text) + FRAME_SIZE > sizeof d->text) {
-            put(d, "%s", is_open ? "\"" : "");
+        if (d->used + strlen(text) + LIST_OVERHEAD_SIZE > sizeof d->text) {
+            append_details(d, "%s", is_open ? "\"" : "");
             end_line(d);
-            put(d, " part=%u", d->lines + 1);
+            append_details(d, " part=%u", d->lines + 1);
             is_open = false;
         }
         if (is_open) {
-            put(d, " %s", text);
+            append_details(d, " %s", text);
         } else {
-            put(d, " %s=\"%s", key, text);
+            append_details(d, " %s=\"%s", key, text);
         }
         is_open = true;
     }
-    put(d, "%s", is_open ? "\"" : "");
+    append_details(d, "%s", is_open ? "\"" : "");
 }
 
 /* A list that the request leaves unchanged has no field. */
 static void put_user(struct details *d, const struct vxc_msg_user_set *set)
 {
-    put(d, " tokens_issued=%u", (unsigned)set->tokens.count);
-    if ((set->flags & VXC_USER_NEW) == 0) {
-        put(d, " old_tokens=%s", (set->flags & VXC_USER_KEEP_TOKENS) != 0 ? "kept" : "revoked");
+    append_details(d, " tokens_issued=%u", (unsigned)set->tokens.count);
+    if ((set->flags & VXC_USER_MUST_BE_NEW) == 0) {
+        append_details(d, " old_tokens=%s",
+                       (set->flags & VXC_USER_KEEP_TOKENS) != 0 ? "kept" : "revoked");
     }
     if (!vxc_user_name_is_valid(set->name)) {
         return; /* the request will fail, and its escaped name may fill the line */
@@ -234,7 +238,7 @@ static void put_name(struct details *d, const char *key, struct vxc_slice name)
 
     vxc_audit_escape(name, GRANT_NAME_SIZE_MAX, text);
     if (name.size > 0) {
-        put(d, " %s=\"%s\"", key, text);
+        append_details(d, " %s=\"%s\"", key, text);
     }
 }
 
@@ -260,7 +264,7 @@ int vxc_audit_request(struct vxc_pending *r, const struct vxc_message *m)
         return VXC_ENOMEM;
     }
     d = (struct details){.record = r->audit, .what = vxc_message_schema(m->kind)->name};
-    vxc_audit_object(m, d.name);
+    vxc_audit_format_object(m, d.name);
     switch (m->kind) {
     case VXC_KIND_USER_SET:
         put_user(&d, &m->user_set);
@@ -273,14 +277,14 @@ int vxc_audit_request(struct vxc_pending *r, const struct vxc_message *m)
         r->audit->has_cursor = m->namespace_prune.cursor.present;
         break;
     case VXC_KIND_LIMIT_SET:
-        put(&d, " resource=%s limit=%" PRIu64,
-            vxc_resource_name(m->limit_set.resource) != NULL
-                ? vxc_resource_name(m->limit_set.resource)
-                : "-",
-            m->limit_set.limit);
+        append_details(&d, " resource=%s limit=%" PRIu64,
+                       vxc_resource_name(m->limit_set.resource) != NULL
+                           ? vxc_resource_name(m->limit_set.resource)
+                           : "-",
+                       m->limit_set.limit);
         break;
     case VXC_KIND_SITE_FAILOVER:
-        put(&d, " flags=%" PRIu64, (uint64_t)m->site_failover.flags);
+        append_details(&d, " flags=%" PRIu64, (uint64_t)m->site_failover.flags);
         break;
     case VXC_KIND_MEMBER_ADD:
         put_name(&d, "member_address", m->member_add.address);
@@ -292,7 +296,7 @@ int vxc_audit_request(struct vxc_pending *r, const struct vxc_message *m)
     return d.rv;
 }
 
-void vxc_audit_name_member(struct vxc_pending *r, uint64_t id)
+void vxc_audit_set_member(struct vxc_pending *r, uint64_t id)
 {
     r->audit->member = id;
 }
@@ -337,8 +341,8 @@ static bool sets_counter(const struct vxc_command *command, struct vxc_slice res
 }
 
 /* A malformed list is refused when it is proposed. */
-static int add_list(struct vxc_pending *r, uint64_t namespace_id, struct vxc_slice list,
-                    enum branch branch)
+static int add_removals(struct vxc_pending *r, uint64_t namespace_id, struct vxc_slice list,
+                        enum branch branch)
 {
     struct vxc_command command;
     struct vxc_slice rest;
@@ -374,27 +378,27 @@ static int add_ephemeral(struct vxc_pending *r, const struct vxc_command *join)
     return rv;
 }
 
-int vxc_audit_prepare(struct vxc_pending *r, const struct vxc_command *command)
+int vxc_audit_command(struct vxc_pending *r, const struct vxc_command *command)
 {
-    const uint64_t space = command->namespace_id;
+    const uint64_t namespace_id = command->namespace_id;
     int rv;
 
     switch (command->op) {
     case VXC_OP_TRANSACTION:
-        rv = add_list(r, space, command->value, THEN);
-        return rv != 0 ? rv : add_list(r, space, command->expect, ELSE);
+        rv = add_removals(r, namespace_id, command->value, THEN);
+        return rv != 0 ? rv : add_removals(r, namespace_id, command->expect, ELSE);
     case VXC_OP_STATE_SYNC:
-        return add_list(r, space, command->value, ALWAYS);
+        return add_removals(r, namespace_id, command->value, ALWAYS);
     case VXC_OP_NODE_JOIN:
         return add_ephemeral(r, command);
     default:
-        return add_removal(r, space, command, ALWAYS);
+        return add_removal(r, namespace_id, command, ALWAYS);
     }
 }
 
 /* ---- outcomes ---- */
 
-static const char *outcome(int code)
+static const char *result_name(int code)
 {
     return code == 0 ? "ok" : vxc_error_name(code);
 }
@@ -415,23 +419,24 @@ static void log_line(const struct vxc_pending *r, const struct line *line,
                      const struct vxc_result *result)
 {
     const struct vxc_audit_record *record = r->audit;
-    char space[VXC_AUDIT_TEXT_SIZE + sizeof "namespace=\"\" "] = "";
-    char rest[sizeof space + DETAILS_SIZE + 96];
+    char namespace_text[VXC_AUDIT_TEXT_SIZE + sizeof "namespace=\"\" "] = "";
+    char rest[sizeof namespace_text + DETAILS_SIZE + 96];
     char member[24];
 
     if (record->has_namespace) {
-        (void)snprintf(space, sizeof space, "namespace=\"%s\" ", record->space);
+        (void)snprintf(namespace_text, sizeof namespace_text, "namespace=\"%s\" ",
+                       record->namespace_text);
     }
     (void)snprintf(member, sizeof member, "%" PRIu64, record->member);
-    (void)snprintf(rest, sizeof rest, "%sindex=%" PRIu64 "%s%s%s%s", space,
+    (void)snprintf(rest, sizeof rest, "%sindex=%" PRIu64 "%s%s%s%s", namespace_text,
                    result->code == 0 ? result->index : 0, found_field(r->kind, result),
                    line->details, record->source != NULL ? " source=" : "",
                    record->source != NULL ? record->source : "");
     vxc_logger_audit(r->caller->gateway->options.logger,
-                     vxc_message_schema(r->kind)->right == VXC_LEVEL_BIT(VXC_LEVEL_OPERATOR),
+                     vxc_message_schema(r->kind)->permission == VXC_LEVEL_BIT(VXC_LEVEL_OPERATOR),
                      "user=%s address=%s what=%s name=%s result=%s %s", record->user,
                      record->address, line->what, record->member != 0 ? member : line->name,
-                     outcome(result->code), rest);
+                     result_name(result->code), rest);
 }
 
 /* A prune is logged once, not per step. The client chooses the cursor, so a connection's first step
@@ -521,5 +526,5 @@ void vxc_audit_read(struct vxc_caller *caller, const struct vxc_message *m, uint
     vxc_logger_audit(caller->gateway->options.logger, true,
                      "user=%s address=%s what=%s name=%s result=%s %s", vxc_identity_name(caller),
                      vxc_conn_address(caller->conn), vxc_message_schema(m->kind)->name, name,
-                     outcome(code), rest);
+                     result_name(code), rest);
 }

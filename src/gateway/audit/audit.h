@@ -41,9 +41,9 @@ enum {
 /* Starts an audit record if the message needs admin or operator permission. 0 or VXC_ENOMEM. */
 int vxc_audit_request(struct vxc_pending *request, const struct vxc_message *message);
 /* Starts an audit record if the command clears or destroys objects. 0 or VXC_ENOMEM. */
-int vxc_audit_prepare(struct vxc_pending *request, const struct vxc_command *command);
+int vxc_audit_command(struct vxc_pending *request, const struct vxc_command *command);
 /* Logs this member id, which the node has chosen, as the request's object. */
-void vxc_audit_name_member(struct vxc_pending *request, uint64_t id);
+void vxc_audit_set_member(struct vxc_pending *request, uint64_t id);
 /* Logs and frees the record, if the request has one. */
 void vxc_audit_result(struct vxc_pending *request, const struct vxc_result *result);
 /* Logs and frees the record of a refused or abandoned request. */
@@ -79,8 +79,8 @@ void vxc_audit_flush(struct vxc_gateway *gateway);
  * field. `size_max` is at most VXC_AUDIT_NAME_SIZE_MAX. */
 void vxc_audit_escape(struct vxc_slice name, size_t size_max, char text[VXC_AUDIT_TEXT_SIZE]);
 /* Writes the request's object, user, member or session, escaped; "-" = none. */
-void vxc_audit_object(const struct vxc_message *message, char text[VXC_AUDIT_TEXT_SIZE]);
-void vxc_audit_namespace(const struct vxc_gateway *gateway, uint64_t id,
-                         char text[VXC_AUDIT_TEXT_SIZE]);
+void vxc_audit_format_object(const struct vxc_message *message, char text[VXC_AUDIT_TEXT_SIZE]);
+void vxc_audit_format_namespace(const struct vxc_gateway *gateway, uint64_t id,
+                                char text[VXC_AUDIT_TEXT_SIZE]);
 
 #endif

@@ -1,9 +1,9 @@
 /* Audit lines for refused requests.
  *
  * A client with a revoked token is refused thousands of times a second, so each client gets one
- * line a second, whose left_out counts the denials since its previous line. When the client stops,
- * its last denial is logged late with the remaining count. Every denial is thus a line or part of
- * a count.
+ * line a second, whose suppressed counts the denials since its previous line. When the client
+ * stops, its last denial is logged late with the remaining count. Every denial is thus a line or
+ * part of a count.
  *
  * A client is a user at a host. An unauthenticated one chooses its name, and a user may have many
  * hosts, so both are limited: no client can take all counters or fill the log.
@@ -28,7 +28,7 @@ struct denial {
     int code;
     char name[VXC_AUDIT_TEXT_SIZE];
     bool has_namespace;
-    char space[VXC_AUDIT_TEXT_SIZE];
+    char namespace_text[VXC_AUDIT_TEXT_SIZE];
     char cause[CAUSE_SIZE_MAX + 1];
 };
 
@@ -38,17 +38,18 @@ struct vxc_audit_client {
     bool is_authenticated;
     char group[VXC_USER_NAME_SIZE_MAX + 1];   /* the user if authenticated, else the host */
     char variant[VXC_USER_NAME_SIZE_MAX + 1]; /* the host if authenticated, else the user */
-    struct vxc_logger_rate_limit pace;
+    struct vxc_logger_rate_limit rate_limit;
     struct denial last;
 };
 
-static void log_denial(const struct vxc_gateway *g, const struct denial *d, uint64_t left_out)
+static void log_denial(const struct vxc_gateway *g, const struct denial *d, uint64_t suppressed)
 {
-    char rest[sizeof d->space + sizeof d->cause + 128];
-    size_t used = (size_t)snprintf(rest, sizeof rest, "left_out=%" PRIu64, left_out);
+    char rest[sizeof d->namespace_text + sizeof d->cause + 128];
+    size_t used = (size_t)snprintf(rest, sizeof rest, "left_out=%" PRIu64, suppressed);
 
     if (d->has_namespace) {
-        used += (size_t)snprintf(rest + used, sizeof rest - used, " namespace=\"%s\"", d->space);
+        used += (size_t)snprintf(rest + used, sizeof rest - used, " namespace=\"%s\"",
+                                 d->namespace_text);
     }
     if (d->source != NULL) {
         used += (size_t)snprintf(rest + used, sizeof rest - used, " source=%s", d->source);
@@ -63,22 +64,23 @@ static void log_denial(const struct vxc_gateway *g, const struct denial *d, uint
 
 /* ---- counters ---- */
 
-struct census {
+struct counter_totals {
     unsigned clients;  /* counters with the same is_authenticated */
     unsigned variants; /* counters in the same group */
 };
 
-static struct vxc_audit_client *find(const struct vxc_gateway *g, bool is_authenticated,
-                                     const char *group, const char *variant, struct census *census)
+static struct vxc_audit_client *find_counter(const struct vxc_gateway *g, bool is_authenticated,
+                                             const char *group, const char *variant,
+                                             struct counter_totals *totals)
 {
-    *census = (struct census){0};
+    *totals = (struct counter_totals){0};
     for (struct vxc_audit_client *c = g->denied; c != NULL; c = c->next) {
         if (c->is_authenticated != is_authenticated) {
             continue;
         }
-        census->clients++;
+        totals->clients++;
         if (strcmp(c->group, group) == 0) {
-            census->variants++;
+            totals->variants++;
             if (strcmp(c->variant, variant) == 0) {
                 return c;
             }
@@ -88,26 +90,26 @@ static struct vxc_audit_client *find(const struct vxc_gateway *g, bool is_authen
 }
 
 /* Returns NULL if out of memory. */
-static struct vxc_audit_client *client_of(struct vxc_gateway *g, bool is_authenticated,
-                                          const char *user, const char *address)
+static struct vxc_audit_client *find_or_add_counter(struct vxc_gateway *g, bool is_authenticated,
+                                                    const char *user, const char *address)
 {
     const char *port = strrchr(address, ':');
     char host[ADDRESS_SIZE];
     const char *group = is_authenticated ? user : host;
     const char *variant = is_authenticated ? host : user;
     struct vxc_audit_client *c;
-    struct census census;
+    struct counter_totals totals;
 
     (void)snprintf(host, sizeof host, "%.*s",
                    (int)(port != NULL ? (size_t)(port - address) : strlen(address)), address);
-    c = find(g, is_authenticated, group, variant, &census);
-    if (c == NULL && census.variants >= VXC_AUDIT_VARIANTS_MAX) {
+    c = find_counter(g, is_authenticated, group, variant, &totals);
+    if (c == NULL && totals.variants >= VXC_AUDIT_VARIANTS_MAX) {
         variant = "*";
-        c = find(g, is_authenticated, group, variant, &census);
+        c = find_counter(g, is_authenticated, group, variant, &totals);
     }
-    if (c == NULL && census.clients >= VXC_AUDIT_CLIENTS_MAX) {
+    if (c == NULL && totals.clients >= VXC_AUDIT_CLIENTS_MAX) {
         group = variant = "*";
-        c = find(g, is_authenticated, group, variant, &census);
+        c = find_counter(g, is_authenticated, group, variant, &totals);
     }
     if (c == NULL && (c = vxc_calloc(1, sizeof *c)) != NULL) {
         c->is_authenticated = is_authenticated;
@@ -121,18 +123,18 @@ static struct vxc_audit_client *client_of(struct vxc_gateway *g, bool is_authent
 
 /* Logs the suppressed denials of clients whose last line is `quiet_ms` old, and frees idle
  * counters. */
-static void sweep(struct vxc_gateway *g, uint64_t now_ms, uint64_t quiet_ms)
+static void flush_counters(struct vxc_gateway *g, uint64_t now_ms, uint64_t quiet_ms)
 {
     struct vxc_audit_client **at = &g->denied;
 
     while (*at != NULL) {
         struct vxc_audit_client *c = *at;
 
-        if (now_ms - c->pace.told_ms < quiet_ms) {
+        if (now_ms - c->rate_limit.logged_ms < quiet_ms) {
             at = &c->next;
-        } else if (c->pace.left_out > 0) {
-            log_denial(g, &c->last, c->pace.left_out - 1);
-            c->pace = (struct vxc_logger_rate_limit){.told_ms = now_ms};
+        } else if (c->rate_limit.suppressed > 0) {
+            log_denial(g, &c->last, c->rate_limit.suppressed - 1);
+            c->rate_limit = (struct vxc_logger_rate_limit){.logged_ms = now_ms};
         } else {
             *at = c->next;
             vxc_free(c);
@@ -142,18 +144,18 @@ static void sweep(struct vxc_gateway *g, uint64_t now_ms, uint64_t quiet_ms)
 
 void vxc_audit_turn(struct vxc_gateway *g, uint64_t now_ms)
 {
-    sweep(g, now_ms, VXC_LOGGER_RATE_LIMIT_MS);
+    flush_counters(g, now_ms, VXC_LOGGER_RATE_LIMIT_MS);
 }
 
 void vxc_audit_flush(struct vxc_gateway *g)
 {
-    sweep(g, 0, 0);
+    flush_counters(g, 0, 0);
 }
 
 /* ---- denials ---- */
 
 /* The fields of a denial other than its object. All borrowed. */
-struct context {
+struct denial_context {
     const char *user, *address, *source, *what, *cause;
     bool is_authenticated;
     int code;
@@ -162,8 +164,8 @@ struct context {
     struct vxc_slice namespace_name;
 };
 
-static void describe(const struct vxc_gateway *g, const struct context *x, const char *name,
-                     struct denial *d)
+static void fill_denial(const struct vxc_gateway *g, const struct denial_context *x,
+                        const char *name, struct denial *d)
 {
     (void)snprintf(d->user, sizeof d->user, "%s", x->user);
     (void)snprintf(d->address, sizeof d->address, "%s", x->address);
@@ -180,28 +182,28 @@ static void describe(const struct vxc_gateway *g, const struct context *x, const
         return;
     }
     if (x->namespace_id == VXC_NAMESPACE_NONE) {
-        vxc_audit_escape(x->namespace_name, VXC_AUDIT_NAME_SIZE_MAX, d->space);
+        vxc_audit_escape(x->namespace_name, VXC_AUDIT_NAME_SIZE_MAX, d->namespace_text);
     } else {
-        vxc_audit_namespace(g, x->namespace_id, d->space);
+        vxc_audit_format_namespace(g, x->namespace_id, d->namespace_text);
     }
 }
 
-static void deny(struct vxc_gateway *g, const struct context *x, const char *name)
+static void record_denial(struct vxc_gateway *g, const struct denial_context *x, const char *name)
 {
-    struct vxc_audit_client *c = client_of(g, x->is_authenticated, x->user, x->address);
+    struct vxc_audit_client *c = find_or_add_counter(g, x->is_authenticated, x->user, x->address);
     struct vxc_audit_client uncounted = {0};
-    uint64_t left_out = 0;
+    uint64_t suppressed = 0;
 
     c = c != NULL ? c : &uncounted;
-    describe(g, x, name, &c->last);
-    if (vxc_logger_rate_limit_take(&c->pace, vxc_gateway_now_ms(g), &left_out)) {
-        log_denial(g, &c->last, left_out);
+    fill_denial(g, x, name, &c->last);
+    if (vxc_logger_rate_limit_take(&c->rate_limit, vxc_gateway_now_ms(g), &suppressed)) {
+        log_denial(g, &c->last, suppressed);
     }
 }
 
-static struct context context_of(const struct vxc_caller *caller, uint16_t kind, int code)
+static struct denial_context context_of(const struct vxc_caller *caller, uint16_t kind, int code)
 {
-    return (struct context){
+    return (struct denial_context){
         .user = vxc_identity_name(caller),
         .address = caller->conn != NULL ? vxc_conn_address(caller->conn) : "-",
         .source = caller->conn != NULL ? vxc_conn_source(caller->conn) : NULL,
@@ -209,7 +211,7 @@ static struct context context_of(const struct vxc_caller *caller, uint16_t kind,
         .cause = caller->refusal,
         .is_authenticated = caller->refusal == NULL,
         .code = code,
-        .has_namespace = vxc_message_schema(kind)->right != VXC_LEVEL_BIT(VXC_LEVEL_OPERATOR),
+        .has_namespace = vxc_message_schema(kind)->permission != VXC_LEVEL_BIT(VXC_LEVEL_OPERATOR),
         .namespace_id = kind < VXC_KIND_ERROR_REPLY ? 0 : caller->namespace_id,
         .namespace_name = vxc_slice(caller->namespace_name, caller->namespace_name_size),
     };
@@ -218,7 +220,7 @@ static struct context context_of(const struct vxc_caller *caller, uint16_t kind,
 void vxc_audit_denied(struct vxc_caller *caller, const struct vxc_message *m,
                       struct vxc_slice object)
 {
-    struct context x = context_of(caller, m->kind, VXC_EDENIED);
+    struct denial_context x = context_of(caller, m->kind, VXC_EDENIED);
     char name[VXC_AUDIT_TEXT_SIZE];
 
     if (m->kind == VXC_KIND_HELLO || m->kind == VXC_KIND_USE_NAMESPACE) {
@@ -229,9 +231,9 @@ void vxc_audit_denied(struct vxc_caller *caller, const struct vxc_message *m,
     if (object.size > 0) {
         vxc_audit_escape(object, VXC_AUDIT_NAME_SIZE_MAX, name);
     } else {
-        vxc_audit_object(m, name);
+        vxc_audit_format_object(m, name);
     }
-    deny(caller->gateway, &x, name);
+    record_denial(caller->gateway, &x, name);
 }
 
 /* Before a client discloses its token to a learned address, it checks the cluster id with an
@@ -239,12 +241,12 @@ void vxc_audit_denied(struct vxc_caller *caller, const struct vxc_message *m,
  * a follower or send another hello to the primary. */
 void vxc_audit_hello(struct vxc_caller *caller, const struct vxc_message *m)
 {
-    const bool is_anonymous =
-        m->hello.token.size == 0 && m->hello.namespace_name.size == 0 && !caller->is_refused;
+    const bool is_anonymous = m->hello.token.size == 0 && m->hello.namespace_name.size == 0 &&
+                              !caller->is_certificate_revoked;
 
     caller->may_be_probe = caller->refusal != NULL && is_anonymous &&
                            (m->hello.features & VXC_FEATURE_PROBE) == 0 &&
-                           vxc_gateway_serves(caller->gateway) == 0;
+                           vxc_gateway_check_primary(caller->gateway) == 0;
     if (caller->refusal != NULL && !is_anonymous) {
         vxc_audit_denied(caller, m, vxc_slice(NULL, 0));
     }
@@ -263,7 +265,7 @@ void vxc_audit_refused(struct vxc_caller *caller, uint16_t kind, uint64_t sessio
                        const char *cause)
 {
     struct vxc_gateway *g = caller->gateway;
-    struct context x = context_of(caller, kind, code);
+    struct denial_context x = context_of(caller, kind, code);
     struct vxc_session_view view;
     char name[24] = "-";
 
@@ -274,20 +276,20 @@ void vxc_audit_refused(struct vxc_caller *caller, uint16_t kind, uint64_t sessio
             x.namespace_id = view.namespace_id;
         }
     }
-    deny(g, &x, name);
+    record_denial(g, &x, name);
 }
 
 void vxc_gateway_audit_http(struct vxc_gateway *g, const struct vxc_http_denial *denial)
 {
-    const struct context x = {.user = denial->user != NULL ? denial->user : "?",
-                              .address = denial->address,
-                              .source = VXC_SOURCE_ADMIN_PORT,
-                              .what = "http_get",
-                              .cause = denial->cause,
-                              .is_authenticated = denial->user != NULL,
-                              .code = VXC_EDENIED};
+    const struct denial_context x = {.user = denial->user != NULL ? denial->user : "?",
+                                     .address = denial->address,
+                                     .source = VXC_SOURCE_ADMIN_PORT,
+                                     .what = "http_get",
+                                     .cause = denial->cause,
+                                     .is_authenticated = denial->user != NULL,
+                                     .code = VXC_EDENIED};
     char name[VXC_AUDIT_TEXT_SIZE];
 
     vxc_audit_escape(vxc_slice_of_string(denial->path), VXC_AUDIT_NAME_SIZE_MAX, name);
-    deny(g, &x, name);
+    record_denial(g, &x, name);
 }

@@ -31,7 +31,8 @@ void vxc_audit_escape(struct vxc_slice name, size_t size_max, char text[VXC_AUDI
     (void)snprintf(text, sizeof "...", "%s", size < name.size ? "..." : "");
 }
 
-void vxc_audit_namespace(const struct vxc_gateway *g, uint64_t id, char text[VXC_AUDIT_TEXT_SIZE])
+void vxc_audit_format_namespace(const struct vxc_gateway *g, uint64_t id,
+                                char text[VXC_AUDIT_TEXT_SIZE])
 {
     struct vxc_slice name;
 
@@ -43,7 +44,7 @@ void vxc_audit_namespace(const struct vxc_gateway *g, uint64_t id, char text[VXC
 }
 
 /* Only these request fields are logged: any other may hold data or a secret. */
-static bool names_object(const struct vxc_field_schema *field)
+static bool is_object_field(const struct vxc_field_schema *field)
 {
     static const char *const names[] = {
         "name",     "map",      "set",          "multimap",  "counter",       "lock",
@@ -59,7 +60,7 @@ static bool names_object(const struct vxc_field_schema *field)
     return false;
 }
 
-static bool first_of(struct vxc_list list, struct vxc_message *operation)
+static bool decode_first(struct vxc_list list, struct vxc_message *operation)
 {
     struct vxc_slice payload;
     uint16_t kind;
@@ -72,12 +73,12 @@ static bool first_of(struct vxc_list list, struct vxc_message *operation)
 static bool first_operation(const struct vxc_message *m, struct vxc_message *operation)
 {
     if (m->kind == VXC_KIND_FENCED_WRITE) {
-        return first_of(m->fenced_write.write, operation);
+        return decode_first(m->fenced_write.write, operation);
     }
     return m->kind == VXC_KIND_TRANSACTION &&
-           (first_of(m->transaction.then_operations, operation) ||
-            first_of(m->transaction.else_operations, operation) ||
-            first_of(m->transaction.compares, operation));
+           (decode_first(m->transaction.then_operations, operation) ||
+            decode_first(m->transaction.else_operations, operation) ||
+            decode_first(m->transaction.compares, operation));
 }
 
 static void put_field(const struct vxc_message *m, const struct vxc_field_schema *field,
@@ -95,7 +96,7 @@ static void put_field(const struct vxc_message *m, const struct vxc_field_schema
         return;
     }
     memcpy(&name, at, sizeof name);
-    if (vxc_message_schema(m->kind)->right == VXC_LEVEL_BIT(VXC_LEVEL_OPERATOR) &&
+    if (vxc_message_schema(m->kind)->permission == VXC_LEVEL_BIT(VXC_LEVEL_OPERATOR) &&
         vxc_user_name_is_valid(name)) { /* a user name is never truncated */
         (void)snprintf(text, VXC_AUDIT_TEXT_SIZE, "%.*s", (int)name.size, (const char *)name.data);
     } else if (name.size > 0) {
@@ -103,7 +104,7 @@ static void put_field(const struct vxc_message *m, const struct vxc_field_schema
     }
 }
 
-void vxc_audit_object(const struct vxc_message *m, char text[VXC_AUDIT_TEXT_SIZE])
+void vxc_audit_format_object(const struct vxc_message *m, char text[VXC_AUDIT_TEXT_SIZE])
 {
     const struct vxc_message_schema *schema;
     struct vxc_message operation;
@@ -114,7 +115,7 @@ void vxc_audit_object(const struct vxc_message *m, char text[VXC_AUDIT_TEXT_SIZE
     memcpy(text, "-", sizeof "-");
     schema = vxc_message_schema(m->kind);
     for (uint16_t i = 0; i < schema->fields_count; i++) {
-        if (names_object(&schema->fields[i])) {
+        if (is_object_field(&schema->fields[i])) {
             put_field(m, &schema->fields[i], text);
             return;
         }

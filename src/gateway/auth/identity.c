@@ -16,12 +16,14 @@
 #include <stdio.h>
 #include <string.h>
 
-static char somebody[] = "?"; /* replaces an invalid user name */
+static char unknown_user[] = "?"; /* replaces an invalid user name */
 
 /* The parts of a certificate needed to reauthenticate it after a user change. */
 struct vxc_caller_certificate {
-    char refused_as[sizeof VXC_USER_REFUSED + 64]; /* it is revoked if this user exists */
-    char key_name[sizeof VXC_USER_KEY + 64];       /* the name under which its key can be revoked */
+    char revocation_user[sizeof VXC_USER_REVOKED_PREFIX +
+                         64]; /* it is revoked if this user exists */
+    char
+        key_name[sizeof VXC_USER_KEY_PREFIX + 64]; /* the name under which its key can be revoked */
     const char *problem;                           /* as in vxc_client_certificate */
     char names[];
 };
@@ -34,18 +36,18 @@ struct identity {
 
 static void forget_user(struct vxc_caller *caller)
 {
-    if (caller->user != somebody) {
+    if (caller->user != unknown_user) {
         vxc_free(caller->user);
     }
     caller->user = NULL;
     caller->refusal = NULL;
 }
 
-static void enlist(struct vxc_caller *caller)
+static void add_to_access_list(struct vxc_caller *caller)
 {
-    if (!caller->is_listed) {
-        caller->is_listed = true;
-        LIST_INSERT_HEAD(&caller->gateway->access.callers, caller, of_access);
+    if (!caller->in_access_list) {
+        caller->in_access_list = true;
+        LIST_INSERT_HEAD(&caller->gateway->access.callers, caller, access_link);
     }
 }
 
@@ -60,29 +62,29 @@ static uint64_t user_index(const struct vxc_caller *caller)
 }
 
 /* Closes a connection that cannot be authenticated for lack of memory, and returns the reason. */
-static const char *run_out(struct vxc_caller *caller)
+static const char *close_out_of_memory(struct vxc_caller *caller)
 {
-    vxc_conn_cut(caller->conn, VXC_ENOMEM, "out of memory", false);
+    vxc_conn_disconnect(caller->conn, VXC_ENOMEM, "out of memory", false);
     return "out of memory";
 }
 
 /* Sets the caller's claimed user. `refusal` is why authentication failed (static), or NULL. */
-static void become(struct vxc_caller *caller, struct vxc_slice name, const char *refusal)
+static void set_user(struct vxc_caller *caller, struct vxc_slice name, const char *refusal)
 {
-    char *copy = vxc_user_name_is_valid(name) ? vxc_malloc(name.size + 1) : somebody;
+    char *copy = vxc_user_name_is_valid(name) ? vxc_malloc(name.size + 1) : unknown_user;
 
     forget_user(caller);
     if (copy == NULL) {
-        copy = somebody;
-        refusal = run_out(caller);
-    } else if (copy != somebody) {
+        copy = unknown_user;
+        refusal = close_out_of_memory(caller);
+    } else if (copy != unknown_user) {
         memcpy(copy, name.data, name.size);
         copy[name.size] = '\0';
     }
     caller->user = copy;
     caller->refusal = refusal;
     caller->user_index = user_index(caller);
-    enlist(caller);
+    add_to_access_list(caller);
     if (refusal != NULL) {
         vxc_denied_add(caller);
     } else if (!vxc_permissions_are_none(caller)) {
@@ -116,7 +118,7 @@ struct vxc_slice vxc_identity_token_user(struct vxc_slice token)
     return vxc_user_name_is_valid(name) && token.data[name.size] == '.' ? name : vxc_slice(NULL, 0);
 }
 
-static void take_token(struct vxc_caller *caller, struct vxc_slice token)
+static void authenticate_token(struct vxc_caller *caller, struct vxc_slice token)
 {
     struct vxc_fsm *fsm = caller->gateway->options.fsm;
     const struct vxc_slice name = vxc_identity_token_user(token);
@@ -124,21 +126,22 @@ static void take_token(struct vxc_caller *caller, struct vxc_slice token)
     struct vxc_user_view view;
 
     if (name.size == 0) {
-        become(caller, vxc_slice_of_string("?"),
-               "malformed token: expected a user name, a dot and 43 characters");
+        set_user(caller, vxc_slice_of_string("?"),
+                 "malformed token: expected a user name, a dot and 43 characters");
         return;
     }
     secret = vxc_slice(token.data + name.size + 1, VXC_TOKEN_SECRET_SIZE);
     if (!vxc_gateway_has_state(caller->gateway)) {
-        become(
+        set_user(
             caller, name,
             "this node cannot authenticate clients until it has received a snapshot from a peer");
     } else if (vxc_fsm_user(fsm, name, &view) != 0 || !has_token(&view, secret)) {
-        become(caller, name,
-               "unknown or revoked token; an operator can issue a new one with: vxc user set NAME "
-               "--token-out FILE");
+        set_user(
+            caller, name,
+            "unknown or revoked token; an operator can issue a new one with: vxc user set NAME "
+            "--token-out FILE");
     } else {
-        become(caller, name, NULL);
+        set_user(caller, name, NULL);
     }
 }
 
@@ -153,7 +156,7 @@ static struct vxc_slice next_name(const char **names)
     return name;
 }
 
-static bool is_named(struct vxc_slice name, const char *text)
+static bool name_equals(struct vxc_slice name, const char *text)
 {
     return text != NULL && vxc_slice_equal(name, vxc_slice_of_string(text));
 }
@@ -171,19 +174,19 @@ static bool has_name(const char *names, struct vxc_slice wanted)
 }
 
 /* Returns the user to which a certificate name is assigned, or else the user of that name. */
-static struct vxc_name_owner owner_of(const struct vxc_gateway *g, struct vxc_slice name)
+static struct vxc_certificate_owner owner_of(const struct vxc_gateway *g, struct vxc_slice name)
 {
-    struct vxc_name_owner owner = {0};
+    struct vxc_certificate_owner owner = {0};
     struct vxc_user_view view;
 
     if (vxc_gateway_has_state(g)) {
-        owner = vxc_fsm_name_owner(g->options.fsm, name);
+        owner = vxc_fsm_certificate_owner(g->options.fsm, name);
     }
     if (owner.user.size == 0 &&
-        (is_named(name, g->options.client_name) || vxc_gateway_find_user(g, name, &view))) {
+        (name_equals(name, g->options.client_name) || vxc_gateway_find_user(g, name, &view))) {
         owner.user = name;
     }
-    return vxc_user_is_refusal(owner.user) ? (struct vxc_name_owner){0} : owner;
+    return vxc_user_is_revocation(owner.user) ? (struct vxc_certificate_owner){0} : owner;
 }
 
 /* Maps a certificate's names to the administrator or a user. A retired name still counts for its
@@ -192,7 +195,7 @@ static struct identity identity_of_names(const struct vxc_gateway *g, const char
 {
     const char *rest = names;
     const struct vxc_slice first = next_name(&rest);
-    struct vxc_name_owner owner = {0};
+    struct vxc_certificate_owner owner = {0};
     struct vxc_slice name;
 
     if (g->options.admin_name != NULL &&
@@ -200,16 +203,17 @@ static struct identity identity_of_names(const struct vxc_gateway *g, const char
         return (struct identity){.is_admin = true};
     }
     for (rest = names; (name = next_name(&rest)).size > 0;) {
-        const struct vxc_name_owner its = owner_of(g, name);
+        const struct vxc_certificate_owner candidate = owner_of(g, name);
 
-        if (its.user.size > 0 && owner.user.size > 0 && !vxc_slice_equal(its.user, owner.user)) {
+        if (candidate.user.size > 0 && owner.user.size > 0 &&
+            !vxc_slice_equal(candidate.user, owner.user)) {
             return (struct identity){
                 .user = first,
                 .refusal = "the names in the certificate belong to several existing or removed "
                            "users; assign them to one with: vxc user set USER --certificate NAME"};
         }
-        if (its.user.size > 0 && (owner.user.size == 0 || !its.is_retired)) {
-            owner = its;
+        if (candidate.user.size > 0 && (owner.user.size == 0 || !candidate.is_retired)) {
+            owner = candidate;
         }
     }
     if (owner.user.size > 0 && !owner.is_retired) {
@@ -218,7 +222,7 @@ static struct identity identity_of_names(const struct vxc_gateway *g, const char
     /* The node name grants only what every user has, so a removal cannot escalate privileges. */
     if (g->options.node_name != NULL &&
         has_name(names, vxc_slice_of_string(g->options.node_name)) &&
-        (owner.user.size == 0 || is_named(owner.user, g->options.node_name))) {
+        (owner.user.size == 0 || name_equals(owner.user, g->options.node_name))) {
         return (struct identity){.user = vxc_slice_of_string(g->options.node_name)};
     }
     return (struct identity){.user = first,
@@ -229,15 +233,16 @@ static struct identity identity_of_names(const struct vxc_gateway *g, const char
 
 /* ---- revoked certificates ---- */
 
-static bool is_refused(const struct vxc_caller *caller)
+static bool is_certificate_revoked(const struct vxc_caller *caller)
 {
     const struct vxc_caller_certificate *c = caller->certificate;
     struct vxc_fsm *fsm = caller->gateway->options.fsm;
     struct vxc_user_view view;
 
     return vxc_gateway_has_state(caller->gateway) && c != NULL &&
-           (vxc_fsm_user(fsm, vxc_slice_of_string(c->refused_as), &view) == 0 ||
-            vxc_user_is_refusal(vxc_fsm_name_owner(fsm, vxc_slice_of_string(c->key_name)).user));
+           (vxc_fsm_user(fsm, vxc_slice_of_string(c->revocation_user), &view) == 0 ||
+            vxc_user_is_revocation(
+                vxc_fsm_certificate_owner(fsm, vxc_slice_of_string(c->key_name)).user));
 }
 
 static struct identity identity_of_certificate(const struct vxc_caller *caller)
@@ -245,7 +250,7 @@ static struct identity identity_of_certificate(const struct vxc_caller *caller)
     const struct vxc_caller_certificate *c = caller->certificate;
     const char *names = c->names;
 
-    if (caller->is_refused) {
+    if (caller->is_certificate_revoked) {
         return (struct identity){.user = next_name(&names),
                                  .refusal = "this certificate or its key has been revoked (vxc "
                                             "cert refuse); request a certificate with a new key"};
@@ -257,79 +262,81 @@ static struct identity identity_of_certificate(const struct vxc_caller *caller)
 
 /* ---- connection life cycle ---- */
 
-static void look_at(struct vxc_caller *caller, const struct vxc_certificate_shown *shown)
+static void authenticate_certificate(struct vxc_caller *caller,
+                                     const struct vxc_client_certificate *certificate)
 {
-    const size_t names_size = strlen(shown->names) + 1;
+    const size_t names_size = strlen(certificate->names) + 1;
     struct vxc_caller_certificate *c = vxc_malloc(sizeof *c + names_size);
     struct identity identity;
 
     if (c == NULL) {
-        caller->is_refused = true; /* it cannot be checked, so a token must not help */
-        become(caller, vxc_slice(NULL, 0), run_out(caller));
+        caller->is_certificate_revoked = true; /* it cannot be checked, so a token must not help */
+        set_user(caller, vxc_slice(NULL, 0), close_out_of_memory(caller));
         return;
     }
-    (void)snprintf(c->refused_as, sizeof c->refused_as, VXC_USER_REFUSED "%s", shown->fingerprint);
-    (void)snprintf(c->key_name, sizeof c->key_name, VXC_USER_KEY "%s", shown->key);
-    c->problem = shown->problem;
-    memcpy(c->names, shown->names, names_size);
+    (void)snprintf(c->revocation_user, sizeof c->revocation_user, VXC_USER_REVOKED_PREFIX "%s",
+                   certificate->fingerprint);
+    (void)snprintf(c->key_name, sizeof c->key_name, VXC_USER_KEY_PREFIX "%s", certificate->key);
+    c->problem = certificate->problem;
+    memcpy(c->names, certificate->names, names_size);
     caller->certificate = c;
-    caller->is_refused = is_refused(caller);
-    enlist(caller);
+    caller->is_certificate_revoked = is_certificate_revoked(caller);
+    add_to_access_list(caller);
     identity = identity_of_certificate(caller);
     caller->is_admin = identity.is_admin;
     if (!identity.is_admin) {
-        become(caller, identity.user, identity.refusal);
+        set_user(caller, identity.user, identity.refusal);
     }
 }
 
 /* A user without grants can still request the status, but keeps no client slot. That includes the
  * generic client certificate under --require-auth, which every tenant has. */
-static void limit_if_powerless(struct vxc_caller *caller)
+static void deny_if_unprivileged(struct vxc_caller *caller)
 {
     if (!vxc_conn_is_local(caller->conn) && vxc_permissions_are_none(caller) &&
-        !is_named(vxc_slice_of_string(caller->user), caller->gateway->options.node_name)) {
+        !name_equals(vxc_slice_of_string(caller->user), caller->gateway->options.node_name)) {
         vxc_denied_add(caller);
     }
 }
 
-void vxc_identity_begin(struct vxc_caller *caller)
+void vxc_identity_authenticate(struct vxc_caller *caller)
 {
     const struct vxc_gateway *g = caller->gateway;
-    const char *named = vxc_conn_acts_as(caller->conn);
-    struct vxc_certificate_shown shown = {.problem = ""};
+    const char *user_name = vxc_conn_acts_as(caller->conn);
+    struct vxc_client_certificate certificate = {.problem = ""};
 
-    if (named != NULL) {
-        become(caller, vxc_slice_of_string(named), NULL);
+    if (user_name != NULL) {
+        set_user(caller, vxc_slice_of_string(user_name), NULL);
     } else if (g->options.certificate_of != NULL &&
-               g->options.certificate_of(g->options.data, caller->conn, &shown)) {
-        look_at(caller, &shown);
-    } else if (g->options.refuses_strangers && !vxc_conn_is_local(caller->conn)) {
-        become(
+               g->options.certificate_of(g->options.data, caller->conn, &certificate)) {
+        authenticate_certificate(caller, &certificate);
+    } else if (g->options.refuses_anonymous && !vxc_conn_is_local(caller->conn)) {
+        set_user(
             caller, vxc_slice(NULL, 0),
             "authentication required: use a client certificate (--tls) or a token (--token-file)");
     }
-    caller->legacy = vxc_levels_in(caller, vxc_slice(NULL, 0));
-    caller->levels = caller->legacy; /* until it selects another namespace */
-    limit_if_powerless(caller);
+    caller->legacy_levels = vxc_levels_by_name(caller, vxc_slice(NULL, 0));
+    caller->levels = caller->legacy_levels; /* until it selects another namespace */
+    deny_if_unprivileged(caller);
     vxc_slot_take(caller);
 }
 
-void vxc_identity_hello(struct vxc_caller *caller, struct vxc_slice token)
+void vxc_identity_on_hello(struct vxc_caller *caller, struct vxc_slice token)
 {
-    if (token.size > 0 && !caller->is_refused) {
-        const bool is_same_user = is_named(vxc_identity_token_user(token), caller->user);
+    if (token.size > 0 && !caller->is_certificate_revoked) {
+        const bool is_same_user = name_equals(vxc_identity_token_user(token), caller->user);
 
         caller->is_admin = false;
         caller->has_token = true;
-        take_token(caller, token);
-        limit_if_powerless(caller);
+        authenticate_token(caller, token);
+        deny_if_unprivileged(caller);
         vxc_slot_take(caller);
-        caller->legacy = vxc_levels_in(caller, vxc_slice(NULL, 0));
+        caller->legacy_levels = vxc_levels_by_name(caller, vxc_slice(NULL, 0));
         /* No permission of the previous identity remains, even if this hello fails. */
         caller->levels = caller->namespace_id == VXC_NAMESPACE_NONE
-                             ? vxc_levels_in(caller, vxc_slice(caller->namespace_name,
-                                                               caller->namespace_name_size))
-                             : vxc_levels_at(caller, caller->namespace_id);
+                             ? vxc_levels_by_name(caller, vxc_slice(caller->namespace_name,
+                                                                    caller->namespace_name_size))
+                             : vxc_levels_by_id(caller, caller->namespace_id);
         if (!is_same_user || caller->refusal != NULL) { /* a resume checks the new identity */
             vxc_lease_detach(caller);
             vxc_delivery_on_identity_change(caller);
@@ -346,9 +353,9 @@ void vxc_identity_disconnect(struct vxc_caller *caller)
 {
     vxc_slot_release(caller);
     vxc_denied_remove(caller);
-    if (caller->is_listed) {
-        caller->is_listed = false;
-        LIST_REMOVE(caller, of_access);
+    if (caller->in_access_list) {
+        caller->in_access_list = false;
+        LIST_REMOVE(caller, access_link);
     }
 }
 
@@ -364,16 +371,17 @@ bool vxc_identity_depends_on(const struct vxc_caller *caller, struct vxc_slice n
 {
     const struct vxc_caller_certificate *c = caller->certificate;
 
-    return is_named(name, caller->user) ||
-           (c != NULL && (is_named(name, c->refused_as) || is_named(name, c->key_name) ||
+    return name_equals(name, caller->user) ||
+           (c != NULL && (name_equals(name, c->revocation_user) || name_equals(name, c->key_name) ||
                           (!caller->has_token && has_name(c->names, name))));
 }
 
-const char *vxc_identity_change(const struct vxc_caller *caller)
+const char *vxc_identity_change_reason(const struct vxc_caller *caller)
 {
-    if (is_refused(caller) != caller->is_refused) {
-        return caller->is_refused ? "the client certificate is no longer revoked; reconnect"
-                                  : "the client certificate was revoked";
+    if (is_certificate_revoked(caller) != caller->is_certificate_revoked) {
+        return caller->is_certificate_revoked
+                   ? "the client certificate is no longer revoked; reconnect"
+                   : "the client certificate was revoked";
     }
     if (caller->user != NULL && user_index(caller) != caller->user_index) {
         return "the authenticated user was modified; reconnect";
@@ -382,14 +390,14 @@ const char *vxc_identity_change(const struct vxc_caller *caller)
         const struct identity now = identity_of_certificate(caller);
 
         if (now.refusal != caller->refusal ||
-            (now.refusal == NULL && !now.is_admin && !is_named(now.user, caller->user))) {
+            (now.refusal == NULL && !now.is_admin && !name_equals(now.user, caller->user))) {
             return "the user of the client certificate changed; reconnect";
         }
     }
     return NULL;
 }
 
-bool vxc_identity_change_widens(const struct vxc_gateway *g, const struct vxc_message *m)
+bool vxc_identity_change_widens_access(const struct vxc_gateway *g, const struct vxc_message *m)
 {
     const bool is_removal = m->kind == VXC_KIND_USER_REMOVE;
     const struct vxc_slice user = is_removal ? m->user_remove.name : m->user_set.name;

@@ -27,7 +27,7 @@ static struct vxc_user_slots *find_user(const struct vxc_gateway *g, struct vxc_
     return user;
 }
 
-void vxc_limit_complete(const struct vxc_gateway *g, struct vxc_limit_view *view)
+void vxc_limit_fill_usage(const struct vxc_gateway *g, struct vxc_limit_view *view)
 {
     if (view->resource == VXC_RESOURCE_USER_CONNECTIONS) {
         const struct vxc_user_slots *user = find_user(g, view->name);
@@ -45,7 +45,7 @@ static bool user_limit(const struct vxc_caller *caller, enum vxc_resource resour
         !vxc_fsm_user_limit(g->options.fsm, resource, vxc_slice_of_string(caller->user), view)) {
         return false;
     }
-    vxc_limit_complete(g, view);
+    vxc_limit_fill_usage(g, view);
     return true;
 }
 
@@ -66,7 +66,7 @@ static void set_excess(struct vxc_caller *caller, bool is_excess)
     caller->slot.is_excess = is_excess;
 }
 
-static void occupy(struct vxc_caller *caller)
+static void occupy_slot(struct vxc_caller *caller)
 {
     struct vxc_gateway *g = caller->gateway;
     const struct vxc_slice name = vxc_slice_of_string(caller->user);
@@ -75,7 +75,7 @@ static void occupy(struct vxc_caller *caller)
     if (user == NULL) {
         user = vxc_calloc(1, sizeof *user + name.size);
         if (user == NULL) {
-            vxc_conn_cut(caller->conn, VXC_ENOMEM, "out of memory", false);
+            vxc_conn_disconnect(caller->conn, VXC_ENOMEM, "out of memory", false);
             return;
         }
         memcpy(user->name, name.data, name.size);
@@ -86,7 +86,7 @@ static void occupy(struct vxc_caller *caller)
     set_excess(caller, false);
 }
 
-static void vacate(struct vxc_caller *caller)
+static void vacate_slot(struct vxc_caller *caller)
 {
     struct vxc_user_slots *user = caller->slot.user;
 
@@ -99,7 +99,7 @@ static void vacate(struct vxc_caller *caller)
 
 void vxc_slot_release(struct vxc_caller *caller)
 {
-    vacate(caller);
+    vacate_slot(caller);
     set_excess(caller, false);
 }
 
@@ -117,9 +117,9 @@ void vxc_slot_take(struct vxc_caller *caller)
         caller->slot.user == find_user(caller->gateway, vxc_slice_of_string(caller->user))) {
         return;
     }
-    vacate(caller);
+    vacate_slot(caller);
     if (is_counted(caller) && has_free_slot(caller)) {
-        occupy(caller);
+        occupy_slot(caller);
     } else {
         set_excess(caller, is_counted(caller));
     }
@@ -142,7 +142,7 @@ static uint64_t continued_session(struct vxc_fsm *fsm, const struct vxc_message 
 }
 
 /* Such a resume is admitted, or its client would retry until a slot is free. */
-static bool resumes_ended_session(struct vxc_fsm *fsm, const struct vxc_message *m)
+static bool resumes_expired_session(struct vxc_fsm *fsm, const struct vxc_message *m)
 {
     struct vxc_session_view view;
 
@@ -161,12 +161,12 @@ static bool inherit_slot(struct vxc_caller *caller, uint64_t session)
     if (lease == NULL || vxc_lease_supersedes(lease, caller)) {
         return false;
     }
-    for (struct vxc_caller *c = lease->callers; c != NULL; c = c->next_of_lease) {
+    for (struct vxc_caller *c = lease->callers; c != NULL; c = c->next_in_lease) {
         oldest = user != NULL && c->slot.user == user ? c : oldest;
     }
     if (oldest != NULL) {
-        occupy(caller);
-        vacate(oldest);
+        occupy_slot(caller);
+        vacate_slot(oldest);
         set_excess(oldest, true);
     }
     return oldest != NULL;
@@ -178,8 +178,8 @@ bool vxc_slot_admit(struct vxc_caller *caller, const struct vxc_frame *frame,
     uint64_t session;
 
     vxc_slot_take(caller);
-    if (!caller->slot.is_excess || vxc_message_has(m->kind, VXC_TRAIT_UNLIMITED) ||
-        resumes_ended_session(caller->gateway->options.fsm, m)) {
+    if (!caller->slot.is_excess || vxc_message_has_trait(m->kind, VXC_TRAIT_UNLIMITED) ||
+        resumes_expired_session(caller->gateway->options.fsm, m)) {
         return true;
     }
     session = continued_session(caller->gateway->options.fsm, m);
@@ -209,7 +209,8 @@ static int shown_size(struct vxc_slice name)
     return (int)size;
 }
 
-static bool explain_bytes(const struct vxc_caller *caller, uint16_t kind, char *buffer, size_t size)
+static bool explain_namespace_limit(const struct vxc_caller *caller, uint16_t kind, char *buffer,
+                                    size_t size)
 {
     struct vxc_fsm *fsm = caller->gateway->options.fsm;
     struct vxc_limit_view view;
@@ -229,8 +230,8 @@ static bool explain_bytes(const struct vxc_caller *caller, uint16_t kind, char *
     return true;
 }
 
-static bool explain_user(const struct vxc_caller *caller, enum vxc_resource resource, char *buffer,
-                         size_t size)
+static bool explain_user_limit(const struct vxc_caller *caller, enum vxc_resource resource,
+                               char *buffer, size_t size)
 {
     struct vxc_limit_view view;
 
@@ -263,15 +264,15 @@ const char *vxc_limit_explain(struct vxc_caller *caller, uint16_t kind, const ch
     }
     caller->gateway->slots.rejections_total[resource]++;
     if (resource == VXC_RESOURCE_NAMESPACE_BYTES) {
-        return explain_bytes(caller, kind, buffer, size) ? buffer : text;
+        return explain_namespace_limit(caller, kind, buffer, size) ? buffer : text;
     }
     vxc_audit_refused(caller, kind, 0, VXC_ELIMIT, vxc_resource_name(resource));
-    return explain_user(caller, resource, buffer, size) ? buffer : text;
+    return explain_user_limit(caller, resource, buffer, size) ? buffer : text;
 }
 
 /* ---- metrics ---- */
 
-struct visit {
+struct limit_visitor {
     struct vxc_gateway *gateway;
     void (*each)(void *data, const struct vxc_limit_view *view);
     void *data;
@@ -279,20 +280,20 @@ struct visit {
 
 static void visit_limit(void *data, const struct vxc_limit_view *stored)
 {
-    const struct visit *visit = data;
+    const struct limit_visitor *visitor = data;
     struct vxc_limit_view view = *stored;
 
-    vxc_limit_complete(visit->gateway, &view);
-    visit->each(visit->data, &view);
+    vxc_limit_fill_usage(visitor->gateway, &view);
+    visitor->each(visitor->data, &view);
 }
 
 void vxc_gateway_each_limit(struct vxc_gateway *g,
                             void (*each)(void *data, const struct vxc_limit_view *view), void *data)
 {
-    struct visit visit = {g, each, data};
+    struct limit_visitor visitor = {g, each, data};
 
     if (vxc_gateway_has_state(g)) {
-        vxc_fsm_each_limit(g->options.fsm, visit_limit, &visit);
+        vxc_fsm_each_limit(g->options.fsm, visit_limit, &visitor);
     }
 }
 

@@ -38,7 +38,7 @@ const char *vxc_limit_explain(struct vxc_caller *caller, uint16_t kind, const ch
                               char *buffer, size_t size);
 
 /* Fills in the usage of a connection limit, which only this node knows. */
-void vxc_limit_complete(const struct vxc_gateway *gateway, struct vxc_limit_view *view);
+void vxc_limit_fill_usage(const struct vxc_gateway *gateway, struct vxc_limit_view *view);
 /* Calls `each` for every limit, including its usage. */
 void vxc_gateway_each_limit(struct vxc_gateway *gateway,
                             void (*each)(void *data, const struct vxc_limit_view *view),

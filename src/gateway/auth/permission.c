@@ -46,98 +46,99 @@ static struct grants grants_of(const struct vxc_caller *caller)
 }
 
 /* A namespace, identified by id or by name. */
-struct place {
-    bool has_number;
-    uint64_t number;
+struct namespace_ref {
+    bool has_id;
+    uint64_t id;
     struct vxc_slice name;
 };
 
-static bool is_for(struct vxc_fsm *fsm, const struct vxc_grant *grant, const struct place *place)
+static bool grant_covers_namespace(struct vxc_fsm *fsm, const struct vxc_grant *grant,
+                                   const struct namespace_ref *ns)
 {
     const struct vxc_command find = {.op = VXC_OP_NAMESPACE_FIND, .name = grant->namespace_name};
     struct vxc_result found;
 
-    if (vxc_grant_is_of_all(grant)) {
+    if (vxc_grant_covers_all_namespaces(grant)) {
         return true;
     }
-    if (!place->has_number) {
-        return vxc_slice_equal(grant->namespace_name, place->name);
+    if (!ns->has_id) {
+        return vxc_slice_equal(grant->namespace_name, ns->name);
     }
     vxc_fsm_query(fsm, &find, &found);
-    return found.code == 0 && found.found && (uint64_t)found.number == place->number;
+    return found.code == 0 && found.found && (uint64_t)found.number == ns->id;
 }
 
-static void add(struct vxc_levels *levels, const struct vxc_grant *grant)
+static void add_grant(struct vxc_levels *levels, const struct vxc_grant *grant)
 {
     if (grant->prefix.size == 0) {
-        levels->may |= vxc_level_bits(grant->level);
+        levels->namespace_wide |= vxc_level_bits(grant->level);
     } else {
-        levels->may_some |= vxc_level_bits(grant->level);
+        levels->by_prefix |= vxc_level_bits(grant->level);
     }
 }
 
 /* The caller's levels without any grants. */
-static struct vxc_levels least(const struct vxc_caller *caller)
+static struct vxc_levels base_levels(const struct vxc_caller *caller)
 {
     const struct vxc_gateway_options *o = &caller->gateway->options;
     /* A token always has a user row. */
-    const bool is_usual = caller->user_index == 0 && caller->certificate != NULL &&
-                          !o->require_auth && caller->user != NULL && o->client_name != NULL &&
-                          strcmp(caller->user, o->client_name) == 0;
+    const bool is_generic_client =
+        caller->user_index == 0 && caller->certificate != NULL && !o->require_auth &&
+        caller->user != NULL && o->client_name != NULL && strcmp(caller->user, o->client_name) == 0;
     struct vxc_levels levels = {0};
 
     if (caller->user == NULL) {
-        levels.may = VXC_PERMISSIONS_ALL;
+        levels.namespace_wide = VXC_PERMISSIONS_ALL;
     } else if (caller->refusal == NULL) {
-        levels.may = vxc_level_bits(is_usual ? VXC_LEVEL_WRITE : VXC_LEVEL_ANY);
+        levels.namespace_wide = vxc_level_bits(is_generic_client ? VXC_LEVEL_WRITE : VXC_LEVEL_ANY);
     }
     return levels;
 }
 
-static struct vxc_levels levels_of(const struct vxc_caller *caller, const struct place *place)
+static struct vxc_levels levels_of(const struct vxc_caller *caller, const struct namespace_ref *ns)
 {
-    struct vxc_levels levels = least(caller);
+    struct vxc_levels levels = base_levels(caller);
     struct vxc_grant grant;
 
     if (caller->user != NULL) {
         struct grants grants = grants_of(caller);
         while (next_grant(&grants, &grant)) {
-            if (is_for(caller->gateway->options.fsm, &grant, place)) {
-                add(&levels, &grant);
+            if (grant_covers_namespace(caller->gateway->options.fsm, &grant, ns)) {
+                add_grant(&levels, &grant);
             }
         }
     }
     return levels;
 }
 
-struct vxc_levels vxc_levels_in(const struct vxc_caller *caller, struct vxc_slice name)
+struct vxc_levels vxc_levels_by_name(const struct vxc_caller *caller, struct vxc_slice name)
 {
-    return levels_of(caller, &(struct place){.name = name});
+    return levels_of(caller, &(struct namespace_ref){.name = name});
 }
 
-struct vxc_levels vxc_levels_at(const struct vxc_caller *caller, uint64_t namespace_id)
+struct vxc_levels vxc_levels_by_id(const struct vxc_caller *caller, uint64_t namespace_id)
 {
-    return levels_of(caller, &(struct place){.has_number = true, .number = namespace_id});
+    return levels_of(caller, &(struct namespace_ref){.has_id = true, .id = namespace_id});
 }
 
 /* ---- requests ---- */
 
 /* The namespace that the caller's requests use. */
-static struct place place_of(const struct vxc_caller *caller, bool legacy)
+static struct namespace_ref request_namespace(const struct vxc_caller *caller, bool legacy)
 {
-    struct place place = {.has_number = false}; /* the default namespace */
+    struct namespace_ref ns = {.has_id = false}; /* the default namespace */
 
     if (!legacy && caller->namespace_id == VXC_NAMESPACE_NONE) {
-        place.name = vxc_slice(caller->namespace_name, caller->namespace_name_size);
+        ns.name = vxc_slice(caller->namespace_name, caller->namespace_name_size);
     } else if (!legacy) {
-        place = (struct place){.has_number = true, .number = caller->namespace_id};
+        ns = (struct namespace_ref){.has_id = true, .id = caller->namespace_id};
     }
-    return place;
+    return ns;
 }
 
 /* Writes the error text for a denied request. */
-static void say_denied(const struct vxc_caller *caller, const struct vxc_message_schema *schema,
-                       char *text, size_t size)
+static void format_denial(const struct vxc_caller *caller, const struct vxc_message_schema *schema,
+                          char *text, size_t size)
 {
     static const char *const needs[] = {
         [VXC_LEVEL_BIT(VXC_LEVEL_ANY)] = "has no permissions",
@@ -155,13 +156,14 @@ static void say_denied(const struct vxc_caller *caller, const struct vxc_message
                        caller->refusal);
         return;
     }
-    if (schema->right != VXC_LEVEL_BIT(VXC_LEVEL_OPERATOR)) {
-        const struct place place = place_of(caller, schema->kind < VXC_KIND_ERROR_REPLY);
-        struct vxc_slice name = place.name;
+    if (schema->permission != VXC_LEVEL_BIT(VXC_LEVEL_OPERATOR)) {
+        const struct namespace_ref ns =
+            request_namespace(caller, schema->kind < VXC_KIND_ERROR_REPLY);
+        struct vxc_slice name = ns.name;
 
-        if (place.has_number) {
+        if (ns.has_id) {
             /* empty if unknown */
-            (void)vxc_gateway_namespace_name(caller->gateway, place.number, &name);
+            (void)vxc_gateway_namespace_name(caller->gateway, ns.id, &name);
         }
         if (name.size > 0) {
             (void)snprintf(where, sizeof where, " in namespace \"%.*s\"",
@@ -171,7 +173,7 @@ static void say_denied(const struct vxc_caller *caller, const struct vxc_message
             (void)snprintf(where, sizeof where, " in the default namespace");
         }
     }
-    (void)snprintf(text, size, "user %s %s%s (%s)", caller->user, needs[schema->right], where,
+    (void)snprintf(text, size, "user %s %s%s (%s)", caller->user, needs[schema->permission], where,
                    schema->name);
 }
 
@@ -184,40 +186,41 @@ static void deny(struct vxc_caller *caller, const struct vxc_frame *frame,
     if (r == NULL) {
         return;
     }
-    say_denied(caller, schema, text, sizeof text);
+    format_denial(caller, schema, text, sizeof text);
     vxc_pending_refuse(r, VXC_EDENIED, NULL);
-    if (vxc_pending_keep(r, vxc_slice((const uint8_t *)text, strlen(text) + 1)) == 0) {
+    if (vxc_pending_save_payload(r, vxc_slice((const uint8_t *)text, strlen(text) + 1)) == 0) {
         r->text = (const char *)r->payload;
     }
     vxc_caller_drain(caller);
 }
 
 /* Whether a grant gives the caller this permission for the named object. */
-static bool may_at(const struct vxc_caller *caller, struct place place, struct vxc_slice name,
-                   uint8_t right)
+static bool may_access_in(const struct vxc_caller *caller, struct namespace_ref ns,
+                          struct vxc_slice name, uint8_t permission)
 {
     struct grants grants = grants_of(caller);
     struct vxc_grant grant;
 
     while (next_grant(&grants, &grant)) {
-        if ((vxc_level_bits(grant.level) & right) != 0 &&
+        if ((vxc_level_bits(grant.level) & permission) != 0 &&
             vxc_slice_has_prefix(name, grant.prefix) &&
-            is_for(caller->gateway->options.fsm, &grant, &place)) {
+            grant_covers_namespace(caller->gateway->options.fsm, &grant, &ns)) {
             return true;
         }
     }
     return false;
 }
 
-static bool may_with(struct vxc_caller *caller, bool legacy, struct vxc_slice name, uint8_t right)
+static bool may_access(struct vxc_caller *caller, bool legacy, struct vxc_slice name,
+                       uint8_t permission)
 {
-    return may_at(caller, place_of(caller, legacy), name, right);
+    return may_access_in(caller, request_namespace(caller, legacy), name, permission);
 }
 
 /* Extracts the object name, which is the first field. False for lists, members and
  * registrations. */
-static bool name_of(const struct vxc_message *m, const struct vxc_message_schema *schema,
-                    struct vxc_slice *name)
+static bool get_object_name(const struct vxc_message *m, const struct vxc_message_schema *schema,
+                            struct vxc_slice *name)
 {
     const uint16_t op = vxc_message_op(m->kind);
     const bool is_of_object = vxc_op_is_on_data(op) || vxc_op_info(op)->object == VXC_OBJECT_LOCK;
@@ -230,7 +233,7 @@ static bool name_of(const struct vxc_message *m, const struct vxc_message_schema
 }
 
 /* Checks every nested operation. Sets *name to the last name checked. */
-static bool may_all(struct vxc_caller *caller, struct vxc_list list, struct vxc_slice *name)
+static bool may_access_all(struct vxc_caller *caller, struct vxc_list list, struct vxc_slice *name)
 {
     struct vxc_slice payload;
     uint16_t kind;
@@ -244,10 +247,11 @@ static bool may_all(struct vxc_caller *caller, struct vxc_list list, struct vxc_
         }
         if (kind == VXC_KIND_COMPARE) {
             *name = m.compare.name;
-            if (!may_with(caller, false, *name, VXC_LEVEL_BIT(VXC_LEVEL_READ))) {
+            if (!may_access(caller, false, *name, VXC_LEVEL_BIT(VXC_LEVEL_READ))) {
                 return false;
             }
-        } else if (!name_of(&m, schema, name) || !may_with(caller, false, *name, schema->right)) {
+        } else if (!get_object_name(&m, schema, name) ||
+                   !may_access(caller, false, *name, schema->permission)) {
             return false;
         }
     }
@@ -255,8 +259,8 @@ static bool may_all(struct vxc_caller *caller, struct vxc_list list, struct vxc_
 }
 
 /* Checks a request against prefix grants. Sets *denied to the name at which a transaction fails. */
-static bool may_by_name(struct vxc_caller *caller, const struct vxc_message *m,
-                        const struct vxc_message_schema *schema, struct vxc_slice *denied)
+static bool is_allowed_by_prefix(struct vxc_caller *caller, const struct vxc_message *m,
+                                 const struct vxc_message_schema *schema, struct vxc_slice *denied)
 {
     struct vxc_slice name;
 
@@ -268,21 +272,21 @@ static bool may_by_name(struct vxc_caller *caller, const struct vxc_message *m,
         return m->session_get.session != 0 && m->session_get.session == vxc_caller_session(caller);
     case VXC_KIND_WATCH_ADD:
         return m->watch_add.kind <= VXC_WATCH_LOCK &&
-               may_with(caller, false, m->watch_add.name, schema->right);
+               may_access(caller, false, m->watch_add.name, schema->permission);
     case VXC_KIND_WATCH_CHANGES:
-        return may_with(caller, false, m->watch_changes.map, schema->right);
+        return may_access(caller, false, m->watch_changes.map, schema->permission);
     case VXC_KIND_FENCED_WRITE:
         *denied = m->fenced_write.lock;
-        return may_with(caller, false, *denied, VXC_LEVEL_BIT(VXC_LEVEL_READ)) &&
-               may_all(caller, m->fenced_write.write, denied);
+        return may_access(caller, false, *denied, VXC_LEVEL_BIT(VXC_LEVEL_READ)) &&
+               may_access_all(caller, m->fenced_write.write, denied);
     case VXC_KIND_TRANSACTION:
-        return may_all(caller, m->transaction.compares, denied) &&
-               may_all(caller, m->transaction.then_operations, denied) &&
+        return may_access_all(caller, m->transaction.compares, denied) &&
+               may_access_all(caller, m->transaction.then_operations, denied) &&
                (VXC_PLANTED(access_else_unchecked) ||
-                may_all(caller, m->transaction.else_operations, denied));
+                may_access_all(caller, m->transaction.else_operations, denied));
     default:
-        return name_of(m, schema, &name) &&
-               may_with(caller, m->kind < VXC_KIND_ERROR_REPLY, name, schema->right);
+        return get_object_name(m, schema, &name) &&
+               may_access(caller, m->kind < VXC_KIND_ERROR_REPLY, name, schema->permission);
     }
 }
 
@@ -290,11 +294,12 @@ bool vxc_permissions_allow(struct vxc_caller *caller, const struct vxc_frame *fr
                            const struct vxc_message *m, const struct vxc_message_schema *schema)
 {
     const struct vxc_levels levels =
-        m->kind < VXC_KIND_ERROR_REPLY ? caller->legacy : caller->levels;
+        m->kind < VXC_KIND_ERROR_REPLY ? caller->legacy_levels : caller->levels;
     struct vxc_slice denied = {0};
 
     if (m->kind == VXC_KIND_HELLO || m->kind == VXC_KIND_PING ||
-        ((levels.may_some & schema->right) != 0 && may_by_name(caller, m, schema, &denied))) {
+        ((levels.by_prefix & schema->permission) != 0 &&
+         is_allowed_by_prefix(caller, m, schema, &denied))) {
         return true;
     }
     vxc_audit_denied(caller, m, denied);
@@ -304,53 +309,56 @@ bool vxc_permissions_allow(struct vxc_caller *caller, const struct vxc_frame *fr
 
 /* ---- sessions ---- */
 
-struct review {
+struct holdings_check {
     const struct vxc_caller *caller;
     uint64_t namespace_id;    /* namespace of the last item checked */
     struct vxc_levels levels; /* the caller's levels in that namespace */
 };
 
-static bool allows(void *data, const struct vxc_holding *holding)
+static bool allows_holding(void *data, const struct vxc_owned_item *holding)
 {
-    struct review *r = data;
-    const uint8_t right = (uint8_t)VXC_LEVEL_BIT(holding->level);
-    const struct place place = {.has_number = true, .number = holding->namespace_id};
+    struct holdings_check *r = data;
+    const uint8_t permission = (uint8_t)VXC_LEVEL_BIT(holding->level);
+    const struct namespace_ref ns = {.has_id = true, .id = holding->namespace_id};
 
     if (holding->namespace_id != r->namespace_id) {
         r->namespace_id = holding->namespace_id;
-        r->levels = levels_of(r->caller, &place);
+        r->levels = levels_of(r->caller, &ns);
     }
-    return (r->levels.may & right) != 0 ||
-           ((r->levels.may_some & right) != 0 && may_at(r->caller, place, holding->name, right));
+    return (r->levels.namespace_wide & permission) != 0 ||
+           ((r->levels.by_prefix & permission) != 0 &&
+            may_access_in(r->caller, ns, holding->name, permission));
 }
 
 bool vxc_permissions_are_none(const struct vxc_caller *caller)
 {
-    return !vxc_levels_are_some(least(caller)) && grants_of(caller).count == 0;
+    return !vxc_levels_may_read(base_levels(caller)) && grants_of(caller).count == 0;
 }
 
-bool vxc_permissions_cover_all(const struct vxc_caller *caller, enum vxc_level level)
+bool vxc_permissions_cover_all_namespaces(const struct vxc_caller *caller, enum vxc_level level)
 {
-    return (vxc_levels_in(caller, vxc_slice_of_string("*")).may & VXC_LEVEL_BIT(level)) != 0;
+    return (vxc_levels_by_name(caller, vxc_slice_of_string("*")).namespace_wide &
+            VXC_LEVEL_BIT(level)) != 0;
 }
 
-const char *vxc_permissions_forbid_session(struct vxc_caller *caller, uint64_t session)
+const char *vxc_permissions_find_forbidden(struct vxc_caller *caller, uint64_t session)
 {
-    struct review review = {.caller = caller, .namespace_id = VXC_NAMESPACE_NONE};
+    struct holdings_check check = {.caller = caller, .namespace_id = VXC_NAMESPACE_NONE};
 
-    if (vxc_permissions_cover_all(caller, VXC_LEVEL_WRITE)) {
+    if (vxc_permissions_cover_all_namespaces(caller, VXC_LEVEL_WRITE)) {
         return NULL;
     }
-    return vxc_session_find_forbidden(caller->gateway->options.fsm, session, &review, allows);
+    return vxc_session_find_forbidden(caller->gateway->options.fsm, session, &check,
+                                      allows_holding);
 }
 
-bool vxc_permissions_show_namespace(const struct vxc_caller *caller, struct vxc_slice name)
+bool vxc_permissions_may_see_namespace(const struct vxc_caller *caller, struct vxc_slice name)
 {
-    return vxc_levels_are_some(vxc_levels_in(caller, name));
+    return vxc_levels_may_read(vxc_levels_by_name(caller, name));
 }
 
-bool vxc_permissions_show_session(const struct vxc_caller *caller, uint64_t namespace_id)
+bool vxc_permissions_may_see_session(const struct vxc_caller *caller, uint64_t namespace_id)
 {
-    return (caller->levels.may & VXC_LEVEL_BIT(VXC_LEVEL_OPERATOR)) != 0 ||
+    return (caller->levels.namespace_wide & VXC_LEVEL_BIT(VXC_LEVEL_OPERATOR)) != 0 ||
            namespace_id == caller->namespace_id;
 }

@@ -40,7 +40,7 @@ void vxc_denied_add(struct vxc_caller *caller)
 {
     if (caller->close_due_ms == 0) {
         caller->close_due_ms = vxc_gateway_now_ms(caller->gateway) + DENIED_CLOSE_MS;
-        TAILQ_INSERT_TAIL(&caller->gateway->access.denied, caller, of_denied);
+        TAILQ_INSERT_TAIL(&caller->gateway->access.denied, caller, denied_link);
     }
 }
 
@@ -48,7 +48,7 @@ void vxc_denied_remove(struct vxc_caller *caller)
 {
     if (caller->close_due_ms != 0) {
         caller->close_due_ms = 0;
-        TAILQ_REMOVE(&caller->gateway->access.denied, caller, of_denied);
+        TAILQ_REMOVE(&caller->gateway->access.denied, caller, denied_link);
     }
 }
 
@@ -56,25 +56,25 @@ static void close_denied(struct vxc_caller *caller)
 {
     vxc_denied_remove(caller);
     if (caller->slot.is_excess) {
-        vxc_delivery_cut(caller, VXC_ELIMIT, "the user has reached its connection limit");
+        vxc_delivery_disconnect(caller, VXC_ELIMIT, "the user has reached its connection limit");
         return;
     }
-    vxc_delivery_cut(caller, VXC_EDENIED,
-                     caller->is_outdated       ? caller->leave_reason
-                     : caller->refusal != NULL ? "authentication failed"
-                                               : "the user has no permissions");
+    vxc_delivery_disconnect(caller, VXC_EDENIED,
+                            caller->is_outdated       ? caller->leave_reason
+                            : caller->refusal != NULL ? "authentication failed"
+                                                      : "the user has no permissions");
 }
 
-bool vxc_denied_yield_place(struct vxc_gateway *g, struct vxc_conn *guest)
+bool vxc_denied_yield_slot(struct vxc_gateway *g, struct vxc_conn *guest)
 {
     struct vxc_caller *next;
 
     for (struct vxc_caller *c = TAILQ_FIRST(&g->access.denied); c != NULL; c = next) {
-        next = TAILQ_NEXT(c, of_denied);
+        next = TAILQ_NEXT(c, denied_link);
         if (!vxc_conn_is_guest(c->conn) && !vxc_conn_is_local(c->conn)) {
-            vxc_conn_set_apart(c->conn);
+            vxc_conn_exempt_from_limit(c->conn);
             close_denied(c);
-            if (vxc_conn_take_place(guest)) {
+            if (vxc_conn_take_slot(guest)) {
                 return true;
             }
         }
@@ -99,7 +99,7 @@ uint64_t vxc_denied_turn(struct vxc_gateway *g)
 
 /* ---- changes in flight ---- */
 
-static bool concerns(const struct vxc_user_change *change, const struct vxc_caller *caller)
+static bool affects_caller(const struct vxc_user_change *change, const struct vxc_caller *caller)
 {
     struct vxc_list names = change->certificates;
     struct vxc_slice name;
@@ -143,7 +143,7 @@ void vxc_user_change_propose(struct vxc_pending *r, const struct vxc_message *m,
     g->access.change_count++;
 }
 
-bool vxc_user_change_holds(const struct vxc_caller *caller, const struct vxc_message *hello)
+bool vxc_user_change_blocks(const struct vxc_caller *caller, const struct vxc_message *hello)
 {
     const struct vxc_gateway *g = caller->gateway;
     const struct vxc_slice claimed =
@@ -157,12 +157,12 @@ bool vxc_user_change_holds(const struct vxc_caller *caller, const struct vxc_mes
     /* Hello does not wait for a new primary to be ready, so that a stuck one still reports its
      * status. */
     if (g->access.change_count > CHANGES_COMPARED_MAX ||
-        (hello == NULL && !g->leading && vxc_gateway_serves(g) == 0)) {
+        (hello == NULL && !g->leading && vxc_gateway_check_primary(g) == 0)) {
         return true;
     }
     TAILQ_FOREACH(change, &g->access.changes, link)
     {
-        if (concerns(change, caller) || vxc_slice_equal(change->name, claimed)) {
+        if (affects_caller(change, caller) || vxc_slice_equal(change->name, claimed)) {
             return true;
         }
     }
@@ -177,23 +177,23 @@ bool vxc_user_change_must_wait(const struct vxc_gateway *g)
 
 /* ---- applied changes ---- */
 
-static void outdate(struct vxc_caller *caller, const char *why)
+static void mark_outdated(struct vxc_caller *caller, const char *why)
 {
     vxc_caller_announce_close(caller);
     if (caller->lease != NULL && !VXC_PLANTED(access_watch_survives)) {
-        vxc_session_note_permitted(caller);
+        vxc_session_record_permitted(caller);
         vxc_lease_detach(caller);
     }
     vxc_delivery_on_identity_change(caller);
     caller->is_outdated = true;
     vxc_slot_release(caller);
-    caller->levels = caller->legacy = (struct vxc_levels){0};
+    caller->levels = caller->legacy_levels = (struct vxc_levels){0};
     vxc_denied_add(caller);
-    vxc_caller_leave_because(caller, VXC_EDENIED, why);
+    vxc_caller_close_when_idle(caller, VXC_EDENIED, why);
 }
 
 /* `only` is the single change since the last call, or NULL to check all callers. */
-static void review_callers(struct vxc_gateway *g, const struct vxc_user_change *only)
+static void recheck_identities(struct vxc_gateway *g, const struct vxc_user_change *only)
 {
     struct vxc_caller *next;
 
@@ -201,23 +201,23 @@ static void review_callers(struct vxc_gateway *g, const struct vxc_user_change *
     for (struct vxc_caller *c = LIST_FIRST(&g->access.callers); c != NULL; c = next) {
         const char *why;
 
-        next = LIST_NEXT(c, of_access);
-        if (!c->is_outdated && (only == NULL || concerns(only, c)) &&
-            (why = vxc_identity_change(c)) != NULL) {
-            outdate(c, why);
+        next = LIST_NEXT(c, access_link);
+        if (!c->is_outdated && (only == NULL || affects_caller(only, c)) &&
+            (why = vxc_identity_change_reason(c)) != NULL) {
+            mark_outdated(c, why);
         }
     }
 }
 
-void vxc_user_changes_review(struct vxc_gateway *g)
+void vxc_user_changes_enforce(struct vxc_gateway *g)
 {
     if (vxc_gateway_has_state(g) &&
         vxc_fsm_user_changes(g->options.fsm) != g->access.applied_changes) {
-        review_callers(g, NULL);
+        recheck_identities(g, NULL);
     }
 }
 
-void vxc_user_change_returned(const struct vxc_pending *r)
+void vxc_user_change_on_result(const struct vxc_pending *r)
 {
     struct vxc_gateway *g = r->caller->gateway;
     struct vxc_user_change *change = TAILQ_FIRST(&g->access.changes);
@@ -227,9 +227,9 @@ void vxc_user_change_returned(const struct vxc_pending *r)
     }
     if (vxc_gateway_has_state(g) &&
         vxc_fsm_user_changes(g->options.fsm) - g->access.applied_changes == 1 && g->leading) {
-        review_callers(g, change);
+        recheck_identities(g, change);
     }
-    vxc_user_changes_review(g);
+    vxc_user_changes_enforce(g);
     TAILQ_REMOVE(&g->access.changes, change, link);
     g->access.change_count--;
     vxc_free(change);

@@ -10,7 +10,7 @@
 #include "base/planted.h"
 #include "gateway/internal.h"
 
-enum { LOOK_MS = 100 };
+enum { CHECK_INTERVAL_MS = 100 };
 
 static uint64_t backlog_bytes(const struct vxc_gateway *g)
 {
@@ -30,7 +30,7 @@ void vxc_backlog_charge(struct vxc_caller *caller)
         return;
     }
     if (caller->produced_bytes == 0) {
-        LIST_INSERT_HEAD(&g->backlog.producers, caller, of_producers);
+        LIST_INSERT_HEAD(&g->backlog.producers, caller, producers_link);
     }
     caller->produced_bytes += bytes;
     vxc_caller_set_pause(caller, VXC_PAUSE_BACKLOG,
@@ -40,7 +40,7 @@ void vxc_backlog_charge(struct vxc_caller *caller)
 void vxc_backlog_forget(struct vxc_caller *caller)
 {
     if (caller->produced_bytes > 0) {
-        LIST_REMOVE(caller, of_producers);
+        LIST_REMOVE(caller, producers_link);
         caller->produced_bytes = 0;
         vxc_caller_set_pause(caller, VXC_PAUSE_BACKLOG, false);
     }
@@ -51,7 +51,7 @@ void vxc_backlog_release(struct vxc_gateway *g)
     while (!LIST_EMPTY(&g->backlog.producers)) {
         vxc_backlog_forget(LIST_FIRST(&g->backlog.producers));
     }
-    g->backlog.looked_ms = 0;
+    g->backlog.checked_ms = 0;
 }
 
 /* ---- watchers ---- */
@@ -61,7 +61,7 @@ static uint64_t oldest_sequence(const struct vxc_gateway *g)
     uint64_t oldest = UINT64_MAX;
 
     for (const struct vxc_caller *c = LIST_FIRST(&g->delivery.subscribers); c != NULL;
-         c = LIST_NEXT(c, of_subscribers)) {
+         c = LIST_NEXT(c, subscribers_link)) {
         const uint64_t sequence = vxc_subscriber_oldest(c->outbound.subscriber);
 
         oldest = sequence < oldest ? sequence : oldest;
@@ -70,47 +70,48 @@ static uint64_t oldest_sequence(const struct vxc_gateway *g)
 }
 
 /* Returns the reason to disconnect the watcher, or NULL. */
-static const char *judge(struct vxc_caller *caller, bool slowest, uint64_t now_ms)
+static const char *disconnect_reason(struct vxc_caller *caller, bool slowest, uint64_t now_ms)
 {
     const struct vxc_gateway *g = caller->gateway;
     struct vxc_outbound *o = &caller->outbound;
 
-    if (slowest && backlog_bytes(g) > VXC_BACKLOG_HARD_TIMES * g->options.budget->backlog) {
+    if (slowest && backlog_bytes(g) > VXC_BACKLOG_HARD_FACTOR * g->options.budget->backlog) {
         return "slow watcher: its unread events exceed the memory limit";
     }
-    if (!o->awaits_room) {
+    if (!o->awaits_writable) {
         return NULL; /* the delay is this node's, not the client's */
     }
     const uint64_t acknowledged = vxc_conn_acknowledged_bytes(caller->conn);
 
-    if (o->taken_bytes != acknowledged) {
-        o->taken_bytes = acknowledged;
-        o->taken_ms = now_ms;
+    if (o->progress_bytes != acknowledged) {
+        o->progress_bytes = acknowledged;
+        o->progress_ms = now_ms;
     }
-    o->slowest_ms += slowest ? now_ms - g->backlog.looked_ms : 0;
-    if (now_ms - o->taken_ms >= VXC_BACKLOG_STALL_MS) {
+    o->slowest_ms += slowest ? now_ms - g->backlog.checked_ms : 0;
+    if (now_ms - o->progress_ms >= VXC_BACKLOG_STALL_MS) {
         return "slow watcher: it stopped reading its events";
     }
-    return o->slowest_ms >= VXC_BACKLOG_PATIENCE_MS
+    return o->slowest_ms >= VXC_BACKLOG_THROTTLE_MS_MAX
                ? "slow watcher: it reads events more slowly than they are produced"
                : NULL;
 }
 
-static void judge_all(struct vxc_gateway *g, uint64_t now_ms)
+static void disconnect_slow_watchers(struct vxc_gateway *g, uint64_t now_ms)
 {
     const uint64_t oldest = oldest_sequence(g);
     struct vxc_caller *next;
 
     for (struct vxc_caller *c = LIST_FIRST(&g->delivery.subscribers); c != NULL; c = next) {
         const uint64_t sequence = vxc_subscriber_oldest(c->outbound.subscriber);
-        const char *reason = sequence == UINT64_MAX ? NULL : judge(c, sequence == oldest, now_ms);
+        const char *reason =
+            sequence == UINT64_MAX ? NULL : disconnect_reason(c, sequence == oldest, now_ms);
 
-        next = LIST_NEXT(c, of_subscribers);
+        next = LIST_NEXT(c, subscribers_link);
         if (reason != NULL) {
-            vxc_delivery_cut(c, VXC_ELIMIT, reason);
+            vxc_delivery_disconnect(c, VXC_ELIMIT, reason);
         }
     }
-    g->backlog.looked_ms = now_ms;
+    g->backlog.checked_ms = now_ms;
 }
 
 /* A response cannot overtake events, because caches rely on that order. A watcher that is far
@@ -138,7 +139,7 @@ void vxc_backlog_check_calls(struct vxc_caller *caller, uint64_t now_ms)
         o->has_new_call = false;
         return;
     }
-    if (rate == 0 || !o->awaits_room) { /* a pause of either process is not a slow link */
+    if (rate == 0 || !o->awaits_writable) { /* a pause of either process is not a slow link */
         o->call.since_ms = now_ms;
         return;
     }
@@ -147,8 +148,8 @@ void vxc_backlog_check_calls(struct vxc_caller *caller, uint64_t now_ms)
         backlog_bytes(g) * 1000 / o->call.rate_max > VXC_BACKLOG_DRAIN_MS_MAX &&
         !VXC_PLANTED(calls_wait_for_backlog)) {
         caller->lease->skips_replay = true;
-        vxc_delivery_cut(caller, VXC_ELIMIT,
-                         "slow watcher: its calls would time out behind its unread events");
+        vxc_delivery_disconnect(caller, VXC_ELIMIT,
+                                "slow watcher: its calls would time out behind its unread events");
     }
 }
 
@@ -160,15 +161,15 @@ uint64_t vxc_backlog_turn(struct vxc_gateway *g)
     if (backlog_bytes(g) > budget) {
         const uint64_t now_ms = vxc_gateway_now_ms(g);
 
-        g->backlog.looked_ms = g->backlog.looked_ms == 0 ? now_ms : g->backlog.looked_ms;
-        if (now_ms - g->backlog.looked_ms >= LOOK_MS ||
-            backlog_bytes(g) > VXC_BACKLOG_HARD_TIMES * budget) {
-            judge_all(g, now_ms);
+        g->backlog.checked_ms = g->backlog.checked_ms == 0 ? now_ms : g->backlog.checked_ms;
+        if (now_ms - g->backlog.checked_ms >= CHECK_INTERVAL_MS ||
+            backlog_bytes(g) > VXC_BACKLOG_HARD_FACTOR * budget) {
+            disconnect_slow_watchers(g, now_ms);
         }
     }
     if (backlog_bytes(g) <= budget) {
         vxc_backlog_release(g);
         return UINT64_MAX;
     }
-    return backlog_bytes(g) > VXC_BACKLOG_HARD_TIMES * budget ? 1 : LOOK_MS;
+    return backlog_bytes(g) > VXC_BACKLOG_HARD_FACTOR * budget ? 1 : CHECK_INTERVAL_MS;
 }

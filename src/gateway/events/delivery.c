@@ -14,11 +14,11 @@
 #include "gateway/internal.h"
 
 enum {
-    GROUP_IS_JOIN = 8, /* byte offsets in a group header */
-    GROUP_SIZE = 9,
+    GROUP_IS_JOIN_OFFSET = 8, /* byte offsets in a group header */
+    GROUP_SIZE_OFFSET = 9,
     GROUP_HEAD_SIZE = 13,
-    WRITE_WORK = 32,       /* work units per socket write */
-    VISIT_WORK_MIN = 256,  /* work units per connection; amortizes the socket write */
+    WRITE_WORK = 32,           /* work units per socket write */
+    CONNECTION_WORK_MIN = 256, /* work units per connection; amortizes the socket write */
     WORK_UNIT_BYTES = 256, /* output bytes per work unit; they are checksummed and copied twice */
 };
 
@@ -31,10 +31,10 @@ void vxc_delivery_start(struct vxc_caller *caller, uint64_t session)
 
     if (o->subscriber == NULL) {
         o->subscriber = vxc_subscriber_create(g->options.fsm, caller);
-        LIST_INSERT_HEAD(&g->delivery.subscribers, caller, of_subscribers);
+        LIST_INSERT_HEAD(&g->delivery.subscribers, caller, subscribers_link);
     }
     vxc_feed_limit_old_values(g->options.fsm,
-                              VXC_BACKLOG_OLD_VALUE_TIMES * g->options.budget->backlog);
+                              VXC_BACKLOG_OLD_VALUE_FACTOR * g->options.budget->backlog);
     vxc_subscriber_set_deltas(o->subscriber, (caller->features & VXC_FEATURE_DELTAS) != 0);
     vxc_subscriber_start(o->subscriber, session);
 }
@@ -56,7 +56,7 @@ void vxc_delivery_free(struct vxc_caller *caller)
     struct vxc_outbound *o = &caller->outbound;
 
     if (o->subscriber != NULL) {
-        LIST_REMOVE(caller, of_subscribers);
+        LIST_REMOVE(caller, subscribers_link);
         vxc_subscriber_free(o->subscriber);
         vxc_buffer_free(&o->replies);
         *o = (struct vxc_outbound){0};
@@ -66,11 +66,11 @@ void vxc_delivery_free(struct vxc_caller *caller)
 }
 
 /* No reply may follow: its index would claim that the dropped events have been sent. */
-void vxc_delivery_cut(struct vxc_caller *caller, int code, const char *reason)
+void vxc_delivery_disconnect(struct vxc_caller *caller, int code, const char *reason)
 {
     vxc_delivery_free(caller);
-    caller->outbound.is_cut = true;
-    vxc_conn_cut(caller->conn, code, reason, false);
+    caller->outbound.is_disconnected = true;
+    vxc_conn_disconnect(caller->conn, code, reason, false);
 }
 
 void vxc_delivery_reset(struct vxc_gateway *g)
@@ -78,9 +78,9 @@ void vxc_delivery_reset(struct vxc_gateway *g)
     struct vxc_caller *next;
 
     for (struct vxc_caller *c = LIST_FIRST(&g->delivery.subscribers); c != NULL; c = next) {
-        next = LIST_NEXT(c, of_subscribers);
+        next = LIST_NEXT(c, subscribers_link);
         if (vxc_delivery_is_behind(c)) {
-            vxc_delivery_cut(c, VXC_ENOTPRIMARY, "this node is installing a snapshot");
+            vxc_delivery_disconnect(c, VXC_ENOTPRIMARY, "this node is installing a snapshot");
         } else {
             vxc_delivery_free(c);
         }
@@ -104,21 +104,21 @@ bool vxc_delivery_is_full(const struct vxc_caller *caller)
     return caller->outbound.replies.size - caller->outbound.replies_sent >= VXC_BACKLOG_REPLY_BYTES;
 }
 
-static void queue(struct vxc_caller *caller, struct vxc_slice frames, bool is_join)
+static void queue_reply_group(struct vxc_caller *caller, struct vxc_slice frames, bool is_join)
 {
     struct vxc_outbound *o = &caller->outbound;
     const uint64_t sequence = vxc_feed_stats(caller->gateway->options.fsm)->sequence;
     uint8_t *head;
 
     if (o->replies.size - o->replies_sent + frames.size > VXC_CONN_OUTBOUND_BYTES_MAX) {
-        vxc_delivery_cut(caller, VXC_ELIMIT, "slow reader: too many unread replies");
+        vxc_delivery_disconnect(caller, VXC_ELIMIT, "slow reader: too many unread replies");
         return;
     }
     if (vxc_buffer_reserve(&o->replies, GROUP_HEAD_SIZE + frames.size) != 0) {
-        vxc_delivery_cut(caller, VXC_ENOMEM, "out of memory");
+        vxc_delivery_disconnect(caller, VXC_ENOMEM, "out of memory");
         return;
     }
-    if (o->replies.size == 0 && !o->awaits_room) {
+    if (o->replies.size == 0 && !o->awaits_writable) {
         vxc_subscriber_set_ready(o->subscriber, true);
     }
     if (o->replies.size == 0 || !o->last_group_merges || !o->reply_merges) {
@@ -129,8 +129,9 @@ static void queue(struct vxc_caller *caller, struct vxc_slice frames, bool is_jo
     }
     head = o->replies.data + o->last_group;
     vxc_store_u64(head, sequence);
-    head[GROUP_IS_JOIN] = is_join;
-    vxc_store_u32(head + GROUP_SIZE, vxc_load_u32(head + GROUP_SIZE) + (uint32_t)frames.size);
+    head[GROUP_IS_JOIN_OFFSET] = is_join;
+    vxc_store_u32(head + GROUP_SIZE_OFFSET,
+                  vxc_load_u32(head + GROUP_SIZE_OFFSET) + (uint32_t)frames.size);
     (void)vxc_buffer_append(&o->replies, frames.data, frames.size); /* reserved above */
     if (vxc_delivery_is_full(caller)) {
         vxc_caller_set_pause(caller, VXC_PAUSE_REPLIES, true);
@@ -139,12 +140,12 @@ static void queue(struct vxc_caller *caller, struct vxc_slice frames, bool is_jo
 
 void vxc_delivery_queue_replies(struct vxc_caller *caller, struct vxc_slice frames)
 {
-    queue(caller, frames, false);
+    queue_reply_group(caller, frames, false);
 }
 
 void vxc_delivery_queue_join(struct vxc_caller *caller, const struct vxc_join_reply *join)
 {
-    queue(caller, vxc_slice(join, sizeof *join), true);
+    queue_reply_group(caller, vxc_slice(join, sizeof *join), true);
 }
 
 static int send_join(struct vxc_gateway *g, const uint8_t *queued, struct vxc_buffer *out)
@@ -163,9 +164,10 @@ static int send_group(struct vxc_caller *caller, struct vxc_buffer *out)
 {
     struct vxc_outbound *o = &caller->outbound;
     const uint8_t *head = o->replies.data + o->replies_sent;
-    const uint32_t size = vxc_load_u32(head + GROUP_SIZE);
-    const int rv = head[GROUP_IS_JOIN] ? send_join(caller->gateway, head + GROUP_HEAD_SIZE, out)
-                                       : vxc_buffer_append(out, head + GROUP_HEAD_SIZE, size);
+    const uint32_t size = vxc_load_u32(head + GROUP_SIZE_OFFSET);
+    const int rv = head[GROUP_IS_JOIN_OFFSET]
+                       ? send_join(caller->gateway, head + GROUP_HEAD_SIZE, out)
+                       : vxc_buffer_append(out, head + GROUP_HEAD_SIZE, size);
 
     o->replies_sent += GROUP_HEAD_SIZE + size;
     if (o->replies_sent == o->replies.size) {
@@ -208,7 +210,7 @@ static enum vxc_feed_status send_next(struct vxc_caller *caller, struct vxc_buff
 }
 
 /* Appends queued output until the connection is full or `work_max` is used up. */
-static enum vxc_feed_status fill(struct vxc_caller *caller, uint64_t work_max)
+static enum vxc_feed_status fill_output(struct vxc_caller *caller, uint64_t work_max)
 {
     struct vxc_gateway *g = caller->gateway;
     struct vxc_buffer *out = vxc_conn_out(caller->conn);
@@ -221,7 +223,7 @@ static enum vxc_feed_status fill(struct vxc_caller *caller, uint64_t work_max)
 
     for (uint64_t steps = 1; rv == 0 && status <= VXC_FEED_AGAIN && work < work_max; steps++) {
         if (out->size - start >= space && vxc_delivery_is_behind(caller)) {
-            caller->outbound.awaits_room = true;
+            caller->outbound.awaits_writable = true;
             break;
         }
         status = send_next(caller, out, &rv);
@@ -230,14 +232,15 @@ static enum vxc_feed_status fill(struct vxc_caller *caller, uint64_t work_max)
     }
     g->delivery.work += work + (start == 0 && out->size > 0 ? WRITE_WORK : 0);
     if (rv != 0) {
-        vxc_delivery_cut(caller, rv,
-                         rv != VXC_EDENIED     ? "cannot encode an event"
-                         : caller->is_outdated ? caller->leave_reason
-                                               : "the user of the connection changed; reconnect");
+        vxc_delivery_disconnect(caller, rv,
+                                rv != VXC_EDENIED ? "cannot encode an event"
+                                : caller->is_outdated
+                                    ? caller->leave_reason
+                                    : "the user of the connection changed; reconnect");
         return VXC_FEED_LOST;
     }
     if (status == VXC_FEED_LOST) {
-        vxc_delivery_cut(
+        vxc_delivery_disconnect(
             caller, VXC_ERESYNC,
             "slow watcher: events or their old values were discarded before it read them");
     }
@@ -245,29 +248,29 @@ static enum vxc_feed_status fill(struct vxc_caller *caller, uint64_t work_max)
 }
 
 /* Sends one connection's queued output, and schedules the rest. */
-static void visit(struct vxc_caller *caller, uint64_t work_max)
+static void deliver_to_caller(struct vxc_caller *caller, uint64_t work_max)
 {
     struct vxc_outbound *o = &caller->outbound;
     enum vxc_feed_status status;
 
-    if (o->awaits_room || vxc_conn_out(caller->conn) == NULL) {
+    if (o->awaits_writable || vxc_conn_out(caller->conn) == NULL) {
         return;
     }
-    status = fill(caller, work_max);
+    status = fill_output(caller, work_max);
     if (status == VXC_FEED_LOST) {
         return;
     }
-    if (o->awaits_room) {
-        o->taken_bytes = vxc_conn_taken_bytes(caller->conn);
-        o->taken_ms = vxc_gateway_now_ms(caller->gateway);
-        vxc_conn_await_room(caller->conn);
+    if (o->awaits_writable) {
+        o->progress_bytes = vxc_conn_sent_bytes(caller->conn);
+        o->progress_ms = vxc_gateway_now_ms(caller->gateway);
+        vxc_conn_await_writable(caller->conn);
     } else {
-        vxc_conn_touch(caller->conn);
+        vxc_conn_mark_dirty(caller->conn);
     }
     if (status == VXC_FEED_EMPTY) {
         o->slowest_ms = 0;
         o->predates_identity = false;
-    } else if (!o->awaits_room) {
+    } else if (!o->awaits_writable) {
         vxc_subscriber_set_ready(o->subscriber, false);
     }
     if (vxc_caller_is_paused(caller, VXC_PAUSE_REPLIES)) {
@@ -286,23 +289,23 @@ bool vxc_delivery_catch_up(struct vxc_caller *caller)
     const uint64_t work = work_left(caller->gateway);
 
     if (vxc_delivery_is_behind(caller) && !caller->outbound.reply_merges && work > 0) {
-        visit(caller, work);
+        deliver_to_caller(caller, work);
     }
     return !vxc_delivery_is_behind(caller);
 }
 
-void vxc_delivery_on_room(struct vxc_caller *caller)
+void vxc_delivery_on_writable(struct vxc_caller *caller)
 {
     struct vxc_outbound *o = &caller->outbound;
 
-    if (o->awaits_room) {
-        o->awaits_room = false;
+    if (o->awaits_writable) {
+        o->awaits_writable = false;
         vxc_subscriber_set_ready(o->subscriber, false);
     }
 }
 
 /* Serves each ready connection at most once. Returns true if some are still ready. */
-static bool deliver(struct vxc_gateway *g)
+static bool deliver_to_ready(struct vxc_gateway *g)
 {
     const struct vxc_feed_stats *feed = vxc_feed_stats(g->options.fsm);
     const size_t ready = feed->ready;
@@ -310,10 +313,10 @@ static bool deliver(struct vxc_gateway *g)
     g->delivery.work = 0; /* this turn's replies had a separate work limit */
     for (size_t i = 0; i < ready && feed->ready > 0 && work_left(g) > 0; i++) {
         struct vxc_caller *caller = vxc_feed_take_ready(g->options.fsm);
-        const uint64_t share = vxc_max_u64(work_left(g) / (ready - i), VISIT_WORK_MIN);
+        const uint64_t share = vxc_max_u64(work_left(g) / (ready - i), CONNECTION_WORK_MIN);
 
         g->delivery.work++;
-        visit(caller, vxc_min_u64(share, work_left(g)));
+        deliver_to_caller(caller, vxc_min_u64(share, work_left(g)));
         vxc_caller_drain(caller); /* deferred reads and a pending close wait for this */
     }
     g->delivery.work = 0;
@@ -331,8 +334,8 @@ uint64_t vxc_gateway_end_turn(struct vxc_gateway *g)
     vxc_site_update_epoch(g);
     g->turn_us = 0;
     vxc_slow_turn(g);
-    vxc_user_changes_review(g);
-    vxc_namespaces_review(g);
+    vxc_user_changes_enforce(g);
+    vxc_namespaces_close_removed(g);
     wait_ms = vxc_min_u64(vxc_denied_turn(g), vxc_fairness_turn(g));
     wait_ms = vxc_min_u64(wait_ms, vxc_reach_turn(g));
     vxc_cold_turn(g);
@@ -342,6 +345,6 @@ uint64_t vxc_gateway_end_turn(struct vxc_gateway *g)
     if (!vxc_gateway_has_state(g)) {
         return wait_ms;
     }
-    more = deliver(g) || g->rounds.yielded;
+    more = deliver_to_ready(g) || g->rounds.yielded;
     return vxc_min_u64(vxc_backlog_turn(g), more ? 0 : wait_ms);
 }

@@ -114,7 +114,7 @@ static bool is_session_end(const struct vxc_event *e)
 }
 
 /* Omits the old value or, if there is none, the value. False if the event has neither. */
-static bool shorten(struct vxc_message *m)
+static bool omit_value(struct vxc_message *m)
 {
     struct vxc_opt_bytes *part = NULL;
 
@@ -138,7 +138,7 @@ static int frame_event(struct vxc_message *m, struct vxc_buffer *out)
 
     do {
         rv = vxc_message_frame(m, VXC_FRAME_EVENT, 0, out);
-    } while (rv == VXC_ETOOBIG && shorten(m));
+    } while (rv == VXC_ETOOBIG && omit_value(m));
     return rv;
 }
 
@@ -265,7 +265,7 @@ int vxc_push_encode(struct vxc_gateway *g, const struct vxc_delivery *delivery,
 
 /* A legacy node receives only its lock grants, as a second kind-36 frame with the acquire's request
  * id. */
-static void push_legacy(struct vxc_lease *lease, const struct vxc_event *e)
+static void push_legacy_grant(struct vxc_lease *lease, const struct vxc_event *e)
 {
     struct vxc_message m = vxc_message_of(VXC_KIND_LEGACY_LOCK_ACQUIRE_REPLY);
 
@@ -273,7 +273,7 @@ static void push_legacy(struct vxc_lease *lease, const struct vxc_event *e)
         return;
     }
     m.legacy_lock_acquire_reply.acquired = true;
-    for (struct vxc_caller *c = lease->callers; c != NULL; c = c->next_of_lease) {
+    for (struct vxc_caller *c = lease->callers; c != NULL; c = c->next_in_lease) {
         if (c->id == (uint32_t)(e->ticket >> 32)) {
             vxc_reply_message(c, (uint32_t)e->ticket, 0, &m);
             return;
@@ -287,16 +287,16 @@ void vxc_gateway_on_event(void *data, const struct vxc_event *e)
     struct vxc_lease *lease = e->kind != 0 ? NULL : vxc_lease_find(g, e->session);
 
     if (lease != NULL && lease->legacy) {
-        push_legacy(lease, e);
+        push_legacy_grant(lease, e);
     }
     if (lease != NULL && is_session_end(e)) {
-        uint64_t left_out = 0;
+        uint64_t suppressed = 0;
 
         if (e->type == VXC_EVENT_SESSION_EXPIRED &&
-            vxc_logger_rate_limit_take(&g->expired, vxc_gateway_now_ms(g), &left_out)) {
+            vxc_logger_rate_limit_take(&g->expiry_log_limit, vxc_gateway_now_ms(g), &suppressed)) {
             vxc_logger_event(g->options.logger, VXC_LOGGED_SESSION_EXPIRED,
                              "session=%llu left_out=%llu", (unsigned long long)e->session,
-                             (unsigned long long)left_out);
+                             (unsigned long long)suppressed);
         }
         vxc_lease_drop(g, lease);
     }

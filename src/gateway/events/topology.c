@@ -13,7 +13,7 @@ void vxc_topology_subscribe(struct vxc_caller *caller)
 {
     if (!caller->follows_members && caller->conn != NULL &&
         (caller->features & VXC_FEATURE_MEMBERS) != 0) {
-        LIST_INSERT_HEAD(&caller->gateway->topology.callers, caller, of_topology);
+        LIST_INSERT_HEAD(&caller->gateway->topology.callers, caller, topology_link);
         caller->follows_members = true;
         caller->gateway->topology.owed_features |= caller->withheld_features;
     }
@@ -22,7 +22,7 @@ void vxc_topology_subscribe(struct vxc_caller *caller)
 void vxc_topology_unsubscribe(struct vxc_caller *caller)
 {
     if (caller->follows_members) {
-        LIST_REMOVE(caller, of_topology);
+        LIST_REMOVE(caller, topology_link);
         caller->follows_members = false;
     }
 }
@@ -64,7 +64,7 @@ void vxc_topology_turn(struct vxc_gateway *g, uint64_t now_ms)
     }
     g->topology.checksum = checksum;
     for (struct vxc_caller *c = LIST_FIRST(&g->topology.callers); c != NULL; c = next) {
-        next = LIST_NEXT(c, of_topology);
+        next = LIST_NEXT(c, topology_link);
         if (!c->is_outdated && c->refusal == NULL) {
             vxc_session_repeat_hello(c);
             vxc_membership_list(c, 0, VXC_FRAME_EVENT);

@@ -63,19 +63,19 @@ struct vxc_slice vxc_connection_stats_process(const struct vxc_connection_stats 
                                                stats->client.size - stats->name_size);
 }
 
-static struct vxc_traffic_sample measure(const struct vxc_connection_stats *stats,
-                                         const struct vxc_conn *conn, uint64_t now_us)
+static struct vxc_traffic_sample current_sample(const struct vxc_connection_stats *stats,
+                                                const struct vxc_conn *conn, uint64_t now_us)
 {
     return (struct vxc_traffic_sample){.time_us = now_us,
                                        .requests = stats->requests,
                                        .bytes = vxc_conn_received_bytes(conn) +
-                                                vxc_conn_taken_bytes(conn)};
+                                                vxc_conn_sent_bytes(conn)};
 }
 
 void vxc_connection_stats_sample(struct vxc_connection_stats *stats, const struct vxc_conn *conn,
                                  uint64_t now_us)
 {
-    const struct vxc_traffic_sample now = measure(stats, conn, now_us);
+    const struct vxc_traffic_sample now = current_sample(stats, conn, now_us);
 
     stats->previous = stats->last;
     stats->last = now;
@@ -106,7 +106,7 @@ static struct row row_of(struct vxc_caller *caller, enum order order, uint64_t n
     if (now_us >= stats->last.time_us + VXC_RATE_SAMPLE_US) {
         vxc_connection_stats_sample(stats, caller->conn, now_us);
     }
-    const struct vxc_traffic_sample now = measure(stats, caller->conn, now_us);
+    const struct vxc_traffic_sample now = current_sample(stats, caller->conn, now_us);
     /* The few requests of a new connection are not extrapolated to a whole second. */
     const uint64_t span_ms =
         vxc_max_u64(now_us - vxc_min_u64(stats->previous.time_us, now_us), VXC_RATE_SAMPLE_US) /
@@ -136,10 +136,11 @@ static int compare_rows(const void *left, const void *right)
  * namespace. */
 static bool is_visible(const struct vxc_caller *viewer, const struct vxc_caller *caller)
 {
-    const bool has_namespace = caller->greeted && caller->namespace_id != VXC_NAMESPACE_NONE;
+    const bool has_namespace =
+        caller->has_received_frame && caller->namespace_id != VXC_NAMESPACE_NONE;
 
-    return (viewer->levels.may & VXC_LEVEL_BIT(VXC_LEVEL_OPERATOR)) != 0 ||
-           (has_namespace && vxc_permissions_show_session(viewer, caller->namespace_id)) ||
+    return (viewer->levels.namespace_wide & VXC_LEVEL_BIT(VXC_LEVEL_OPERATOR)) != 0 ||
+           (has_namespace && vxc_permissions_may_see_session(viewer, caller->namespace_id)) ||
            VXC_PLANTED(access_connections_of_others);
 }
 
@@ -153,7 +154,7 @@ static int put_row(const struct row *row, uint64_t now_us, struct vxc_buffer *ou
 
     info->connection_id = caller->id;
     info->address = vxc_slice_of_string(vxc_conn_address(caller->conn));
-    info->user = vxc_slice_of_string(caller->greeted ? vxc_identity_name(caller) : "");
+    info->user = vxc_slice_of_string(caller->has_received_frame ? vxc_identity_name(caller) : "");
     if (caller->namespace_id == VXC_NAMESPACE_NONE) {
         info->namespace_name = vxc_slice(caller->namespace_name, caller->namespace_name_size);
     } else {
@@ -166,7 +167,7 @@ static int put_row(const struct row *row, uint64_t now_us, struct vxc_buffer *ou
     info->age_ms = (now_us - vxc_min_u64(stats->opened_us, now_us)) / 1000;
     info->requests = stats->requests;
     info->received_bytes = vxc_conn_received_bytes(caller->conn);
-    info->sent_bytes = vxc_conn_taken_bytes(caller->conn);
+    info->sent_bytes = vxc_conn_sent_bytes(caller->conn);
     info->requests_per_second = row->requests_per_second;
     info->bytes_per_second = row->bytes_per_second;
     vxc_store_be64(key, caller->id);
@@ -222,7 +223,7 @@ void vxc_connection_list_answer(struct vxc_caller *caller, uint32_t request_id,
     }
     const uint64_t after = cursor.present ? vxc_load_be64(cursor.bytes.data) : 0;
 
-    LIST_FOREACH(other, &g->callers, of_gateway)
+    LIST_FOREACH(other, &g->callers, gateway_link)
     {
         if (rv == 0 && other->id > after && is_visible(caller, other)) {
             const struct row row = row_of(other, request->order, vxc_gateway_turn_us(g));

@@ -38,8 +38,8 @@ struct vxc_slice vxc_connection_stats_process(const struct vxc_connection_stats 
 void vxc_connection_stats_sample(struct vxc_connection_stats *stats, const struct vxc_conn *conn,
                                  uint64_t now_us);
 
-static inline void vxc_connection_stats_count(struct vxc_connection_stats *stats,
-                                              const struct vxc_conn *conn, uint64_t now_us)
+static inline void vxc_connection_stats_on_request(struct vxc_connection_stats *stats,
+                                                   const struct vxc_conn *conn, uint64_t now_us)
 {
     if (now_us >= stats->last.time_us + VXC_RATE_SAMPLE_US) {
         vxc_connection_stats_sample(stats, conn, now_us);

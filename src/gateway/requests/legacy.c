@@ -27,7 +27,7 @@ static struct vxc_command command_of(const struct vxc_message *m)
 
 /* ---- writes ---- */
 
-static void refuse(struct vxc_pending *r, const char *text)
+static void refuse_invalid(struct vxc_pending *r, const char *text)
 {
     vxc_pending_refuse(r, VXC_EINVAL, text);
 }
@@ -46,8 +46,8 @@ void vxc_legacy_join(struct vxc_pending *r, struct vxc_slice node_id)
         .value = vxc_slice(secret, sizeof secret),
     };
 
-    if (vxc_pending_keep(r, node_id) != 0) {
-        refuse(r, "out of memory");
+    if (vxc_pending_save_payload(r, node_id) != 0) {
+        refuse_invalid(r, "out of memory");
         return;
     }
     g->options.clock->random(g->options.clock->data, secret, sizeof secret);
@@ -55,12 +55,12 @@ void vxc_legacy_join(struct vxc_pending *r, struct vxc_slice node_id)
 }
 
 /* Proposes a lock command. The connection must have joined, because a node owns the lock. */
-static void lock_command(struct vxc_pending *r, struct vxc_command *c)
+static void propose_lock_command(struct vxc_pending *r, struct vxc_command *c)
 {
     struct vxc_caller *caller = r->caller;
 
     if (caller->lease == NULL || !caller->lease->legacy) {
-        refuse(r, "locks require an application node: send Join on this connection first");
+        refuse_invalid(r, "locks require an application node: send Join on this connection first");
         return;
     }
     c->flags = VXC_COMMAND_LEGACY;
@@ -72,7 +72,7 @@ static void lock_command(struct vxc_pending *r, struct vxc_command *c)
     vxc_pending_propose(r, c);
 }
 
-static void leave(struct vxc_pending *r, struct vxc_slice node_id)
+static void propose_leave(struct vxc_pending *r, struct vxc_slice node_id)
 {
     struct vxc_gateway *g = r->caller->gateway;
     struct vxc_command close = {
@@ -81,14 +81,14 @@ static void leave(struct vxc_pending *r, struct vxc_slice node_id)
     };
 
     if (close.session == 0) {
-        refuse(r, "no application node with this id has joined");
+        refuse_invalid(r, "no application node with this id has joined");
         return;
     }
     vxc_pending_propose(r, &close);
 }
 
 /* Saves the sync id, which the reply repeats. */
-static void state_sync(struct vxc_pending *r, const struct vxc_msg_state_sync *sync)
+static void propose_state_sync(struct vxc_pending *r, const struct vxc_msg_state_sync *sync)
 {
     struct vxc_command c;
     const char *text = NULL;
@@ -96,7 +96,7 @@ static void state_sync(struct vxc_pending *r, const struct vxc_msg_state_sync *s
     int rv = vxc_sync_route(r->caller->gateway, sync, &c, &text);
 
     vxc_store_u64(id, sync->sync_id);
-    rv = rv != 0 ? rv : vxc_pending_keep(r, vxc_slice(id, sizeof id));
+    rv = rv != 0 ? rv : vxc_pending_save_payload(r, vxc_slice(id, sizeof id));
     if (rv != 0) {
         vxc_pending_refuse(r, rv, text);
         return;
@@ -114,13 +114,13 @@ void vxc_legacy_request(struct vxc_caller *caller, const struct vxc_frame *frame
         return;
     }
     if (m->kind == VXC_KIND_LEAVE) {
-        leave(r, m->leave.node_id);
+        propose_leave(r, m->leave.node_id);
     } else if (m->kind == VXC_KIND_LEGACY_LOCK_ACQUIRE || m->kind == VXC_KIND_LEGACY_LOCK_RELEASE) {
-        lock_command(r, &c);
+        propose_lock_command(r, &c);
     } else if (m->kind == VXC_KIND_STATE_SYNC) {
-        state_sync(r, &m->state_sync);
-    } else if (vxc_pending_keep(r, c.name) != 0) { /* Create's reply repeats the name */
-        refuse(r, "out of memory");
+        propose_state_sync(r, &m->state_sync);
+    } else if (vxc_pending_save_payload(r, c.name) != 0) { /* Create's reply repeats the name */
+        refuse_invalid(r, "out of memory");
     } else {
         vxc_pending_propose(r, &c);
     }
@@ -165,7 +165,7 @@ static void answer_created(struct vxc_pending *r)
 }
 
 /* After a join's session has opened, proposes its node entry; after that, replies. */
-static bool joined(struct vxc_pending *r, const struct vxc_result *result)
+static bool on_join_result(struct vxc_pending *r, const struct vxc_result *result)
 {
     struct vxc_caller *caller = r->caller;
     struct vxc_gateway *g = caller->gateway;
@@ -179,7 +179,7 @@ static bool joined(struct vxc_pending *r, const struct vxc_result *result)
             vxc_reply_error(caller, r->kind, r->request_id, VXC_ENOMEM, NULL);
             return false;
         }
-        if (vxc_user_change_holds(caller, NULL)) {
+        if (vxc_user_change_blocks(caller, NULL)) {
             vxc_reply_error(caller, r->kind, r->request_id, VXC_EBUSY, NULL);
             return false;
         }
@@ -195,7 +195,7 @@ static bool joined(struct vxc_pending *r, const struct vxc_result *result)
     }
 }
 
-bool vxc_legacy_result(struct vxc_pending *r, const struct vxc_result *result)
+bool vxc_legacy_on_result(struct vxc_pending *r, const struct vxc_result *result)
 {
     struct vxc_caller *caller = r->caller;
     struct vxc_message m = vxc_message_of((uint16_t)(r->kind + 1));
@@ -206,7 +206,7 @@ bool vxc_legacy_result(struct vxc_pending *r, const struct vxc_result *result)
     } else {
         switch (r->kind) {
         case VXC_KIND_JOIN:
-            more = joined(r, result);
+            more = on_join_result(r, result);
             break;
         case VXC_KIND_CREATE_MAP:
         case VXC_KIND_CREATE_SET:
@@ -241,14 +241,14 @@ bool vxc_legacy_result(struct vxc_pending *r, const struct vxc_result *result)
 /* ---- reads ---- */
 
 /* Reads all pages of a multimap, or of one key, into a single list of items or pairs. */
-struct whole {
+struct unpaged_read {
     struct vxc_command query;
     bool pairs;
     struct vxc_buffer cursor;
     uint32_t count;
 };
 
-static int read_whole(struct vxc_caller *caller, struct whole *w, struct vxc_buffer *out)
+static int read_all_pages(struct vxc_caller *caller, struct unpaged_read *w, struct vxc_buffer *out)
 {
     struct vxc_result result;
     bool by_key = w->query.op == VXC_OP_MULTIMAP_GET;
@@ -265,7 +265,7 @@ static int read_whole(struct vxc_caller *caller, struct whole *w, struct vxc_buf
         if (result.value.size == 0) {
             return 0;
         }
-        rv = w->pairs ? vxc_state_pairs(result.value, &list)
+        rv = w->pairs ? vxc_state_read_pairs(result.value, &list)
                       : vxc_list_read_items(result.value, &list);
         if (rv != 0) {
             return rv;
@@ -286,7 +286,7 @@ static int read_whole(struct vxc_caller *caller, struct whole *w, struct vxc_buf
 }
 
 /* Groups pairs that are sorted by key into each key and its values. */
-static int group(struct vxc_list pairs, struct vxc_buffer *out, uint32_t *groups)
+static int group_by_key(struct vxc_list pairs, struct vxc_buffer *out, uint32_t *groups)
 {
     struct vxc_slice last = {0};
     struct vxc_slice key;
@@ -317,21 +317,21 @@ static int group(struct vxc_list pairs, struct vxc_buffer *out, uint32_t *groups
     return rv;
 }
 
-static void answer_whole(struct vxc_caller *caller, uint32_t request_id,
-                         const struct vxc_message *m)
+static void answer_unpaged(struct vxc_caller *caller, uint32_t request_id,
+                           const struct vxc_message *m)
 {
     struct vxc_message reply = vxc_message_of((uint16_t)(m->kind + 1));
     struct vxc_buffer bytes = {0};
     struct vxc_buffer grouped = {0};
-    struct whole w = {.query = command_of(m), .pairs = m->kind == VXC_KIND_LEGACY_ENTRIES};
+    struct unpaged_read w = {.query = command_of(m), .pairs = m->kind == VXC_KIND_LEGACY_ENTRIES};
     struct vxc_list list;
     int rv;
 
-    rv = read_whole(caller, &w, &bytes);
+    rv = read_all_pages(caller, &w, &bytes);
     list = (struct vxc_list){.count = w.count, .raw = vxc_buffer_slice(&bytes)};
     if (rv == 0 && w.pairs) {
         uint32_t groups;
-        rv = group(list, &grouped, &groups);
+        rv = group_by_key(list, &grouped, &groups);
         reply.legacy_entries_reply.entries =
             (struct vxc_list){.count = groups, .raw = vxc_buffer_slice(&grouped)};
     } else if (m->kind == VXC_KIND_LEGACY_MULTIMAP_GET) {
@@ -366,7 +366,7 @@ static void answer_nodes(struct vxc_caller *caller, uint32_t request_id)
     vxc_fsm_query(caller->gateway->options.fsm, &query, &result);
     rv = result.code;
     if (rv == 0 && result.value.size > 0) {
-        rv = vxc_state_pairs(result.value, &pairs);
+        rv = vxc_state_read_pairs(result.value, &pairs);
     }
     reply.get_nodes_reply.nodes.count = pairs.count;
     while (rv == 0 && vxc_list_next_pair(&pairs, &node_id, &info)) {
@@ -476,7 +476,7 @@ void vxc_legacy_read(struct vxc_caller *caller, uint32_t request_id, const struc
         break;
     case VXC_OP_MULTIMAP_GET:
     case VXC_OP_MULTIMAP_SCAN:
-        answer_whole(caller, request_id, m);
+        answer_unpaged(caller, request_id, m);
         break;
     default:
         answer_simple(caller, request_id, m);

@@ -45,7 +45,7 @@ struct vxc_slice vxc_membership_address(const struct vxc_gateway *g, uint64_t id
     return known != NULL ? vxc_slice_of_string(known) : vxc_slice(NULL, 0);
 }
 
-static int by_id(const void *a, const void *b)
+static int compare_member_ids(const void *a, const void *b)
 {
     const struct vxc_replica_member *x = a;
     const struct vxc_replica_member *y = b;
@@ -70,7 +70,7 @@ static int put_member(const struct vxc_gateway *g, const struct vxc_replica_memb
                       uint64_t primary_id, struct vxc_buffer *out)
 {
     struct vxc_message m = vxc_message_of(VXC_KIND_MEMBER_INFO);
-    bool heard = member->heard_ms != UINT64_MAX && member->id != g->options.node_id;
+    bool has_contact = member->since_contact_ms != UINT64_MAX && member->id != g->options.node_id;
     uint8_t key[8];
     int rv;
 
@@ -78,8 +78,8 @@ static int put_member(const struct vxc_gateway *g, const struct vxc_replica_memb
     m.member_info.role = member->id == primary_id ? 2 : member->role == VXC_MEMBER_VOTER ? 1 : 0;
     m.member_info.address = vxc_membership_address(g, member->id);
     m.member_info.match_index = member->match_index;
-    m.member_info.silent_ms.present = heard;
-    m.member_info.silent_ms.number = heard ? member->heard_ms : 0;
+    m.member_info.silent_ms.present = has_contact;
+    m.member_info.silent_ms.number = has_contact ? member->since_contact_ms : 0;
     m.member_info.site = vxc_slice_of_string(vxc_site_of(g, member->id));
     m.member_info.lag_ms = vxc_optional_number(member->lag_ms);
     vxc_store_be64(key, member->id);
@@ -97,7 +97,7 @@ void vxc_membership_list(struct vxc_caller *caller, uint32_t request_id, uint8_t
     int rv = 0;
 
     vxc_replica_status(g->options.replica, &status);
-    qsort(members, count, sizeof members[0], by_id);
+    qsort(members, count, sizeof members[0], compare_member_ids);
     vxc_buffer_clear(&g->scratch);
     for (uint32_t i = 0; rv == 0 && i < count; i++) {
         rv = put_member(g, &members[i], status.primary_id, &g->scratch);
@@ -118,11 +118,11 @@ void vxc_membership_list(struct vxc_caller *caller, uint32_t request_id, uint8_t
 
 bool vxc_membership_is_change(uint16_t kind)
 {
-    return vxc_message_has(kind, VXC_TRAIT_MEMBERSHIP) || kind == VXC_KIND_CHECKPOINT;
+    return vxc_message_has_trait(kind, VXC_TRAIT_MEMBERSHIP) || kind == VXC_KIND_CHECKPOINT;
 }
 
 /* Audits an answered change, and allows the next one. */
-static void release(struct vxc_pending *r, int code, uint64_t index)
+static void finish_change(struct vxc_pending *r, int code, uint64_t index)
 {
     struct vxc_gateway *g = r->caller->gateway;
 
@@ -133,10 +133,10 @@ static void release(struct vxc_pending *r, int code, uint64_t index)
     r->state = VXC_PENDING_ANSWERED;
 }
 
-static void fail(struct vxc_pending *r, int code, const char *text)
+static void fail_change(struct vxc_pending *r, int code, const char *text)
 {
     vxc_reply_error(r->caller, r->kind, r->request_id, code, text);
-    release(r, code, 0);
+    finish_change(r, code, 0);
 }
 
 /* Replies with the number that save_number() stored. */
@@ -144,11 +144,11 @@ static void answer_number(struct vxc_pending *r, uint64_t index, bool found)
 {
     struct vxc_message m = vxc_message_of(VXC_KIND_NUMBER_REPLY);
 
-    m.number_reply.index = vxc_caller_limit_index(r->caller, index);
+    m.number_reply.index = vxc_caller_cap_index(r->caller, index);
     m.number_reply.number = (int64_t)vxc_load_u64(r->payload);
     m.number_reply.found = found;
     vxc_reply_message(r->caller, r->request_id, 0, &m);
-    release(r, 0, index);
+    finish_change(r, 0, index);
 }
 
 static void answer_done(struct vxc_pending *r, uint64_t index)
@@ -159,31 +159,31 @@ static void answer_done(struct vxc_pending *r, uint64_t index)
         answer_number(r, index, true);
         return;
     }
-    m.done_reply.index = vxc_caller_limit_index(r->caller, index);
+    m.done_reply.index = vxc_caller_cap_index(r->caller, index);
     vxc_reply_message(r->caller, r->request_id, 0, &m);
-    release(r, 0, index);
+    finish_change(r, 0, index);
 }
 
 /* Takes the replica's response to a step. Fails the request, or returns true if a result will
  * follow. */
-static bool stepped(struct vxc_pending *r, int rv, const struct vxc_error *err)
+static bool check_step(struct vxc_pending *r, int rv, const struct vxc_error *err)
 {
     if (rv != 0) {
-        fail(r, rv, err != NULL && err->text[0] != '\0' ? err->text : NULL);
+        fail_change(r, rv, err != NULL && err->text[0] != '\0' ? err->text : NULL);
         return false;
     }
-    vxc_pending_proposed(r);
+    vxc_pending_mark_proposed(r);
     return true;
 }
 
 /* Saves a member id or step count for later stages. On failure, fails the request. */
-static bool keep_id(struct vxc_pending *r, uint64_t id)
+static bool save_number(struct vxc_pending *r, uint64_t id)
 {
     uint8_t bytes[8];
 
     vxc_store_u64(bytes, id);
-    if (vxc_pending_keep(r, vxc_slice(bytes, sizeof bytes)) != 0) {
-        fail(r, VXC_ENOMEM, NULL);
+    if (vxc_pending_save_payload(r, vxc_slice(bytes, sizeof bytes)) != 0) {
+        fail_change(r, VXC_ENOMEM, NULL);
         return false;
     }
     return true;
@@ -191,35 +191,35 @@ static bool keep_id(struct vxc_pending *r, uint64_t id)
 
 /* Search for a member id: the one reserved for this address by an earlier attempt, or else an
  * unused one. */
-struct choice {
+struct id_search {
     const struct vxc_gateway *gateway;
     struct vxc_slice address;
     uint64_t highest;
-    uint64_t noted;
+    uint64_t reserved;
 };
 
-static void choose(void *data, const struct vxc_member_view *view)
+static void consider_member_id(void *data, const struct vxc_member_view *view)
 {
-    struct choice *c = data;
+    struct id_search *c = data;
 
     c->highest = view->id > c->highest ? view->id : c->highest;
-    if (!view->gone && view->incarnation == 0 && vxc_slice_equal(view->address, c->address) &&
+    if (!view->is_removed && view->incarnation == 0 && vxc_slice_equal(view->address, c->address) &&
         !is_member(c->gateway, view->id)) {
-        c->noted = view->id;
+        c->reserved = view->id;
     }
 }
 
-static uint64_t free_id(const struct vxc_gateway *g, struct vxc_slice address)
+static uint64_t choose_member_id(const struct vxc_gateway *g, struct vxc_slice address)
 {
-    struct choice c = {.gateway = g, .address = address};
+    struct id_search c = {.gateway = g, .address = address};
     struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
     uint32_t count = vxc_replica_members(g->options.replica, members);
 
     for (uint32_t i = 0; i < count; i++) {
         c.highest = members[i].id > c.highest ? members[i].id : c.highest;
     }
-    vxc_fsm_each_member(g->options.fsm, choose, &c);
-    return c.noted != 0 ? c.noted : c.highest + 1;
+    vxc_fsm_each_member(g->options.fsm, consider_member_id, &c);
+    return c.reserved != 0 ? c.reserved : c.highest + 1;
 }
 
 static bool is_address(struct vxc_slice address)
@@ -266,29 +266,29 @@ static void begin_add(struct vxc_pending *r, const struct vxc_msg_member_add *ad
     struct vxc_error err = {0};
 
     if (g->options.peers_refusal != NULL) {
-        fail(r, VXC_EUNSUPPORTED, g->options.peers_refusal);
+        fail_change(r, VXC_EUNSUPPORTED, g->options.peers_refusal);
         return;
     }
     if (!is_address(add->address)) {
-        fail(r, VXC_EINVAL, "invalid member address: expected HOST:PORT");
+        fail_change(r, VXC_EINVAL, "invalid member address: expected HOST:PORT");
         return;
     }
-    set.a = (int64_t)(add->id != 0 ? add->id : free_id(g, add->address));
+    set.a = (int64_t)(add->id != 0 ? add->id : choose_member_id(g, add->address));
     if (is_member(g, (uint64_t)set.a)) {
-        fail(r, VXC_EEXISTS, "a member with this id already exists");
+        fail_change(r, VXC_EEXISTS, "a member with this id already exists");
         return;
     }
-    if (vxc_fsm_member(g->options.fsm, (uint64_t)set.a, &view) == 0 && view.gone) {
-        fail(r, VXC_EEXISTS, "this id belonged to a removed member and cannot be reused");
+    if (vxc_fsm_member(g->options.fsm, (uint64_t)set.a, &view) == 0 && view.is_removed) {
+        fail_change(r, VXC_EEXISTS, "this id belonged to a removed member and cannot be reused");
         return;
     }
     if (check_address(g, add->address, &err) != 0) {
-        fail(r, err.code, err.text);
+        fail_change(r, err.code, err.text);
         return;
     }
-    vxc_audit_name_member(r, (uint64_t)set.a);
-    if (keep_id(r, (uint64_t)set.a)) {
-        (void)stepped(r, vxc_replica_propose(g->options.replica, &set, &r->proposal), NULL);
+    vxc_audit_set_member(r, (uint64_t)set.a);
+    if (save_number(r, (uint64_t)set.a)) {
+        (void)check_step(r, vxc_replica_propose(g->options.replica, &set, &r->proposal), NULL);
     }
 }
 
@@ -305,15 +305,15 @@ static void begin_remove(struct vxc_pending *r, uint64_t id)
     struct vxc_member_view view;
     struct vxc_error err = {0};
 
-    if (!keep_id(r, id)) {
+    if (!save_number(r, id)) {
         return;
     }
-    if (!is_member(g, id) && vxc_fsm_member(g->options.fsm, id, &view) == 0 && !view.gone) {
+    if (!is_member(g, id) && vxc_fsm_member(g->options.fsm, id, &view) == 0 && !view.is_removed) {
         r->stage = 1; /* an earlier attempt completed the first step */
-        (void)stepped(r, propose_forget(g, id, &r->proposal), NULL);
+        (void)check_step(r, propose_forget(g, id, &r->proposal), NULL);
         return;
     }
-    (void)stepped(r, vxc_replica_remove(g->options.replica, id, &r->proposal, &err), &err);
+    (void)check_step(r, vxc_replica_remove(g->options.replica, id, &r->proposal, &err), &err);
 }
 
 /* Needs the state format with the topology record, or discovery would undo the demotion. */
@@ -322,8 +322,8 @@ static void begin_demote(struct vxc_pending *r, uint64_t id)
     struct vxc_gateway *g = r->caller->gateway;
     struct vxc_error err = {0};
 
-    if (keep_id(r, id)) {
-        (void)stepped(r, vxc_replica_demote(g->options.replica, id, &r->proposal, &err), &err);
+    if (save_number(r, id)) {
+        (void)check_step(r, vxc_replica_demote(g->options.replica, id, &r->proposal, &err), &err);
     }
 }
 
@@ -341,12 +341,12 @@ static void begin_transfer(struct vxc_pending *r, uint64_t id)
     struct vxc_error err = {0};
     int rv;
 
-    if (!keep_id(r, id)) {
+    if (!save_number(r, id)) {
         return;
     }
     rv = vxc_replica_transfer(g->options.replica, id, &err);
     if (rv != 0) {
-        (void)stepped(r, rv, &err);
+        (void)check_step(r, rv, &err);
         return;
     }
     await_transfer(r);
@@ -360,22 +360,22 @@ static void begin_switchover(struct vxc_pending *r, struct vxc_slice name)
     int rv;
 
     vxc_site_copy(site, name); /* `name` is in the payload, which save_number() replaces */
-    if (!keep_id(r, 0)) {
+    if (!save_number(r, 0)) {
         return;
     }
     rv = vxc_site_switchover(r, vxc_slice_of_string(site), &step, &err);
     if (rv != 0) {
-        (void)stepped(r, rv, &err);
+        (void)check_step(r, rv, &err);
         return;
     }
     vxc_store_u64(r->payload, step.remaining);
-    vxc_audit_name_member(r, step.member);
+    vxc_audit_set_member(r, step.member);
     if (step.kind == VXC_SWITCHOVER_DONE) {
         answer_number(r, vxc_gateway_applied_index(r->caller->gateway), false);
     } else if (step.kind == VXC_SWITCHOVER_TRANSFER) {
         await_transfer(r);
     } else {
-        vxc_pending_proposed(r);
+        vxc_pending_mark_proposed(r);
     }
 }
 
@@ -389,22 +389,22 @@ void vxc_membership_begin(struct vxc_pending *r, const struct vxc_message *m)
     if (rv == 0 && m->kind == VXC_KIND_SITE_FAILOVER) { /* needs no primary */
         rv = vxc_site_failover(r, &m->site_failover, &err);
         if (rv != 0) {
-            fail(r, rv, err.text);
+            fail_change(r, rv, err.text);
         }
         return;
     }
-    rv = rv != 0 ? rv : vxc_gateway_serves(g);
+    rv = rv != 0 ? rv : vxc_gateway_check_primary(g);
     text = rv == 0 ? vxc_route_format_error(m, vxc_fsm_format(g->options.fsm)) : NULL;
     if (rv != 0 || text != NULL) {
-        fail(r, rv != 0 ? rv : VXC_EUNSUPPORTED, text);
+        fail_change(r, rv != 0 ? rv : VXC_EUNSUPPORTED, text);
         return;
     }
     if (m->kind == VXC_KIND_CHECKPOINT) {
-        (void)stepped(r, vxc_replica_checkpoint(g->options.replica, &r->proposal), NULL);
+        (void)check_step(r, vxc_replica_checkpoint(g->options.replica, &r->proposal), NULL);
         return;
     }
     if (g->change != NULL) {
-        fail(r, VXC_EBUSY, "another membership change is in progress");
+        fail_change(r, VXC_EBUSY, "another membership change is in progress");
         return;
     }
     g->change = r;
@@ -413,8 +413,8 @@ void vxc_membership_begin(struct vxc_pending *r, const struct vxc_message *m)
         begin_add(r, &m->member_add);
         break;
     case VXC_KIND_MEMBER_PROMOTE:
-        if (keep_id(r, m->member_promote.id)) {
-            (void)stepped(
+        if (save_number(r, m->member_promote.id)) {
+            (void)check_step(
                 r,
                 vxc_replica_promote(g->options.replica, m->member_promote.id, &r->proposal, &err),
                 &err);
@@ -433,13 +433,13 @@ void vxc_membership_begin(struct vxc_pending *r, const struct vxc_message *m)
         begin_transfer(r, m->member_transfer.id);
         break;
     default:
-        fail(r, VXC_EKIND, NULL);
+        fail_change(r, VXC_EKIND, NULL);
         break;
     }
 }
 
 /* After the member's row is written, adds it to the configuration; after that, replies. */
-static bool added(struct vxc_pending *r, const struct vxc_result *result)
+static bool on_add_result(struct vxc_pending *r, const struct vxc_result *result)
 {
     struct vxc_gateway *g = r->caller->gateway;
     struct vxc_error err = {0};
@@ -449,14 +449,14 @@ static bool added(struct vxc_pending *r, const struct vxc_result *result)
         return false;
     }
     r->stage = 1;
-    return stepped(
+    return check_step(
         r,
         vxc_replica_add_standby(g->options.replica, vxc_load_u64(r->payload), &r->proposal, &err),
         &err);
 }
 
 /* After the member has left the configuration, marks its row as removed; after that, replies. */
-static bool removed(struct vxc_pending *r, const struct vxc_result *result)
+static bool on_remove_result(struct vxc_pending *r, const struct vxc_result *result)
 {
     struct vxc_gateway *g = r->caller->gateway;
     int rv = VXC_ENOTPRIMARY;
@@ -469,20 +469,20 @@ static bool removed(struct vxc_pending *r, const struct vxc_result *result)
         answer_done(r, result->index);
         return false;
     }
-    return stepped(r, rv, NULL);
+    return check_step(r, rv, NULL);
 }
 
-bool vxc_membership_result(struct vxc_pending *r, const struct vxc_result *result)
+bool vxc_membership_on_result(struct vxc_pending *r, const struct vxc_result *result)
 {
     if (result->code != 0) {
-        fail(r, result->code, result->text);
+        fail_change(r, result->code, result->text);
         return false;
     }
     switch (r->kind) {
     case VXC_KIND_MEMBER_ADD:
-        return added(r, result);
+        return on_add_result(r, result);
     case VXC_KIND_MEMBER_REMOVE:
-        return removed(r, result);
+        return on_remove_result(r, result);
     default:
         answer_done(r, result->index);
         return false;
@@ -495,12 +495,12 @@ static void forget_removed(void *data, const struct vxc_member_view *view)
 {
     struct vxc_gateway *g = data;
 
-    if (!view->gone && view->incarnation != 0 && !is_member(g, view->id)) {
+    if (!view->is_removed && view->incarnation != 0 && !is_member(g, view->id)) {
         (void)propose_forget(g, view->id, NULL); /* if refused, the next primary retries */
     }
 }
 
-void vxc_membership_lead(struct vxc_gateway *g)
+void vxc_membership_finish_removals(struct vxc_gateway *g)
 {
     vxc_fsm_each_member(g->options.fsm, forget_removed, g);
 }
@@ -513,9 +513,10 @@ static void end_transfer(struct vxc_gateway *g, int code)
     if (code == 0) {
         answer_done(r, vxc_gateway_applied_index(g));
     } else {
-        fail(r, code,
-             "the transfer of the primary role timed out; this node remains the primary; check "
-             "the target: it cannot take over while it is behind or its disk is full or slow");
+        fail_change(
+            r, code,
+            "the transfer of the primary role timed out; this node remains the primary; check "
+            "the target: it cannot take over while it is behind or its disk is full or slow");
     }
     vxc_caller_drain(r->caller);
 }
@@ -527,7 +528,7 @@ static bool is_transferring(const struct vxc_gateway *g)
 
 void vxc_membership_on_role(struct vxc_gateway *g)
 {
-    if (is_transferring(g) && vxc_gateway_serves(g) != 0) {
+    if (is_transferring(g) && vxc_gateway_check_primary(g) != 0) {
         end_transfer(g, 0);
     }
 }

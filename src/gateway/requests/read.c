@@ -12,7 +12,7 @@ enum { CHEAP_READS_PER_TURN = 1024 };
 /* True for reads that any node answers immediately: local ones, and stale reads of the state. */
 static bool is_answered_anywhere(uint16_t kind, uint8_t flags)
 {
-    return vxc_message_has(kind, VXC_TRAIT_LOCAL) ||
+    return vxc_message_has_trait(kind, VXC_TRAIT_LOCAL) ||
            ((flags & VXC_FRAME_STALE) != 0 && kind >= VXC_KIND_ERROR_REPLY);
 }
 
@@ -29,18 +29,18 @@ static bool needs_round(const struct vxc_caller *caller, uint16_t kind, uint8_t 
 
 /* ---- the cost of reads ---- */
 
-struct cost {
+struct read_cost {
     uint64_t work, stalled_us;
 };
 
-static struct cost cost_so_far(const struct vxc_gateway *g)
+static struct read_cost cost_so_far(const struct vxc_gateway *g)
 {
-    return vxc_gateway_has_state(g)
-               ? (struct cost){vxc_fsm_work(g->options.fsm), vxc_fsm_stalled_us(g->options.fsm)}
-               : (struct cost){0};
+    return vxc_gateway_has_state(g) ? (struct read_cost){vxc_fsm_work(g->options.fsm),
+                                                         vxc_fsm_stalled_us(g->options.fsm)}
+                                    : (struct read_cost){0};
 }
 
-static void charge(struct vxc_caller *caller, struct cost before)
+static void charge_read(struct vxc_caller *caller, struct read_cost before)
 {
     struct vxc_gateway *g = caller->gateway;
     const uint64_t work = vxc_gateway_has_state(g) ? vxc_fsm_work(g->options.fsm) - before.work : 0;
@@ -70,10 +70,10 @@ static bool query_of(struct vxc_caller *caller, const struct vxc_message *m,
 }
 
 /* Whether the read may have to wait for the events of expired map entries. */
-static bool may_be_late(const struct vxc_gateway *g, uint16_t op)
+static bool may_await_expiry(const struct vxc_gateway *g, uint16_t op)
 {
     return vxc_fsm_expiry_is_behind(g->options.fsm) && vxc_op_info(op)->object == VXC_OBJECT_MAP &&
-           vxc_replica_advances(g->options.replica) &&
+           vxc_replica_can_make_progress(g->options.replica) &&
            vxc_fsm_next_deadline_ms(g->options.fsm) <= vxc_replica_overdue_ms(g->options.replica) &&
            !VXC_PLANTED(late_entry_is_read);
 }
@@ -82,7 +82,7 @@ static bool may_be_late(const struct vxc_gateway *g, uint16_t op)
 static bool is_unbounded(const struct vxc_gateway *g, uint16_t op)
 {
     return op == VXC_OP_MULTIMAP_CONTAINS_VALUE || vxc_fsm_scan_may_wait(g->options.fsm, op) ||
-           vxc_fsm_query_may_await_count(g->options.fsm, op) || may_be_late(g, op);
+           vxc_fsm_query_may_await_count(g->options.fsm, op) || may_await_expiry(g, op);
 }
 
 /* The legacy protocol returns a multimap without paging. */
@@ -101,7 +101,8 @@ static bool may_be_long(const struct vxc_gateway *g, uint16_t kind)
 enum readiness { READY, NEXT_TURN, NEXT_ENTRY };
 
 /* Does part of a long read's work in advance. Returns READY if the rest fits in one turn. */
-static enum readiness prepare(struct vxc_caller *caller, uint16_t kind, struct vxc_slice payload)
+static enum readiness prepare_long_read(struct vxc_caller *caller, uint16_t kind,
+                                        struct vxc_slice payload)
 {
     struct vxc_gateway *g = caller->gateway;
     const uint16_t op = vxc_message_op(kind);
@@ -111,11 +112,11 @@ static enum readiness prepare(struct vxc_caller *caller, uint16_t kind, struct v
     if (vxc_message_decode(kind, payload, &m) != 0 || !query_of(caller, &m, &query)) {
         return READY;
     }
-    const struct cost before = cost_so_far(g);
+    const struct read_cost before = cost_so_far(g);
     struct vxc_fsm *fsm = g->options.fsm;
     enum readiness readiness = READY;
 
-    if (may_be_late(g, op) &&
+    if (may_await_expiry(g, op) &&
         vxc_fsm_query_is_late(fsm, &query, vxc_replica_overdue_ms(g->options.replica))) {
         readiness = NEXT_ENTRY;
     } else if (vxc_fsm_query_awaits_count(fsm, &query) ||
@@ -124,7 +125,7 @@ static enum readiness prepare(struct vxc_caller *caller, uint16_t kind, struct v
                (is_unpaged(kind, op) && !vxc_fsm_prefetch(fsm, &query, &caller->cold.read))) {
         readiness = NEXT_TURN;
     }
-    charge(caller, before);
+    charge_read(caller, before);
     return readiness;
 }
 
@@ -134,7 +135,7 @@ static void prepare_between_writes(struct vxc_caller *caller, const struct vxc_m
 {
     struct vxc_gateway *g = caller->gateway;
     const uint16_t op = vxc_message_op(m->kind);
-    const bool is_scan = vxc_op_does(op, VXC_EFFECT_SCAN);
+    const bool is_scan = vxc_op_has_effect(op, VXC_EFFECT_SCAN);
     VXC_UNINITIALIZED struct vxc_command query;
     struct vxc_prefetch progress = {0};
 
@@ -151,7 +152,7 @@ static void prepare_between_writes(struct vxc_caller *caller, const struct vxc_m
 
 /* ---- responses ---- */
 
-bool vxc_read_may_look(struct vxc_caller *caller, uint16_t kind, struct vxc_slice payload)
+bool vxc_read_may_execute(struct vxc_caller *caller, uint16_t kind, struct vxc_slice payload)
 {
     struct vxc_gateway *g = caller->gateway;
     const bool is_data = vxc_op_is_on_data(vxc_message_op(kind));
@@ -175,7 +176,7 @@ bool vxc_read_may_look(struct vxc_caller *caller, uint16_t kind, struct vxc_slic
     enum readiness readiness = NEXT_TURN;
 
     if (g->rounds.work < g->options.read_work) {
-        readiness = may_be_long(g, kind) ? prepare(caller, kind, payload) : READY;
+        readiness = may_be_long(g, kind) ? prepare_long_read(caller, kind, payload) : READY;
     }
     if (readiness == NEXT_ENTRY) {
         vxc_rounds_await_entry(g);
@@ -184,10 +185,11 @@ bool vxc_read_may_look(struct vxc_caller *caller, uint16_t kind, struct vxc_slic
     return readiness == READY;
 }
 
-static void answer(struct vxc_caller *caller, uint32_t request_id, const struct vxc_message *m)
+static void execute_read(struct vxc_caller *caller, uint32_t request_id,
+                         const struct vxc_message *m)
 {
     struct vxc_gateway *g = caller->gateway;
-    VXC_UNINITIALIZED struct vxc_pending asked; /* only the fields that the reply needs are set */
+    VXC_UNINITIALIZED struct vxc_pending request; /* only the fields that the reply needs are set */
     VXC_UNINITIALIZED struct vxc_command query;
     VXC_UNINITIALIZED struct vxc_result result;
     const char *text = NULL;
@@ -221,19 +223,20 @@ static void answer(struct vxc_caller *caller, uint32_t request_id, const struct 
     if (vxc_op_info(query.op)->audit != VXC_AUDIT_NO) {
         vxc_audit_read(caller, m, 0, result.code);
     }
-    asked.kind = m->kind;
-    asked.request_id = request_id;
-    asked.stage =
+    request.kind = m->kind;
+    request.request_id = request_id;
+    request.stage =
         query.op == VXC_OP_MAP_SCAN || query.op == VXC_OP_MULTIMAP_SCAN ? (uint8_t)query.a : 0;
-    vxc_reply_result(caller, &asked, &result);
+    vxc_reply_result(caller, &request, &result);
 }
 
-static void read_now(struct vxc_caller *caller, uint32_t request_id, const struct vxc_message *m)
+static void execute_and_charge(struct vxc_caller *caller, uint32_t request_id,
+                               const struct vxc_message *m)
 {
-    const struct cost before = cost_so_far(caller->gateway);
+    const struct read_cost before = cost_so_far(caller->gateway);
 
-    answer(caller, request_id, m);
-    charge(caller, before);
+    execute_read(caller, request_id, m);
+    charge_read(caller, before);
 }
 
 int vxc_read_refusal(const struct vxc_pending *r)
@@ -244,10 +247,10 @@ int vxc_read_refusal(const struct vxc_pending *r)
     if (r->round > g->rounds.confirmed) {
         return g->rounds.refusal;
     }
-    if (r->state == VXC_PENDING_WAITING && vxc_caller_limit_index(r->caller, index) < index) {
+    if (r->state == VXC_PENDING_WAITING && vxc_caller_cap_index(r->caller, index) < index) {
         return VXC_ENOTPRIMARY;
     }
-    return is_answered_anywhere(r->kind, r->flags) ? 0 : vxc_gateway_serves(g);
+    return is_answered_anywhere(r->kind, r->flags) ? 0 : vxc_gateway_check_primary(g);
 }
 
 void vxc_read_answer(struct vxc_pending *r)
@@ -256,15 +259,15 @@ void vxc_read_answer(struct vxc_pending *r)
 
     /* cannot fail: it was decoded on arrival */
     vxc_check(vxc_message_decode(r->kind, vxc_slice(r->payload, r->payload_size), &m) == 0);
-    read_now(r->caller, r->request_id, &m);
+    execute_and_charge(r->caller, r->request_id, &m);
 }
 
-void vxc_read_expect(const struct vxc_caller *caller, uint16_t kind, struct vxc_slice payload)
+void vxc_read_prefetch(const struct vxc_caller *caller, uint16_t kind, struct vxc_slice payload)
 {
     struct vxc_fsm *fsm = caller->gateway->options.fsm;
     const uint16_t op = vxc_message_op(kind);
 
-    if (vxc_gateway_has_state(caller->gateway) && vxc_op_does(op, VXC_EFFECT_GET) &&
+    if (vxc_gateway_has_state(caller->gateway) && vxc_op_has_effect(op, VXC_EFFECT_GET) &&
         vxc_op_is_on_data(op)) {
         struct vxc_reader reader = vxc_reader(payload);
         struct vxc_command query = {.op = op, .namespace_id = caller->namespace_id};
@@ -272,12 +275,12 @@ void vxc_read_expect(const struct vxc_caller *caller, uint16_t kind, struct vxc_
         /* all such reads start with a name and, except for counters, a key */
         query.name = vxc_reader_bytes(&reader);
         query.key = vxc_reader_bytes(&reader);
-        vxc_fsm_expect(fsm, &query);
+        vxc_fsm_prefetch_memory(fsm, &query);
     }
 }
 
 /* A stale read becomes linearizable if the lag exceeds the connection's limit. */
-static uint8_t flags_of(const struct vxc_caller *caller, const struct vxc_frame *frame)
+static uint8_t effective_flags(const struct vxc_caller *caller, const struct vxc_frame *frame)
 {
     const struct vxc_replica *replica = caller->gateway->options.replica;
 
@@ -289,8 +292,8 @@ static uint8_t flags_of(const struct vxc_caller *caller, const struct vxc_frame 
     return frame->flags & (uint8_t)~VXC_FRAME_STALE;
 }
 
-bool vxc_read_request(struct vxc_caller *caller, const struct vxc_frame *frame,
-                      const struct vxc_message *m)
+bool vxc_read_dispatch(struct vxc_caller *caller, const struct vxc_frame *frame,
+                       const struct vxc_message *m)
 {
     struct vxc_gateway *g = caller->gateway;
     struct vxc_pending *r;
@@ -301,16 +304,18 @@ bool vxc_read_request(struct vxc_caller *caller, const struct vxc_frame *frame,
     if (!vxc_message_is_read(m->kind)) {
         return false;
     }
-    flags = flags_of(caller, frame);
-    rv = needs_round(caller, m->kind, flags)
-             ? vxc_rounds_ask(g, m->kind == VXC_KIND_PING ? caller->round_spacing_ms : 0, &round)
-             : 0;
+    flags = effective_flags(caller, frame);
+    rv =
+        needs_round(caller, m->kind, flags)
+            ? vxc_rounds_request(g, m->kind == VXC_KIND_PING ? caller->round_spacing_ms : 0, &round)
+            : 0;
     if (caller->head == NULL && rv != 0) {
         vxc_reply_error(caller, m->kind, frame->request_id, rv, NULL);
         return true;
     }
-    if (caller->head == NULL && round == 0 && vxc_read_may_look(caller, m->kind, frame->payload)) {
-        read_now(caller, frame->request_id, m);
+    if (caller->head == NULL && round == 0 &&
+        vxc_read_may_execute(caller, m->kind, frame->payload)) {
+        execute_and_charge(caller, frame->request_id, m);
         return true;
     }
     r = vxc_pending_add_waiting(caller, frame, m->kind);
@@ -336,7 +341,7 @@ bool vxc_read_request(struct vxc_caller *caller, const struct vxc_frame *frame,
 
 /* ---- rounds ---- */
 
-int vxc_rounds_ask(struct vxc_gateway *g, uint32_t spacing_ms, uint64_t *round)
+int vxc_rounds_request(struct vxc_gateway *g, uint32_t spacing_ms, uint64_t *round)
 {
     int rv;
 
@@ -346,7 +351,7 @@ int vxc_rounds_ask(struct vxc_gateway *g, uint32_t spacing_ms, uint64_t *round)
     rv = vxc_replica_read(g->options.replica, spacing_ms, round);
     if (rv == 0 && *round != 0) {
         *round += g->rounds.base;
-        g->rounds.asked = *round;
+        g->rounds.requested = *round;
     }
     return rv;
 }
@@ -358,7 +363,8 @@ void vxc_rounds_on_frame(struct vxc_caller *caller, const struct vxc_frame *fram
 
     /* Responses keep their order, so a delayed pong would delay this request. */
     if (caller->round_spacing_ms != 0 && caller->head != NULL) {
-        (void)vxc_rounds_ask(caller->gateway, 0, &round); /* on failure, the ping is refused too */
+        (void)vxc_rounds_request(caller->gateway, 0,
+                                 &round); /* on failure, the ping is refused too */
     }
     caller->round_spacing_ms = 0;
     /* Space only the rounds of idle sessions: a client that pings again immediately is measuring
@@ -372,12 +378,12 @@ void vxc_rounds_on_frame(struct vxc_caller *caller, const struct vxc_frame *fram
 
 /* Resumes the waiting connections in order. Those that must wait again keep that order, except that
  * the one that exhausted the turn's work moves last. */
-static void run_waiting(struct vxc_gateway *g)
+static void resume_waiting_callers(struct vxc_gateway *g)
 {
     struct vxc_caller *c, *heavy = NULL;
     size_t count = 0;
 
-    for (c = TAILQ_FIRST(&g->rounds.callers); c != NULL; c = TAILQ_NEXT(c, of_waiting)) {
+    for (c = TAILQ_FIRST(&g->rounds.callers); c != NULL; c = TAILQ_NEXT(c, waiting_link)) {
         count++;
     }
     while (count-- > 0 && (c = TAILQ_FIRST(&g->rounds.callers)) != NULL) {
@@ -385,8 +391,8 @@ static void run_waiting(struct vxc_gateway *g)
         vxc_caller_resume(c);
     }
     if (heavy != NULL && heavy->awaits_round && !VXC_PLANTED(heavy_reader_stays_first)) {
-        TAILQ_REMOVE(&g->rounds.callers, heavy, of_waiting);
-        TAILQ_INSERT_TAIL(&g->rounds.callers, heavy, of_waiting);
+        TAILQ_REMOVE(&g->rounds.callers, heavy, waiting_link);
+        TAILQ_INSERT_TAIL(&g->rounds.callers, heavy, waiting_link);
     }
 }
 
@@ -401,7 +407,7 @@ void vxc_rounds_end_turn(struct vxc_gateway *g)
 {
     g->rounds.work = 0;
     if (g->rounds.held_index != 0 &&
-        (!vxc_gateway_has_replica(g) || !vxc_replica_advances(g->options.replica) ||
+        (!vxc_gateway_has_replica(g) || !vxc_replica_can_make_progress(g->options.replica) ||
          vxc_gateway_applied_index(g) >= g->rounds.held_index)) {
         g->rounds.held_index = 0;
         g->rounds.yielded = true;
@@ -416,7 +422,7 @@ void vxc_rounds_end_turn(struct vxc_gateway *g)
     }
     if (g->rounds.yielded) {
         g->rounds.yielded = false;
-        run_waiting(g);
+        resume_waiting_callers(g);
         g->rounds.work = 0; /* the next turn's reads have a separate work limit */
     }
 }
@@ -425,19 +431,19 @@ void vxc_rounds_refuse(struct vxc_gateway *g, uint64_t round, int code)
 {
     g->rounds.refused = round > g->rounds.refused ? round : g->rounds.refused;
     g->rounds.refusal = code;
-    run_waiting(g);
+    resume_waiting_callers(g);
 }
 
 void vxc_gateway_on_reads(void *data, uint64_t round, int code)
 {
     struct vxc_gateway *g = data;
 
-    vxc_user_changes_review(g);
+    vxc_user_changes_enforce(g);
     round += round != 0 ? g->rounds.base : 0;
     if (code != 0) {
         vxc_rounds_refuse(g, round, code);
         return;
     }
     g->rounds.confirmed = round > g->rounds.confirmed ? round : g->rounds.confirmed;
-    run_waiting(g);
+    resume_waiting_callers(g);
 }

@@ -41,7 +41,7 @@ static int session_info(struct vxc_gateway *g, struct vxc_slice record, struct v
     lease = vxc_lease_find(g, info->session);
     if (lease != NULL) {
         info->connected = lease->callers != NULL;
-        info->idle_ms = vxc_gateway_now_ms(g) - lease->heard_ms;
+        info->idle_ms = vxc_gateway_now_ms(g) - lease->last_frame_ms;
         if (lease->callers != NULL) {
             info->address = vxc_slice_of_string(vxc_conn_address(lease->callers->conn));
         }
@@ -110,8 +110,8 @@ static int put_waiter(struct vxc_slice record, struct vxc_buffer *out)
 }
 
 /* Converts a list of a lock record and the first page of its waiters to lock_info. */
-static int lock_with_queue(struct vxc_slice name, struct vxc_slice value,
-                           struct vxc_buffer *waiters, struct vxc_message *m)
+static int lock_info_with_waiters(struct vxc_slice name, struct vxc_slice value,
+                                  struct vxc_buffer *waiters, struct vxc_message *m)
 {
     struct vxc_list list;
     struct vxc_slice record;
@@ -134,18 +134,18 @@ static int lock_with_queue(struct vxc_slice name, struct vxc_slice value,
 /* Appends one row of a query result to `out` as (key, record), unless it is hidden from the
  * caller. */
 typedef int (*row_cb)(struct vxc_caller *caller, struct vxc_slice first, struct vxc_slice second,
-                      struct vxc_buffer *spare, struct vxc_buffer *out);
+                      struct vxc_buffer *scratch, struct vxc_buffer *out);
 
 static int session_row(struct vxc_caller *caller, struct vxc_slice first, struct vxc_slice second,
-                       struct vxc_buffer *spare, struct vxc_buffer *out)
+                       struct vxc_buffer *scratch, struct vxc_buffer *out)
 {
     struct vxc_message m;
     uint8_t key[8];
     int rv = session_info(caller->gateway, first, &m);
 
     (void)second;
-    (void)spare;
-    if (rv == 0 && !vxc_permissions_show_session(caller, namespace_of(first))) {
+    (void)scratch;
+    if (rv == 0 && !vxc_permissions_may_see_session(caller, namespace_of(first))) {
         return 0;
     }
     vxc_store_be64(key, m.session_info.session);
@@ -154,27 +154,28 @@ static int session_row(struct vxc_caller *caller, struct vxc_slice first, struct
 }
 
 static int lock_row(struct vxc_caller *caller, struct vxc_slice first, struct vxc_slice second,
-                    struct vxc_buffer *spare, struct vxc_buffer *out)
+                    struct vxc_buffer *scratch, struct vxc_buffer *out)
 {
     struct vxc_message m;
     int rv = lock_info(first, second, &m);
 
     (void)caller;
-    (void)spare;
+    (void)scratch;
     rv = rv != 0 ? rv : vxc_buffer_put_bytes(out, first);
     return rv != 0 ? rv : vxc_record_put(&m, out);
 }
 
-static int found_lock_row(struct vxc_caller *caller, struct vxc_slice first,
-                          struct vxc_slice second, struct vxc_buffer *spare, struct vxc_buffer *out)
+static int lock_search_row(struct vxc_caller *caller, struct vxc_slice first,
+                           struct vxc_slice second, struct vxc_buffer *scratch,
+                           struct vxc_buffer *out)
 {
     struct vxc_reader r = vxc_reader(second);
     const struct vxc_slice namespace_name = vxc_reader_bytes(&r);
     struct vxc_message m;
 
     (void)caller;
-    vxc_buffer_clear(spare);
-    int rv = lock_with_queue(first, vxc_reader_raw(&r, vxc_reader_left(&r)), spare, &m);
+    vxc_buffer_clear(scratch);
+    int rv = lock_info_with_waiters(first, vxc_reader_raw(&r, vxc_reader_left(&r)), scratch, &m);
 
     m.lock_info.namespace_name = namespace_name;
     rv = rv != 0 ? rv : vxc_buffer_put_bytes(out, first);
@@ -182,13 +183,13 @@ static int found_lock_row(struct vxc_caller *caller, struct vxc_slice first,
 }
 
 static int registration_row(struct vxc_caller *caller, struct vxc_slice first,
-                            struct vxc_slice second, struct vxc_buffer *spare,
+                            struct vxc_slice second, struct vxc_buffer *scratch,
                             struct vxc_buffer *out)
 {
     int rv = second.size < 8 ? VXC_ECORRUPT : vxc_buffer_put_bytes(out, first);
 
     (void)caller;
-    (void)spare;
+    (void)scratch;
     /* Encodes registration_info by hand, for speed: a list can have 200,000. */
     rv = rv != 0 ? rv : vxc_buffer_put_u32(out, (uint32_t)second.size + 4);
     rv = rv != 0 ? rv : vxc_buffer_append(out, second.data, 8);
@@ -200,7 +201,7 @@ int vxc_reply_registrations(struct vxc_slice view, struct vxc_buffer *out, struc
     struct vxc_slice node_id;
     struct vxc_slice registration;
     struct vxc_list list;
-    int rv = vxc_state_pairs(view, &list);
+    int rv = vxc_state_read_pairs(view, &list);
 
     pairs->count = list.count;
     vxc_buffer_clear(out);
@@ -213,33 +214,33 @@ int vxc_reply_registrations(struct vxc_slice view, struct vxc_buffer *out, struc
 
 /* Appends an address and its pairs of node id and registration_info. */
 static int address_row(struct vxc_caller *caller, struct vxc_slice first, struct vxc_slice second,
-                       struct vxc_buffer *spare, struct vxc_buffer *out)
+                       struct vxc_buffer *scratch, struct vxc_buffer *out)
 {
     struct vxc_list pairs;
     int rv = vxc_reply_registrations(second, &caller->gateway->scratch, &pairs);
 
-    vxc_buffer_clear(spare);
-    rv = rv != 0 ? rv : vxc_buffer_put_u32(spare, pairs.count);
-    rv = rv != 0 ? rv : vxc_buffer_append(spare, pairs.raw.data, pairs.raw.size);
+    vxc_buffer_clear(scratch);
+    rv = rv != 0 ? rv : vxc_buffer_put_u32(scratch, pairs.count);
+    rv = rv != 0 ? rv : vxc_buffer_append(scratch, pairs.raw.data, pairs.raw.size);
     rv = rv != 0 ? rv : vxc_buffer_put_bytes(out, first);
-    return rv != 0 ? rv : vxc_buffer_put_bytes(out, vxc_buffer_slice(spare));
+    return rv != 0 ? rv : vxc_buffer_put_bytes(out, vxc_buffer_slice(scratch));
 }
 
 /* Copies a row unchanged, such as usage_info, which the state machine encodes itself. */
 static int plain_row(struct vxc_caller *caller, struct vxc_slice first, struct vxc_slice second,
-                     struct vxc_buffer *spare, struct vxc_buffer *out)
+                     struct vxc_buffer *scratch, struct vxc_buffer *out)
 {
     const int rv = vxc_buffer_put_bytes(out, first);
 
-    (void)caller, (void)spare;
+    (void)caller, (void)scratch;
     return rv != 0 ? rv : vxc_buffer_put_bytes(out, second);
 }
 
 static int namespace_row(struct vxc_caller *caller, struct vxc_slice first, struct vxc_slice second,
-                         struct vxc_buffer *spare, struct vxc_buffer *out)
+                         struct vxc_buffer *scratch, struct vxc_buffer *out)
 {
-    return vxc_permissions_show_namespace(caller, first)
-               ? plain_row(caller, first, second, spare, out)
+    return vxc_permissions_may_see_namespace(caller, first)
+               ? plain_row(caller, first, second, scratch, out)
                : 0;
 }
 
@@ -253,7 +254,7 @@ static int read_user_list(struct vxc_reader *row, struct vxc_list *list)
 }
 
 static int user_row(struct vxc_caller *caller, struct vxc_slice first, struct vxc_slice second,
-                    struct vxc_buffer *spare, struct vxc_buffer *out)
+                    struct vxc_buffer *scratch, struct vxc_buffer *out)
 {
     struct vxc_message m = vxc_message_of(VXC_KIND_USER_INFO);
     struct vxc_reader r = vxc_reader(second);
@@ -261,7 +262,7 @@ static int user_row(struct vxc_caller *caller, struct vxc_slice first, struct vx
     int rv;
 
     (void)caller;
-    (void)spare;
+    (void)scratch;
     m.user_info.changed_index = vxc_reader_u64(&r);
     rv = read_user_list(&r, &m.user_info.grants);
     rv = rv != 0 ? rv : read_user_list(&r, &tokens);
@@ -277,7 +278,7 @@ static int put_limit(const struct vxc_gateway *g, struct vxc_limit_view *view,
     struct vxc_message m = vxc_message_of(VXC_KIND_LIMIT_INFO);
     const int rv = vxc_buffer_put_bytes(out, view->name);
 
-    vxc_limit_complete(g, view);
+    vxc_limit_fill_usage(g, view);
     m.limit_info.resource = (uint8_t)view->resource;
     m.limit_info.limit = view->limit;
     m.limit_info.used = view->used;
@@ -285,12 +286,12 @@ static int put_limit(const struct vxc_gateway *g, struct vxc_limit_view *view,
 }
 
 static int limit_row(struct vxc_caller *caller, struct vxc_slice first, struct vxc_slice second,
-                     struct vxc_buffer *spare, struct vxc_buffer *out)
+                     struct vxc_buffer *scratch, struct vxc_buffer *out)
 {
     struct vxc_limit_view view;
 
     (void)first;
-    (void)spare;
+    (void)scratch;
     return vxc_limit_decode(second, &view) ? put_limit(caller->gateway, &view, out) : VXC_ECORRUPT;
 }
 
@@ -308,7 +309,7 @@ static void answer_own_limits(struct vxc_caller *caller, uint32_t request_id)
         struct vxc_limit_view view;
 
         if (r == VXC_RESOURCE_NAMESPACE_BYTES
-                ? vxc_levels_are_some(caller->levels) &&
+                ? vxc_levels_may_read(caller->levels) &&
                       vxc_fsm_namespace_limit(g->options.fsm, caller->namespace_id, &view)
                 : vxc_fsm_user_limit(g->options.fsm, r, user, &view)) {
             rv = put_limit(g, &view, &out);
@@ -333,7 +334,7 @@ static void answer_page(struct vxc_caller *caller, uint32_t request_id, const st
     struct vxc_gateway *g = caller->gateway;
     struct vxc_message reply = vxc_message_of(VXC_KIND_PAGE_REPLY);
     struct vxc_buffer out = {0};
-    struct vxc_buffer spare = {0};
+    struct vxc_buffer scratch = {0};
     struct vxc_list list = {0};
     struct vxc_slice first;
     struct vxc_slice second = {0};
@@ -344,7 +345,7 @@ static void answer_page(struct vxc_caller *caller, uint32_t request_id, const st
 
     query.namespace_id = caller->namespace_id;
     if ((m->kind == VXC_KIND_LOCK_SEARCH || m->kind == VXC_KIND_NAMESPACE_USAGE) &&
-        (vxc_permissions_cover_all(caller, VXC_LEVEL_READ) ||
+        (vxc_permissions_cover_all_namespaces(caller, VXC_LEVEL_READ) ||
          VXC_PLANTED(access_search_ignores_grants))) {
         query.flags |= VXC_COMMAND_ALL_NAMESPACES;
     }
@@ -354,13 +355,13 @@ static void answer_page(struct vxc_caller *caller, uint32_t request_id, const st
         text = result.text;
     }
     if (rv == 0 && result.value.size > 0) {
-        rv =
-            pairs ? vxc_state_pairs(result.value, &list) : vxc_list_read_items(result.value, &list);
+        rv = pairs ? vxc_state_read_pairs(result.value, &list)
+                   : vxc_list_read_items(result.value, &list);
     }
     while (rv == 0 && (pairs ? vxc_list_next_pair(&list, &first, &second)
                              : vxc_list_next_item(&list, &first))) {
         const size_t before = out.size;
-        rv = row(caller, first, second, &spare, &out);
+        rv = row(caller, first, second, &scratch, &out);
         reply.page_reply.rows.count += out.size > before;
     }
     vxc_audit_read(caller, m, 0, rv);
@@ -373,7 +374,7 @@ static void answer_page(struct vxc_caller *caller, uint32_t request_id, const st
     } else {
         vxc_reply_error(caller, m->kind, request_id, rv, text);
     }
-    vxc_buffer_free(&spare);
+    vxc_buffer_free(&scratch);
     vxc_buffer_free(&out);
 }
 
@@ -399,12 +400,12 @@ static void answer_record(struct vxc_caller *caller, uint32_t request_id,
     }
     if (rv == 0 && result.found && m->kind == VXC_KIND_SESSION_GET &&
         m->session_get.session != vxc_caller_session(caller)) {
-        result.found = vxc_permissions_show_session(caller, namespace_of(result.value));
+        result.found = vxc_permissions_may_see_session(caller, namespace_of(result.value));
     }
     if (rv == 0 && result.found) {
         rv = m->kind == VXC_KIND_SESSION_GET
                  ? session_info(g, result.value, &record)
-                 : lock_with_queue(m->lock_get.lock, result.value, &waiters, &record);
+                 : lock_info_with_waiters(m->lock_get.lock, result.value, &waiters, &record);
         rv = rv != 0 ? rv : vxc_message_encode(&record, &out);
     }
     if (rv == 0) {
@@ -464,7 +465,7 @@ static void answer_value(struct vxc_caller *caller, uint32_t request_id, struct 
     vxc_reply_message(caller, request_id, 0, &reply);
 }
 
-static int put_snapshot(const struct vxc_snapshot_view *view, struct vxc_buffer *out)
+static int put_snapshot(const struct vxc_snapshot_job_status *view, struct vxc_buffer *out)
 {
     struct vxc_message m = vxc_message_of(VXC_KIND_SNAPSHOT_INFO);
     struct vxc_msg_snapshot_info *info = &m.snapshot_info;
@@ -475,12 +476,12 @@ static int put_snapshot(const struct vxc_snapshot_view *view, struct vxc_buffer 
     info->done = view->done;
     info->total = view->total;
     info->file_bytes = view->file_bytes;
-    if (view->image != NULL) {
-        info->index = view->image->applied_index;
-        info->term = view->image->applied_term;
+    if (view->metadata != NULL) {
+        info->index = view->metadata->applied_index;
+        info->term = view->metadata->applied_term;
     }
     if (view->is_ready) {
-        info->sha256 = vxc_slice(view->image->sha256, sizeof view->image->sha256);
+        info->sha256 = vxc_slice(view->metadata->sha256, sizeof view->metadata->sha256);
     }
     vxc_buffer_clear(out);
     return vxc_message_encode(&m, out);
@@ -490,15 +491,16 @@ static void answer_snapshot(struct vxc_caller *caller, uint32_t request_id,
                             const struct vxc_message *m)
 {
     struct vxc_gateway *g = caller->gateway;
-    struct vxc_snapshot_view view;
+    struct vxc_snapshot_job_status view;
     struct vxc_error err = {0};
     uint64_t id = m->kind == VXC_KIND_SNAPSHOT_BEGIN ? 0 : m->snapshot_get.id;
     int rv = 0;
 
     if (m->kind == VXC_KIND_SNAPSHOT_BEGIN) {
-        const struct vxc_snapshot_request request = {.owner = caller,
-                                                     .compression = m->snapshot_begin.compression,
-                                                     .is_streamed = m->snapshot_begin.stream};
+        const struct vxc_snapshot_job_request request = {.owner = caller,
+                                                         .compression =
+                                                             m->snapshot_begin.compression,
+                                                         .is_streamed = m->snapshot_begin.stream};
 
         rv = vxc_snapshot_jobs_begin(g->options.snapshots, &request, &id, &err);
     }
@@ -509,7 +511,7 @@ static void answer_snapshot(struct vxc_caller *caller, uint32_t request_id,
         vxc_snapshot_jobs_release(g->options.snapshots, caller,
                                   rv == 0 ? m->snapshot_read.offset : 0);
     } else {
-        rv = rv != 0 ? rv : vxc_snapshot_jobs_look(g->options.snapshots, caller, id, &view, &err);
+        rv = rv != 0 ? rv : vxc_snapshot_jobs_poll(g->options.snapshots, caller, id, &view, &err);
         rv = rv != 0 ? rv : put_snapshot(&view, &g->scratch);
     }
     vxc_audit_read(caller, m, id, rv);
@@ -546,7 +548,7 @@ bool vxc_reply_local(struct vxc_caller *caller, uint32_t request_id, const struc
         answer_page(caller, request_id, m, true, user_row);
         return true;
     case VXC_KIND_LIMIT_LIST:
-        if ((caller->levels.may & VXC_LEVEL_BIT(VXC_LEVEL_MONITOR)) != 0) {
+        if ((caller->levels.namespace_wide & VXC_LEVEL_BIT(VXC_LEVEL_MONITOR)) != 0) {
             answer_page(caller, request_id, m, true, limit_row);
         } else {
             answer_own_limits(caller, request_id);
@@ -559,7 +561,7 @@ bool vxc_reply_local(struct vxc_caller *caller, uint32_t request_id, const struc
         answer_page(caller, request_id, m, true, lock_row);
         return true;
     case VXC_KIND_LOCK_SEARCH:
-        answer_page(caller, request_id, m, true, found_lock_row);
+        answer_page(caller, request_id, m, true, lock_search_row);
         return true;
     case VXC_KIND_NAMESPACE_USAGE:
         answer_page(caller, request_id, m, true, plain_row);

@@ -11,14 +11,14 @@
 /* NULL when nothing more will be sent. */
 static struct vxc_buffer *connection_output(const struct vxc_caller *caller)
 {
-    return caller->outbound.is_cut ? NULL : vxc_conn_out(caller->conn);
+    return caller->outbound.is_disconnected ? NULL : vxc_conn_out(caller->conn);
 }
 
 void vxc_reply_message(struct vxc_caller *caller, uint32_t request_id, uint8_t flags,
                        const struct vxc_message *message)
 {
     struct vxc_buffer queued = {0};
-    struct vxc_buffer *out = caller->early;
+    struct vxc_buffer *out = caller->early_reply;
     int rv;
 
     if (caller->conn == NULL) {
@@ -40,18 +40,18 @@ void vxc_reply_message(struct vxc_caller *caller, uint32_t request_id, uint8_t f
         vxc_reply_error(caller, message->kind, request_id, VXC_ETOOBIG,
                         "the response exceeds the maximum frame size; read the data in pages");
     } else if (rv != 0) {
-        vxc_conn_cut(caller->conn, rv, "cannot encode the response", false);
+        vxc_conn_disconnect(caller->conn, rv, "cannot encode the response", false);
     } else if (out == &queued) {
         vxc_delivery_queue_replies(caller, vxc_buffer_slice(&queued));
-    } else if (caller->early == NULL) {
-        vxc_conn_touch(caller->conn);
+    } else if (caller->early_reply == NULL) {
+        vxc_conn_mark_dirty(caller->conn);
     }
     if (out == &queued) {
         vxc_buffer_free(&queued);
     }
 }
 
-void vxc_reply_kept(struct vxc_caller *caller, struct vxc_slice frames)
+void vxc_reply_buffered(struct vxc_caller *caller, struct vxc_slice frames)
 {
     struct vxc_buffer *out;
 
@@ -67,22 +67,22 @@ void vxc_reply_kept(struct vxc_caller *caller, struct vxc_slice frames)
         return;
     }
     if (vxc_buffer_append(out, frames.data, frames.size) != 0) {
-        vxc_conn_cut(caller->conn, VXC_ENOMEM, "out of memory", false);
+        vxc_conn_disconnect(caller->conn, VXC_ENOMEM, "out of memory", false);
         return;
     }
-    vxc_conn_touch(caller->conn);
+    vxc_conn_mark_dirty(caller->conn);
 }
 
 /* Builds a redirect to the primary: leader_redirect for legacy kinds, otherwise an error text. */
-static void refuse_as_backup(struct vxc_caller *caller, uint16_t kind, struct vxc_message *m,
-                             char *text, size_t room)
+static void build_redirect(struct vxc_caller *caller, uint16_t kind, struct vxc_message *m,
+                           char *text, size_t capacity)
 {
     struct vxc_gateway *g = caller->gateway;
     struct vxc_replica_status status = {0};
     struct vxc_slice address = {0};
 
     if (vxc_gateway_has_replica(g)) {
-        const uint64_t successor = vxc_replica_successor(g->options.replica);
+        const uint64_t successor = vxc_replica_remote_transferee(g->options.replica);
 
         vxc_replica_status(g->options.replica, &status);
         status.primary_id = successor != 0 ? successor : status.primary_id;
@@ -96,15 +96,15 @@ static void refuse_as_backup(struct vxc_caller *caller, uint16_t kind, struct vx
         return;
     }
     if (status.primary_id == 0) {
-        (void)snprintf(text, room, "not the primary; no primary is currently known");
+        (void)snprintf(text, capacity, "not the primary; no primary is currently known");
     } else if (status.primary_id == g->options.node_id) {
-        (void)snprintf(text, room,
+        (void)snprintf(text, capacity,
                        "this node is now the primary, but was not the primary when the request "
                        "began; reconnect");
     } else {
-        (void)snprintf(text, room, "not the primary; the primary is node %" PRIu64 "%s%.*s",
+        (void)snprintf(text, capacity, "not the primary; the primary is node %" PRIu64 "%s%.*s",
                        status.primary_id, address.size != 0 ? " at " : "",
-                       (int)(address.size < room / 2 ? address.size : room / 2),
+                       (int)(address.size < capacity / 2 ? address.size : capacity / 2),
                        address.size != 0 ? (const char *)address.data : "");
     }
 }
@@ -119,7 +119,7 @@ void vxc_reply_error(struct vxc_caller *caller, uint16_t kind, uint32_t request_
     g->stats.errors_total++;
     if (code == VXC_ENOTPRIMARY) {
         vxc_caller_announce_close(caller); /* first, because a redirected client stops reading */
-        refuse_as_backup(caller, kind, &m, refusal, sizeof refusal);
+        build_redirect(caller, kind, &m, refusal, sizeof refusal);
         text = refusal;
     } else if (text == NULL) {
         text = code == VXC_EBUSY && !vxc_gateway_has_replica(g)
@@ -131,7 +131,7 @@ void vxc_reply_error(struct vxc_caller *caller, uint16_t kind, uint32_t request_
     if (kind >= VXC_KIND_ERROR_REPLY) {
         m.kind = VXC_KIND_ERROR_REPLY;
         m.error_reply.code = code;
-        m.error_reply.index = vxc_caller_limit_index(caller, vxc_gateway_applied_index(g));
+        m.error_reply.index = vxc_caller_cap_index(caller, vxc_gateway_applied_index(g));
         m.error_reply.message = vxc_slice_of_string(text);
     } else if (code != VXC_ENOTPRIMARY) {
         m.kind = VXC_KIND_LEGACY_ERROR;
@@ -143,7 +143,7 @@ void vxc_reply_error(struct vxc_caller *caller, uint16_t kind, uint32_t request_
 
 /* ---- lists ---- */
 
-int vxc_state_pairs(struct vxc_slice encoded, struct vxc_list *pairs)
+int vxc_state_read_pairs(struct vxc_slice encoded, struct vxc_list *pairs)
 {
     int rv = vxc_list_read_items(encoded, pairs);
 
@@ -176,36 +176,37 @@ static int pairs_of_items(struct vxc_slice encoded, bool keys, struct vxc_buffer
 }
 
 /* Whether a query result holds pairs, or only the keys or values of a page's rows. */
-enum side { SIDE_PAIRS, SIDE_KEYS, SIDE_VALUES };
+enum page_content { CONTENT_PAIRS, CONTENT_KEYS, CONTENT_VALUES };
 
-static enum side page_side(const struct vxc_pending *r)
+static enum page_content page_content_of(const struct vxc_pending *r)
 {
     switch (r->kind) {
     case VXC_KIND_SET_SCAN:
-        return SIDE_KEYS;
+        return CONTENT_KEYS;
     case VXC_KIND_MULTIMAP_GET:
-        return SIDE_VALUES;
+        return CONTENT_VALUES;
     case VXC_KIND_MAP_SCAN:
     case VXC_KIND_MULTIMAP_SCAN:
-        return r->stage == VXC_SCAN_KEYS     ? SIDE_KEYS
-               : r->stage == VXC_SCAN_VALUES ? SIDE_VALUES
-                                             : SIDE_PAIRS;
+        return r->stage == VXC_SCAN_KEYS     ? CONTENT_KEYS
+               : r->stage == VXC_SCAN_VALUES ? CONTENT_VALUES
+                                             : CONTENT_PAIRS;
     default:
-        return SIDE_PAIRS;
+        return CONTENT_PAIRS;
     }
 }
 
-static int page(struct vxc_caller *caller, const struct vxc_pending *r,
-                const struct vxc_result *result, struct vxc_message *m)
+static int fill_page_reply(struct vxc_caller *caller, const struct vxc_pending *r,
+                           const struct vxc_result *result, struct vxc_message *m)
 {
-    enum side side = page_side(r);
+    enum page_content content = page_content_of(r);
     struct vxc_list rows = {0};
     int rv = 0;
 
-    if (result->value.size > 0 && side == SIDE_PAIRS) {
-        rv = vxc_state_pairs(result->value, &rows);
+    if (result->value.size > 0 && content == CONTENT_PAIRS) {
+        rv = vxc_state_read_pairs(result->value, &rows);
     } else if (result->value.size > 0) {
-        rv = pairs_of_items(result->value, side == SIDE_KEYS, &caller->gateway->scratch, &rows);
+        rv = pairs_of_items(result->value, content == CONTENT_KEYS, &caller->gateway->scratch,
+                            &rows);
     }
     m->page_reply.index = result->index;
     m->page_reply.next.present = result->next.data != NULL;
@@ -298,7 +299,7 @@ int vxc_reply_transaction(const struct vxc_pending *r, const struct vxc_result *
 
 /* ---- one result ---- */
 
-static void lock_reply(const struct vxc_result *result, struct vxc_message *m)
+static void fill_lock_reply(const struct vxc_result *result, struct vxc_message *m)
 {
     m->kind = VXC_KIND_LOCK_REPLY;
     m->lock_reply.index = result->index;
@@ -335,7 +336,7 @@ void vxc_reply_result(struct vxc_caller *caller, const struct vxc_pending *r,
     m.kind = reply;
     switch (reply) {
     case VXC_KIND_PAGE_REPLY:
-        rv = page(caller, r, result, &m);
+        rv = fill_page_reply(caller, r, result, &m);
         break;
     case VXC_KIND_ITEMS_REPLY:
         m.items_reply.index = result->index;
@@ -345,7 +346,8 @@ void vxc_reply_result(struct vxc_caller *caller, const struct vxc_pending *r,
         const struct vxc_join_reply join = {caller->namespace_id, result->index,
                                             (uint64_t)result->number, r->request_id};
 
-        if (result->value.data == NULL && caller->early == NULL && !vxc_delivery_catch_up(caller)) {
+        if (result->value.data == NULL && caller->early_reply == NULL &&
+            !vxc_delivery_catch_up(caller)) {
             vxc_delivery_queue_join(caller, &join);
             return;
         }
@@ -353,7 +355,7 @@ void vxc_reply_result(struct vxc_caller *caller, const struct vxc_pending *r,
         break;
     }
     case VXC_KIND_LOCK_REPLY:
-        lock_reply(result, &m);
+        fill_lock_reply(result, &m);
         flags = !result->found && result->number > 0 ? VXC_FRAME_MORE : 0;
         break;
     case VXC_KIND_TRANSACTION_REPLY:

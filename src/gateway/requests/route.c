@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-static struct vxc_slice optional(struct vxc_opt_bytes given)
+static struct vxc_slice bytes_or_null(struct vxc_opt_bytes given)
 {
     return given.present ? given.bytes : vxc_slice(NULL, 0);
 }
@@ -16,10 +16,10 @@ static struct vxc_slice optional(struct vxc_opt_bytes given)
 #define SET_value(c, v)        ((c)->value = (v))
 #define SET_expected(c, v)     ((c)->expect = (v))
 #define SET_element(c, v)      ((c)->key = (v))
-#define SET_cursor(c, v)       ((c)->key = optional(v))
-#define SET_value_cursor(c, v) ((c)->expect = optional(v))
-#define SET_optional_key(c, v) ((c)->key = optional(v))
-#define SET_map_to_clear(c, v) ((c)->name = optional(v))
+#define SET_cursor(c, v)       ((c)->key = bytes_or_null(v))
+#define SET_value_cursor(c, v) ((c)->expect = bytes_or_null(v))
+#define SET_optional_key(c, v) ((c)->key = bytes_or_null(v))
+#define SET_map_to_clear(c, v) ((c)->name = bytes_or_null(v))
 #define SET_want_old(c, v)     ((c)->flags = (v) ? VXC_COMMAND_WANT_OLD : 0)
 #define SET_stream(c, v)       ((c)->b = (v))
 #define SET_ttl(c, v)          ((c)->a = (int64_t)(v))
@@ -38,7 +38,7 @@ static struct vxc_slice optional(struct vxc_opt_bytes given)
 #define SET_bytes(c, v)        ((c)->b |= (v))
 
 /* Sets the operation, and the arguments that VXC_REQUEST_MAP lists. */
-static void fill(const struct vxc_message *m, struct vxc_command *c)
+static void fill_command(const struct vxc_message *m, struct vxc_command *c)
 {
     memset(c, 0, sizeof *c);
     c->op = vxc_message_op(m->kind);
@@ -62,7 +62,7 @@ static void fill(const struct vxc_message *m, struct vxc_command *c)
     }
 }
 
-static int invalid(const char **text, const char *reason)
+static int fail_invalid(const char **text, const char *reason)
 {
     *text = reason;
     return VXC_EINVAL;
@@ -71,8 +71,8 @@ static int invalid(const char **text, const char *reason)
 /* ---- special requests ---- */
 
 /* Encodes the session's full set of registrations as a list of commands. */
-static int registration_resync(const struct vxc_message *m, struct vxc_buffer *scratch,
-                               struct vxc_command *c, const char **text)
+static int route_registration_resync(const struct vxc_message *m, struct vxc_buffer *scratch,
+                                     struct vxc_command *c, const char **text)
 {
     struct vxc_list list = m->registration_resync.registrations;
     struct vxc_slice payload;
@@ -97,15 +97,15 @@ static int registration_resync(const struct vxc_message *m, struct vxc_buffer *s
     return rv;
 }
 
-static int node_start(const struct vxc_msg_node_start *start, struct vxc_buffer *scratch,
-                      struct vxc_command *c)
+static int route_node_start(const struct vxc_msg_node_start *start, struct vxc_buffer *scratch,
+                            struct vxc_command *c)
 {
     int rv = vxc_buffer_put_u32(scratch, start->ephemeral.count);
 
     rv = rv != 0 ? rv
                  : vxc_buffer_append(scratch, start->ephemeral.raw.data, start->ephemeral.raw.size);
     *c = (struct vxc_command){.op = VXC_OP_NODE_JOIN,
-                              .name = optional(start->clear_map_if_first),
+                              .name = bytes_or_null(start->clear_map_if_first),
                               .key = start->node_id,
                               .value = start->info,
                               .expect = vxc_buffer_slice(scratch)};
@@ -121,8 +121,8 @@ static int put_list(struct vxc_list list, struct vxc_buffer *out)
     return rv != 0 ? rv : vxc_buffer_append(out, list.raw.data, list.raw.size);
 }
 
-static int user_set(const struct vxc_msg_user_set *set, struct vxc_buffer *scratch,
-                    struct vxc_command *c)
+static int route_user_set(const struct vxc_msg_user_set *set, struct vxc_buffer *scratch,
+                          struct vxc_command *c)
 {
     int rv = put_list(set->grants, scratch);
 
@@ -136,8 +136,8 @@ static int user_set(const struct vxc_msg_user_set *set, struct vxc_buffer *scrat
 }
 
 /* Builds the enclosed write's command, with a fence. */
-static int fenced_write(const struct vxc_msg_fenced_write *fenced, struct vxc_command *c,
-                        const char **text)
+static int route_fenced_write(const struct vxc_msg_fenced_write *fenced, struct vxc_command *c,
+                              const char **text)
 {
     struct vxc_list list = fenced->write;
     struct vxc_message write;
@@ -146,12 +146,13 @@ static int fenced_write(const struct vxc_msg_fenced_write *fenced, struct vxc_co
     int rv;
 
     if (fenced->token == 0) {
-        return invalid(text, "fenced write: 0 is not a fencing token");
+        return fail_invalid(text, "fenced write: 0 is not a fencing token");
     }
     if (list.count != 1 || !vxc_list_next_message(&list, &kind, &payload) ||
         kind < VXC_KIND_ERROR_REPLY || !vxc_op_is_on_data(vxc_message_op(kind)) ||
         vxc_message_is_read(kind) || vxc_message_decode(kind, payload, &write) != 0) {
-        return invalid(text, "fenced write: expected one write to a map, set, multimap or counter");
+        return fail_invalid(text,
+                            "fenced write: expected one write to a map, set, multimap or counter");
     }
     rv = vxc_route(&write, NULL, c, text);
     c->fence = (struct vxc_lock_fence){.token = fenced->token, .lock = fenced->lock};
@@ -161,7 +162,7 @@ static int fenced_write(const struct vxc_msg_fenced_write *fenced, struct vxc_co
 /* ---- transactions ---- */
 
 /* A compare becomes a query with the comparison in its flags. */
-static int compare(struct vxc_slice payload, struct vxc_command *c, const char **text)
+static int route_compare(struct vxc_slice payload, struct vxc_command *c, const char **text)
 {
     struct vxc_message m;
 
@@ -187,7 +188,8 @@ static bool allowed_in_transaction(uint16_t kind)
 }
 
 /* Appends one list of nested commands to `out`. */
-static int nested(struct vxc_list list, bool compares, struct vxc_buffer *out, const char **text)
+static int put_nested_commands(struct vxc_list list, bool compares, struct vxc_buffer *out,
+                               const char **text)
 {
     struct vxc_buffer encoded = {0};
     struct vxc_slice payload;
@@ -199,7 +201,7 @@ static int nested(struct vxc_list list, bool compares, struct vxc_buffer *out, c
         struct vxc_message m;
 
         if (compares) {
-            rv = compare(payload, &c, text);
+            rv = route_compare(payload, &c, text);
         } else if (!allowed_in_transaction(kind) || vxc_message_decode(kind, payload, &m) != 0) {
             *text = "transaction: malformed or unsupported operation; only map, set and counter "
                     "operations are allowed, except scans and lists";
@@ -228,11 +230,11 @@ static int route_transaction(const struct vxc_msg_transaction *t, struct vxc_buf
         *text = "transaction: too many operations (the limit is 1024 per list)";
         return VXC_ETOOBIG;
     }
-    rv = nested(t->compares, true, scratch, text);
+    rv = put_nested_commands(t->compares, true, scratch, text);
     then_at = scratch->size;
-    rv = rv != 0 ? rv : nested(t->then_operations, false, scratch, text);
+    rv = rv != 0 ? rv : put_nested_commands(t->then_operations, false, scratch, text);
     else_at = scratch->size;
-    rv = rv != 0 ? rv : nested(t->else_operations, false, scratch, text);
+    rv = rv != 0 ? rv : put_nested_commands(t->else_operations, false, scratch, text);
     c->key = vxc_slice(scratch->data, then_at);
     c->value = vxc_slice(scratch->data + then_at, else_at - then_at);
     c->expect = vxc_slice(scratch->data + else_at, scratch->size - else_at);
@@ -280,7 +282,7 @@ static bool creates_implicitly(uint16_t op)
 {
     const uint8_t object = vxc_op_info(op)->object;
 
-    return vxc_op_does(op, VXC_EFFECTS_PUT) &&
+    return vxc_op_has_effect(op, VXC_EFFECTS_PUT) &&
            (object == VXC_OBJECT_MAP || object == VXC_OBJECT_SET || object == VXC_OBJECT_MULTIMAP);
 }
 
@@ -308,12 +310,12 @@ bool vxc_route_may_create(const struct vxc_message *m, const struct vxc_command 
 
 /* Validates and completes the command. Not inlined, so that a get does not pay for its stack
  * frame. */
-__attribute__((noinline)) static int complete(const struct vxc_message *m,
-                                              struct vxc_buffer *scratch, struct vxc_command *c,
-                                              const char **text)
+__attribute__((noinline)) static int complete_command(const struct vxc_message *m,
+                                                      struct vxc_buffer *scratch,
+                                                      struct vxc_command *c, const char **text)
 {
     if (c->a < 0 && c->a != VXC_COMMAND_KEEP_TTL && vxc_op_stores_entry(c->op)) {
-        return invalid(text, "the TTL is too long; use 0 for no expiry");
+        return fail_invalid(text, "the TTL is too long; use 0 for no expiry");
     }
     switch (m->kind) {
     case VXC_KIND_MAP_PUT_IF_ABSENT:
@@ -333,34 +335,36 @@ __attribute__((noinline)) static int complete(const struct vxc_message *m,
     case VXC_KIND_MAP_SCAN:
         return c->a >= VXC_SCAN_KEYS && c->a <= VXC_SCAN_TIMED_ENTRIES
                    ? 0
-                   : invalid(text, "scan: the field \"what\" must be 1 (keys), 2 (values), 3 "
-                                   "(entries) or 4 (entries with expiry times)");
+                   : fail_invalid(text, "scan: the field \"what\" must be 1 (keys), 2 (values), 3 "
+                                        "(entries) or 4 (entries with expiry times)");
     case VXC_KIND_MULTIMAP_SCAN:
         return c->a >= VXC_SCAN_KEYS && c->a <= VXC_SCAN_ENTRIES
                    ? 0
-                   : invalid(text, "scan: the field \"what\" must be 1 (keys), 2 (values) or 3 "
-                                   "(entries)");
+                   : fail_invalid(text,
+                                  "scan: the field \"what\" must be 1 (keys), 2 (values) or 3 "
+                                  "(entries)");
     case VXC_KIND_LOCK_ACQUIRE:
-        return c->a >= -1 ? 0
-                          : invalid(text, "lock: wait_ms must be -1 (wait indefinitely), 0 (do not "
-                                          "wait) or positive");
+        return c->a >= -1
+                   ? 0
+                   : fail_invalid(text, "lock: wait_ms must be -1 (wait indefinitely), 0 (do not "
+                                        "wait) or positive");
     case VXC_KIND_LOCK_SEARCH:
         return c->a == VXC_SEARCH_HELD || c->a == VXC_SEARCH_AWAITED
                    ? 0
-                   : invalid(text,
-                             "lock search: the field \"what\" must be 1 (held) or 2 (awaited)");
+                   : fail_invalid(
+                         text, "lock search: the field \"what\" must be 1 (held) or 2 (awaited)");
     case VXC_KIND_WATCH_ADD:
         return c->a >= VXC_WATCH_MAP && c->a <= VXC_WATCH_REGISTRATIONS
                    ? 0
-                   : invalid(text, "watch: invalid target kind; expected 1 to 7");
+                   : fail_invalid(text, "watch: invalid target kind; expected 1 to 7");
     case VXC_KIND_REGISTRATION_RESYNC:
-        return registration_resync(m, scratch, c, text);
+        return route_registration_resync(m, scratch, c, text);
     case VXC_KIND_NODE_START:
-        return node_start(&m->node_start, scratch, c);
+        return route_node_start(&m->node_start, scratch, c);
     case VXC_KIND_USER_SET:
-        return user_set(&m->user_set, scratch, c);
+        return route_user_set(&m->user_set, scratch, c);
     case VXC_KIND_FENCED_WRITE:
-        return fenced_write(&m->fenced_write, c, text);
+        return route_fenced_write(&m->fenced_write, c, text);
     case VXC_KIND_TRANSACTION:
         return route_transaction(&m->transaction, scratch, c, text);
     default:
@@ -371,9 +375,9 @@ __attribute__((noinline)) static int complete(const struct vxc_message *m,
 int vxc_route(const struct vxc_message *m, struct vxc_buffer *scratch, struct vxc_command *c,
               const char **text)
 {
-    fill(m, c);
+    fill_command(m, c);
     if (scratch != NULL) {
         vxc_buffer_clear(scratch);
     }
-    return vxc_op_does(c->op, VXC_EFFECT_GET) ? 0 : complete(m, scratch, c, text);
+    return vxc_op_has_effect(c->op, VXC_EFFECT_GET) ? 0 : complete_command(m, scratch, c, text);
 }

@@ -24,8 +24,8 @@ void vxc_site_update_epoch(struct vxc_gateway *g)
 void vxc_site_refuse_outdated(struct vxc_caller *caller, const struct vxc_frame *frame)
 {
     vxc_pending_refuse_frame(caller, frame, VXC_ENOTPRIMARY, NULL);
-    vxc_caller_leave_because(caller, VXC_ENOTPRIMARY,
-                             "a site failover has started a new epoch; reconnect");
+    vxc_caller_close_when_idle(caller, VXC_ENOTPRIMARY,
+                               "a site failover has started a new epoch; reconnect");
 }
 
 /* Checks the site name and the members' versions. An old member would otherwise appear as an
@@ -63,7 +63,7 @@ static int check_request(const struct vxc_gateway *g, struct vxc_slice name,
 }
 
 /* A switchover uses the sites recorded in the state, which briefly lag the members' options. */
-static int check_recorded(const struct vxc_gateway *g, struct vxc_error *err)
+static int check_sites_recorded(const struct vxc_gateway *g, struct vxc_error *err)
 {
     struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
     const uint32_t count = vxc_replica_members(g->options.replica, members);
@@ -96,7 +96,7 @@ int vxc_site_switchover(struct vxc_pending *r, struct vxc_slice name,
     char site[VXC_SITE_TEXT_SIZE];
     int rv = check_request(g, name, site, err);
 
-    rv = rv != 0 ? rv : check_recorded(g, err);
+    rv = rv != 0 ? rv : check_sites_recorded(g, err);
     return rv != 0 ? rv : vxc_replica_switchover(g->options.replica, site, &r->proposal, step, err);
 }
 

@@ -17,8 +17,8 @@ struct sync_commands {
     uint32_t count;
 };
 
-static void put(struct sync_commands *s, uint16_t op, struct vxc_slice name, struct vxc_slice key,
-                struct vxc_slice value)
+static void add_command(struct sync_commands *s, uint16_t op, struct vxc_slice name,
+                        struct vxc_slice key, struct vxc_slice value)
 {
     s->commands[s->count++] =
         (struct vxc_command){.op = op, .name = name, .key = key, .value = value};
@@ -28,8 +28,8 @@ static void set_counter(struct sync_commands *s, struct vxc_slice name, int64_t 
 {
     const struct vxc_slice none = {0};
 
-    put(s, VXC_OP_COUNTER_DESTROY, name, none, none);
-    put(s, VXC_OP_COUNTER_ADD, name, none, none);
+    add_command(s, VXC_OP_COUNTER_DESTROY, name, none, none);
+    add_command(s, VXC_OP_COUNTER_ADD, name, none, none);
     s->commands[1].a = value;
 }
 
@@ -39,60 +39,61 @@ static void route_operation(const struct vxc_sync_operation *o, struct sync_comm
 
     switch (o->tag) {
     case VXC_SYNC_MAP_CREATED:
-        put(s, VXC_OP_MAP_CREATE, o->map_created.map_name, none, none);
+        add_command(s, VXC_OP_MAP_CREATE, o->map_created.map_name, none, none);
         break;
     case VXC_SYNC_MAP_UPDATED:
         if (o->map_updated.value.present) {
-            put(s, VXC_OP_MAP_PUT, o->map_updated.map_name, o->map_updated.key,
-                o->map_updated.value.bytes);
+            add_command(s, VXC_OP_MAP_PUT, o->map_updated.map_name, o->map_updated.key,
+                        o->map_updated.value.bytes);
         } else {
-            put(s, VXC_OP_MAP_REMOVE, o->map_updated.map_name, o->map_updated.key, none);
+            add_command(s, VXC_OP_MAP_REMOVE, o->map_updated.map_name, o->map_updated.key, none);
         }
         break;
     case VXC_SYNC_MAP_DELETED:
-        put(s, VXC_OP_MAP_DESTROY, o->map_deleted.map_name, none, none);
+        add_command(s, VXC_OP_MAP_DESTROY, o->map_deleted.map_name, none, none);
         break;
     case VXC_SYNC_SET_CREATED:
-        put(s, VXC_OP_SET_CREATE, o->set_created.set_name, none, none);
+        add_command(s, VXC_OP_SET_CREATE, o->set_created.set_name, none, none);
         break;
     case VXC_SYNC_SET_UPDATED:
-        put(s, o->set_updated.added ? VXC_OP_SET_ADD : VXC_OP_SET_REMOVE, o->set_updated.set_name,
-            o->set_updated.value, none);
+        add_command(s, o->set_updated.added ? VXC_OP_SET_ADD : VXC_OP_SET_REMOVE,
+                    o->set_updated.set_name, o->set_updated.value, none);
         break;
     case VXC_SYNC_SET_DELETED:
-        put(s, VXC_OP_SET_DESTROY, o->set_deleted.set_name, none, none);
+        add_command(s, VXC_OP_SET_DESTROY, o->set_deleted.set_name, none, none);
         break;
     case VXC_SYNC_COUNTER_CREATED:
-        put(s, VXC_OP_COUNTER_CREATE, o->counter_created.counter_name, none, none);
+        add_command(s, VXC_OP_COUNTER_CREATE, o->counter_created.counter_name, none, none);
         break;
     case VXC_SYNC_COUNTER_UPDATED:
         set_counter(s, o->counter_updated.counter_name, o->counter_updated.value);
         break;
     case VXC_SYNC_COUNTER_DELETED:
-        put(s, VXC_OP_COUNTER_DESTROY, o->counter_deleted.counter_name, none, none);
+        add_command(s, VXC_OP_COUNTER_DESTROY, o->counter_deleted.counter_name, none, none);
         break;
     case VXC_SYNC_MULTIMAP_CREATED:
-        put(s, VXC_OP_MULTIMAP_CREATE, o->multimap_created.multimap_name, none, none);
+        add_command(s, VXC_OP_MULTIMAP_CREATE, o->multimap_created.multimap_name, none, none);
         break;
     case VXC_SYNC_MULTIMAP_UPDATED:
-        put(s, o->multimap_updated.added ? VXC_OP_MULTIMAP_PUT : VXC_OP_MULTIMAP_REMOVE,
-            o->multimap_updated.multimap_name, o->multimap_updated.key, o->multimap_updated.value);
+        add_command(s, o->multimap_updated.added ? VXC_OP_MULTIMAP_PUT : VXC_OP_MULTIMAP_REMOVE,
+                    o->multimap_updated.multimap_name, o->multimap_updated.key,
+                    o->multimap_updated.value);
         break;
     case VXC_SYNC_MULTIMAP_KEY_CLEARED:
-        put(s, VXC_OP_MULTIMAP_REMOVE_KEY, o->multimap_key_cleared.multimap_name,
-            o->multimap_key_cleared.key, none);
+        add_command(s, VXC_OP_MULTIMAP_REMOVE_KEY, o->multimap_key_cleared.multimap_name,
+                    o->multimap_key_cleared.key, none);
         break;
     case VXC_SYNC_MULTIMAP_DELETED:
-        put(s, VXC_OP_MULTIMAP_DESTROY, o->multimap_deleted.multimap_name, none, none);
+        add_command(s, VXC_OP_MULTIMAP_DESTROY, o->multimap_deleted.multimap_name, none, none);
         break;
     case VXC_SYNC_LOCK_CREATED:
-        put(s, VXC_OP_LOCK_CREATE, o->lock_created.lock_name, none, none);
+        add_command(s, VXC_OP_LOCK_CREATE, o->lock_created.lock_name, none, none);
         break;
     case VXC_SYNC_LOCK_ACQUIRED:
-        put(s, VXC_OP_LOCK_CREATE, o->lock_acquired.lock_name, none, none);
+        add_command(s, VXC_OP_LOCK_CREATE, o->lock_acquired.lock_name, none, none);
         break;
     case VXC_SYNC_LOCK_DELETED:
-        put(s, VXC_OP_LOCK_DESTROY, o->lock_deleted.lock_name, none, none);
+        add_command(s, VXC_OP_LOCK_DESTROY, o->lock_deleted.lock_name, none, none);
         break;
     default: /* operations on session state are ignored */
         break;

@@ -29,7 +29,7 @@
 /* Once a quarter of the node's budget is in use, the connections with requests in flight share half
  * of it equally, and each may have one request. So clients that pipeline cannot use up the budget,
  * and pings and status requests are still read. */
-static bool is_crowded(const struct vxc_caller *caller)
+static bool exceeds_fair_share(const struct vxc_caller *caller)
 {
     const struct vxc_gateway *g = caller->gateway;
     const uint64_t budget = g->options.budget->inflight;
@@ -38,10 +38,10 @@ static bool is_crowded(const struct vxc_caller *caller)
            caller->bytes * g->busy_callers > budget / 2;
 }
 
-static bool is_over(const struct vxc_caller *caller)
+static bool exceeds_in_flight_limit(const struct vxc_caller *caller)
 {
     return caller->requests >= VXC_CONN_INFLIGHT_REQUESTS_MAX ||
-           caller->bytes >= VXC_CONN_INFLIGHT_BYTES_MAX || is_crowded(caller);
+           caller->bytes >= VXC_CONN_INFLIGHT_BYTES_MAX || exceeds_fair_share(caller);
 }
 
 void vxc_caller_update_pause(struct vxc_caller *caller)
@@ -50,7 +50,7 @@ void vxc_caller_update_pause(struct vxc_caller *caller)
         return;
     }
     /* Hysteresis: a connection that has reached a limit stays paused until it is down to half. */
-    if (is_over(caller)) {
+    if (exceeds_in_flight_limit(caller)) {
         caller->pause_reasons |= VXC_PAUSE_IN_FLIGHT;
     } else if (caller->requests <= VXC_CONN_INFLIGHT_REQUESTS_MAX / 2 &&
                caller->bytes <= VXC_CONN_INFLIGHT_BYTES_MAX / 2) {
@@ -87,7 +87,7 @@ struct vxc_pending *vxc_pending_add(struct vxc_caller *caller, const struct vxc_
     } else {
         r = vxc_malloc(sizeof *r);
         if (r == NULL) {
-            vxc_conn_cut(caller->conn, VXC_ENOMEM, "out of memory", false);
+            vxc_conn_disconnect(caller->conn, VXC_ENOMEM, "out of memory", false);
             return NULL;
         }
     }
@@ -110,7 +110,7 @@ struct vxc_pending *vxc_pending_add(struct vxc_caller *caller, const struct vxc_
     caller->bytes += r->cost;
     g->stats.inflight_requests++;
     g->stats.inflight_bytes += r->cost;
-    if (is_over(caller)) {
+    if (exceeds_in_flight_limit(caller)) {
         vxc_caller_update_pause(caller);
     }
     return r;
@@ -125,13 +125,13 @@ struct vxc_pending *vxc_pending_add_waiting(struct vxc_caller *caller,
         return NULL;
     }
     r->kind = kind;
-    if (vxc_pending_keep(r, frame->payload) != 0) {
+    if (vxc_pending_save_payload(r, frame->payload) != 0) {
         vxc_pending_refuse(r, VXC_ENOMEM, NULL);
     }
     return r;
 }
 
-static void forget_payload(struct vxc_pending *r)
+static void free_payload(struct vxc_pending *r)
 {
     if (r->payload != r->small) {
         vxc_free(r->payload);
@@ -151,13 +151,13 @@ static void recycle(struct vxc_pending *r)
     if (g->failover == r) {
         g->failover = NULL;
     }
-    vxc_slow_judge(r);
+    vxc_slow_on_request_done(r);
     caller->requests--;
     g->busy_callers -= caller->requests == 0;
     caller->bytes -= r->cost;
     g->stats.inflight_requests--;
     g->stats.inflight_bytes -= r->cost;
-    forget_payload(r);
+    free_payload(r);
     if (r->audit != NULL) {
         vxc_audit_abandon(r);
     }
@@ -177,7 +177,7 @@ static void pop_head(struct vxc_caller *caller)
 }
 
 /* Unlinks and recycles a request that is not the head. */
-static void take_out(struct vxc_pending *r)
+static void remove_request(struct vxc_pending *r)
 {
     struct vxc_caller *caller = r->caller;
     struct vxc_pending *before = caller->head;
@@ -192,7 +192,7 @@ static void take_out(struct vxc_pending *r)
     recycle(r);
 }
 
-int vxc_pending_keep(struct vxc_pending *r, struct vxc_slice bytes)
+int vxc_pending_save_payload(struct vxc_pending *r, struct vxc_slice bytes)
 {
     uint8_t *copy = bytes.size <= sizeof r->small ? r->small : vxc_malloc(bytes.size);
 
@@ -202,7 +202,7 @@ int vxc_pending_keep(struct vxc_pending *r, struct vxc_slice bytes)
     if (bytes.size > 0) {
         memcpy(copy, bytes.data, bytes.size);
     }
-    forget_payload(r);
+    free_payload(r);
     r->payload = copy;
     r->payload_size = (uint32_t)bytes.size;
     return 0;
@@ -210,13 +210,13 @@ int vxc_pending_keep(struct vxc_pending *r, struct vxc_slice bytes)
 
 static void stop_deferring(struct vxc_caller *caller)
 {
-    caller->gateway->deferred_bytes -= caller->deferred;
-    caller->deferred = 0;
+    caller->gateway->deferred_bytes -= caller->deferred_bytes;
+    caller->deferred_bytes = 0;
 }
 
 /* Defers the remaining requests until the client has read earlier replies. Returns false above the
  * budget, or if a write is proposed: a read must see the state before later writes. */
-static bool defer(struct vxc_caller *caller)
+static bool defer_requests(struct vxc_caller *caller)
 {
     struct vxc_gateway *g = caller->gateway;
 
@@ -226,20 +226,20 @@ static bool defer(struct vxc_caller *caller)
     if (g->deferred_bytes + caller->bytes > g->options.budget->deferred) {
         return false;
     }
-    caller->deferred = caller->bytes;
-    g->deferred_bytes += caller->deferred;
+    caller->deferred_bytes = caller->bytes;
+    g->deferred_bytes += caller->deferred_bytes;
     return true;
 }
 
 /* ---- early execution and write admission ---- */
 
 /* Buffers the reply in place of the request's payload, and counts it as in-flight bytes. */
-static void keep_reply(struct vxc_pending *r, struct vxc_buffer *reply)
+static void buffer_reply(struct vxc_pending *r, struct vxc_buffer *reply)
 {
     struct vxc_caller *caller = r->caller;
 
-    caller->early = NULL;
-    forget_payload(r);
+    caller->early_reply = NULL;
+    free_payload(r);
     r->payload = reply->data;
     r->payload_size = (uint32_t)reply->size;
     r->cost += r->payload_size;
@@ -248,36 +248,37 @@ static void keep_reply(struct vxc_pending *r, struct vxc_buffer *reply)
     r->state = VXC_PENDING_READY;
 }
 
-static void await(struct vxc_caller *caller)
+static void add_to_waiting(struct vxc_caller *caller)
 {
     if (!caller->awaits_round) {
-        TAILQ_INSERT_TAIL(&caller->gateway->rounds.callers, caller, of_waiting);
+        TAILQ_INSERT_TAIL(&caller->gateway->rounds.callers, caller, waiting_link);
         caller->awaits_round = true;
     }
 }
 
 /* Executes the reads from `r` up to the next proposed write, which may be applied before their
  * round is confirmed. Returns false if some could not execute. */
-static bool look_early(struct vxc_pending *r)
+static bool execute_reads_early(struct vxc_pending *r)
 {
     for (; r != NULL && r->state != VXC_PENDING_PROPOSED; r = r->next) {
-        if (r->state == VXC_PENDING_WAITING && !vxc_pending_begins(r->kind)) {
+        if (r->state == VXC_PENDING_WAITING && !vxc_pending_is_blocking(r->kind)) {
             struct vxc_buffer reply = {0};
 
             if (r->caller->is_outdated) {
                 return false;
             }
-            if (!vxc_read_may_look(r->caller, r->kind, vxc_slice(r->payload, r->payload_size))) {
-                await(r->caller);
+            if (!vxc_read_may_execute(r->caller, r->kind, vxc_slice(r->payload, r->payload_size))) {
+                add_to_waiting(r->caller);
                 return false;
             }
             if (r->caller->bytes > VXC_CONN_INFLIGHT_BYTES_MAX + VXC_CONN_OUTBOUND_BYTES_MAX) {
-                vxc_delivery_cut(r->caller, VXC_ELIMIT, "slow reader: too many unread replies");
+                vxc_delivery_disconnect(r->caller, VXC_ELIMIT,
+                                        "slow reader: too many unread replies");
                 return false;
             }
-            r->caller->early = &reply;
+            r->caller->early_reply = &reply;
             vxc_read_answer(r);
-            keep_reply(r, &reply);
+            buffer_reply(r, &reply);
         }
     }
     return true;
@@ -287,7 +288,7 @@ bool vxc_write_must_wait(const struct vxc_gateway *g, enum vxc_write_class write
                          uint64_t size)
 {
     return vxc_gateway_has_replica(g) &&
-           (vxc_replica_prepares_successor(g->options.replica) ||
+           (vxc_replica_prepares_remote_transfer(g->options.replica) ||
             vxc_replica_write_must_wait(g->options.replica, write_class, size));
 }
 
@@ -299,7 +300,7 @@ static bool awaits_reclaim(const struct vxc_caller *caller, uint16_t kind, uint6
            vxc_fsm_write_awaits_reclaim(g->options.fsm,
                                         kind < VXC_KIND_ERROR_REPLY ? 0 : caller->namespace_id,
                                         caller->bytes + size) &&
-           vxc_replica_advances(g->options.replica) && !VXC_PLANTED(limit_ignores_marks);
+           vxc_replica_can_make_progress(g->options.replica) && !VXC_PLANTED(limit_ignores_marks);
 }
 
 /* False if the write must be put back. */
@@ -310,7 +311,7 @@ static bool prefetch_write(struct vxc_caller *caller, uint16_t kind, struct vxc_
     }
     if (vxc_cold_turn_is_full(&caller->gateway->cold)) {
         vxc_cold_yield(caller);
-        await(caller);
+        add_to_waiting(caller);
         vxc_caller_block(caller);
         return false;
     }
@@ -334,17 +335,17 @@ bool vxc_caller_admit_write(struct vxc_caller *caller, const struct vxc_message 
         vxc_conn_put_back(caller->conn);
         return false;
     }
-    if (vxc_user_change_holds(caller, NULL) ||
+    if (vxc_user_change_blocks(caller, NULL) ||
         (vxc_is_user_change(m->kind) && vxc_user_change_must_wait(g))) {
-        await(caller);
+        add_to_waiting(caller);
     } else if (vxc_write_must_wait(g, write_class, size)) {
         *held_size = vxc_max_u64(*held_size, size + 1);
-        await(caller);
+        add_to_waiting(caller);
     } else if (vxc_write_class_grows(write_class) && awaits_reclaim(caller, m->kind, size)) {
         vxc_rounds_await_entry(g);
-        await(caller);
+        add_to_waiting(caller);
     } else if (caller->proposed > 0 ? caller->scans <= VXC_CONN_SCANS_BETWEEN_WRITES_MAX
-                                    : look_early(caller->head)) {
+                                    : execute_reads_early(caller->head)) {
         if (vxc_fairness_admit(caller, size)) {
             caller->cold.is_prefetched = false;
             return true;
@@ -358,20 +359,20 @@ bool vxc_caller_admit_write(struct vxc_caller *caller, const struct vxc_message 
     return false;
 }
 
-static void stop_awaiting(struct vxc_caller *caller)
+static void remove_from_waiting(struct vxc_caller *caller)
 {
     if (caller->awaits_round) {
-        TAILQ_REMOVE(&caller->gateway->rounds.callers, caller, of_waiting);
+        TAILQ_REMOVE(&caller->gateway->rounds.callers, caller, waiting_link);
         caller->awaits_round = false;
     }
 }
 
 /* ---- the front of the FIFO ---- */
 
-static bool looks_at_state(const struct vxc_pending *r)
+static bool reads_state(const struct vxc_pending *r)
 {
     return r->state == VXC_PENDING_BEGUN ||
-           (r->state == VXC_PENDING_WAITING && !vxc_pending_begins(r->kind));
+           (r->state == VXC_PENDING_WAITING && !vxc_pending_is_blocking(r->kind));
 }
 
 /* True for a request that is never answered because its caller is outdated. The client resends it
@@ -389,7 +390,7 @@ static bool awaits_user_change(const struct vxc_caller *caller, const struct vxc
 
     /* cannot fail: it was decoded on arrival */
     vxc_check(vxc_message_decode(r->kind, vxc_slice(r->payload, r->payload_size), &m) == 0);
-    return vxc_user_change_holds(caller, r->kind == VXC_KIND_HELLO ? &m : NULL);
+    return vxc_user_change_blocks(caller, r->kind == VXC_KIND_HELLO ? &m : NULL);
 }
 
 /* Whether the request at the front must still wait. If so, arranges for it to be resumed. */
@@ -401,31 +402,31 @@ static bool must_wait(struct vxc_caller *caller, const struct vxc_pending *r)
     if (r->state == VXC_PENDING_PROPOSED || r->state == VXC_PENDING_HELD || is_dropped(caller, r)) {
         return true;
     }
-    if (r->state == VXC_PENDING_WAITING && vxc_pending_begins(r->kind) &&
+    if (r->state == VXC_PENDING_WAITING && vxc_pending_is_blocking(r->kind) &&
         awaits_user_change(caller, r)) {
-        await(caller);
+        add_to_waiting(caller);
         return true;
     }
     if (is_settled &&
-        (!looks_at_state(r) ||
-         vxc_read_may_look(caller, r->kind, vxc_slice(r->payload, r->payload_size)))) {
+        (!reads_state(r) ||
+         vxc_read_may_execute(caller, r->kind, vxc_slice(r->payload, r->payload_size)))) {
         return false;
     }
-    await(caller);
+    add_to_waiting(caller);
     if (caller->proposed > 0 &&
         (r->state == VXC_PENDING_WAITING || r->state == VXC_PENDING_REFUSED)) {
-        (void)look_early(caller->head);
+        (void)execute_reads_early(caller->head);
     }
     return true;
 }
 
-static void refuse_now(struct vxc_caller *caller, const struct vxc_pending *r)
+static void send_refusal(struct vxc_caller *caller, const struct vxc_pending *r)
 {
     const struct vxc_gateway *g = caller->gateway;
 
     if (r->round > g->rounds.confirmed) {
         vxc_reply_error(caller, r->kind, r->request_id, g->rounds.refusal, NULL);
-    } else if (vxc_is_lack(r->code) && vxc_lease_may_have_applied(r)) {
+    } else if (vxc_is_resource_error(r->code) && vxc_lease_may_have_applied(r)) {
         vxc_reply_error(caller, r->kind, r->request_id, VXC_EBUSY,
                         "busy: an earlier attempt of this write may take effect, and the node "
                         "lacks the disk space or memory to find out; retry later");
@@ -433,12 +434,12 @@ static void refuse_now(struct vxc_caller *caller, const struct vxc_pending *r)
         vxc_reply_error(caller, r->kind, r->request_id, r->code, r->text);
     }
     if (r->code == VXC_EVERSION) {
-        vxc_conn_cut(caller->conn, r->code,
-                     "the client and the server have no protocol version in common", true);
+        vxc_conn_disconnect(caller->conn, r->code,
+                            "the client and the server have no protocol version in common", true);
     }
 }
 
-static void answer(struct vxc_caller *caller, struct vxc_pending *r)
+static void answer_front(struct vxc_caller *caller, struct vxc_pending *r)
 {
     int rv = r->state == VXC_PENDING_READY && r->round == 0 ? 0 : vxc_read_refusal(r);
 
@@ -446,16 +447,16 @@ static void answer(struct vxc_caller *caller, struct vxc_pending *r)
         return;
     }
     if (r->state == VXC_PENDING_REFUSED) {
-        refuse_now(caller, r);
+        send_refusal(caller, r);
     } else if (rv != 0) {
         vxc_reply_error(caller, r->kind, r->request_id, rv, NULL);
     } else if (r->state == VXC_PENDING_READY) {
-        vxc_reply_kept(caller, vxc_slice(r->payload, r->payload_size));
+        vxc_reply_buffered(caller, vxc_slice(r->payload, r->payload_size));
     } else if (r->state == VXC_PENDING_BEGUN) {
         struct vxc_gateway *g = caller->gateway;
         const uint64_t before = vxc_fsm_work(g->options.fsm);
 
-        vxc_session_resumed(r);
+        vxc_session_finish_resume(r);
         g->rounds.work += vxc_fsm_work(g->options.fsm) - before;
     } else {
         vxc_read_answer(r);
@@ -464,7 +465,7 @@ static void answer(struct vxc_caller *caller, struct vxc_pending *r)
 
 /* The decoded message points into the payload, which vxc_pending_save_payload() would overwrite or
  * free. So the payload is detached from the request first. */
-static void begin(struct vxc_pending *r)
+static void begin_blocking_request(struct vxc_pending *r)
 {
     uint8_t small[sizeof r->small];
     uint8_t *payload = r->payload == r->small ? memcpy(small, r->small, sizeof small) : r->payload;
@@ -481,32 +482,32 @@ static void begin(struct vxc_pending *r)
 }
 
 /* Closes a leaving connection once all its replies are sent, so that the client reconnects. */
-static void leave_when_idle(struct vxc_caller *caller)
+static void close_if_idle(struct vxc_caller *caller)
 {
     if (vxc_caller_is_paused(caller, VXC_PAUSE_LEAVING) &&
         (caller->head == NULL || is_dropped(caller, caller->head)) && caller->conn != NULL &&
         !vxc_delivery_is_behind(caller)) {
-        vxc_conn_cut(caller->conn, caller->leave_code, caller->leave_reason, true);
+        vxc_conn_disconnect(caller->conn, caller->leave_code, caller->leave_reason, true);
     }
 }
 
-void vxc_caller_leave(struct vxc_caller *caller)
+void vxc_caller_close_on_step_down(struct vxc_caller *caller)
 {
-    vxc_caller_leave_because(
+    vxc_caller_close_when_idle(
         caller, VXC_ENOTPRIMARY,
         "this node is no longer the primary; resume the session on the new primary");
 }
 
-void vxc_caller_leave_because(struct vxc_caller *caller, int code, const char *reason)
+void vxc_caller_close_when_idle(struct vxc_caller *caller, int code, const char *reason)
 {
     vxc_caller_announce_close(caller);
     caller->leave_code = code;
     caller->leave_reason = reason;
     vxc_caller_set_pause(caller, VXC_PAUSE_LEAVING, true);
-    leave_when_idle(caller);
+    close_if_idle(caller);
 }
 
-uint64_t vxc_caller_limit_index(const struct vxc_caller *caller, uint64_t index)
+uint64_t vxc_caller_cap_index(const struct vxc_caller *caller, uint64_t index)
 {
     return vxc_caller_is_paused(caller, VXC_PAUSE_LEAVING) && caller->is_detached &&
                    !VXC_PLANTED(reply_skips_events)
@@ -515,27 +516,27 @@ uint64_t vxc_caller_limit_index(const struct vxc_caller *caller, uint64_t index)
 }
 
 /* Prefetch position ahead of the front, while consecutive reads are answered. */
-struct outlook {
+struct lookahead {
     struct vxc_pending *furthest; /* last request prefetched; NULL = none in the FIFO */
     uint32_t distance;            /* requests between the front and `furthest` */
 };
 
-static void look_ahead(struct vxc_caller *caller, struct outlook *o)
+static void prefetch_ahead(struct vxc_caller *caller, struct lookahead *o)
 {
     if (o->furthest == NULL) {
-        *o = (struct outlook){.furthest = caller->head};
+        *o = (struct lookahead){.furthest = caller->head};
     }
-    while (o->distance < VXC_FSM_EXPECT_AHEAD && o->furthest->next != NULL) {
+    while (o->distance < VXC_FSM_LOOKAHEAD && o->furthest->next != NULL) {
         const struct vxc_pending *r = o->furthest = o->furthest->next;
 
         o->distance++;
         if (r->state == VXC_PENDING_WAITING) {
-            vxc_read_expect(caller, r->kind, vxc_slice(r->payload, r->payload_size));
+            vxc_read_prefetch(caller, r->kind, vxc_slice(r->payload, r->payload_size));
         }
     }
 }
 
-static void step_on(struct vxc_caller *caller, struct outlook *o)
+static void advance_front(struct vxc_caller *caller, struct lookahead *o)
 {
     if (o->distance == 0) {
         o->furthest = NULL;
@@ -547,37 +548,37 @@ static void step_on(struct vxc_caller *caller, struct outlook *o)
 
 void vxc_caller_drain(struct vxc_caller *caller)
 {
-    struct outlook outlook = {0};
+    struct lookahead lookahead = {0};
     bool may_defer = true;
 
     stop_deferring(caller);
     while (caller->head != NULL && !must_wait(caller, caller->head)) {
         struct vxc_pending *r = caller->head;
 
-        look_ahead(caller, &outlook);
+        prefetch_ahead(caller, &lookahead);
 
         if (may_defer && caller->conn != NULL &&
-            (vxc_conn_is_choked(caller->conn) || vxc_delivery_is_full(caller))) {
-            if (defer(caller)) {
+            (vxc_conn_has_backpressure(caller->conn) || vxc_delivery_is_full(caller))) {
+            if (defer_requests(caller)) {
                 break;
             }
             may_defer = false; /* answer anyway; excessive output closes the connection */
         }
         if (caller->conn != NULL && vxc_conn_out(caller->conn) != NULL) {
-            if (r->state == VXC_PENDING_WAITING && vxc_pending_begins(r->kind)) {
-                begin(r);
+            if (r->state == VXC_PENDING_WAITING && vxc_pending_is_blocking(r->kind)) {
+                begin_blocking_request(r);
                 continue; /* recheck the request in its new state */
             }
-            answer(caller, r);
+            answer_front(caller, r);
         }
-        step_on(caller, &outlook);
+        advance_front(caller, &lookahead);
     }
     if (vxc_caller_is_paused(caller, VXC_PAUSE_BLOCKED | VXC_PAUSE_IN_FLIGHT)) {
         vxc_caller_set_pause(caller, VXC_PAUSE_BLOCKED,
                              vxc_caller_is_paused(caller, VXC_PAUSE_BLOCKED) &&
                                  caller->head != NULL);
     }
-    leave_when_idle(caller);
+    close_if_idle(caller);
 }
 
 /* ---- proposals and results ---- */
@@ -590,7 +591,7 @@ void vxc_pending_refuse(struct vxc_pending *r, int code, const char *text)
 
     r->round = 0;
     if (code != VXC_ENOTPRIMARY && vxc_caller_session(r->caller) != 0) {
-        rv = vxc_rounds_ask(r->caller->gateway, 0, &r->round);
+        rv = vxc_rounds_request(r->caller->gateway, 0, &r->round);
     }
     r->state = VXC_PENDING_REFUSED;
     r->code = rv != 0 ? rv : code;
@@ -598,7 +599,7 @@ void vxc_pending_refuse(struct vxc_pending *r, int code, const char *text)
     vxc_order_on_refusal(r, r->code);
 }
 
-void vxc_pending_proposed(struct vxc_pending *r)
+void vxc_pending_mark_proposed(struct vxc_pending *r)
 {
     struct vxc_caller *caller = r->caller;
 
@@ -606,14 +607,14 @@ void vxc_pending_proposed(struct vxc_pending *r)
         return; /* a later stage is already counted */
     }
     r->state = VXC_PENDING_PROPOSED;
-    r->begun_us = vxc_gateway_turn_us(caller->gateway);
+    r->proposed_us = vxc_gateway_turn_us(caller->gateway);
     caller->gateway->proposed++;
     caller->proposed++;
     caller->scans = 0;
 }
 
 /* Saves the object name for the slow request log, because a write's payload is not kept. */
-static void note_name(struct vxc_pending *r, struct vxc_slice name)
+static void save_object_name(struct vxc_pending *r, struct vxc_slice name)
 {
     r->name_size = name.size < sizeof r->name ? (uint32_t)name.size : (uint32_t)sizeof r->name;
     if (r->name_size > 0) {
@@ -623,14 +624,14 @@ static void note_name(struct vxc_pending *r, struct vxc_slice name)
 
 void vxc_pending_propose(struct vxc_pending *r, const struct vxc_command *command)
 {
-    int rv = vxc_audit_prepare(r, command);
+    int rv = vxc_audit_command(r, command);
 
     if (rv == 0) {
         rv = vxc_replica_propose(r->caller->gateway->options.replica, command, &r->proposal);
     }
     if (rv == 0) {
-        note_name(r, command->name);
-        vxc_pending_proposed(r);
+        save_object_name(r, command->name);
+        vxc_pending_mark_proposed(r);
     } else {
         vxc_pending_refuse(r, rv,
                            rv == VXC_EBUSY && r->proposal.refusal == NULL
@@ -662,15 +663,15 @@ static bool is_overtaking(const struct vxc_pending *r, const struct vxc_result *
 }
 
 /* The reply is buffered if reads in front still await their round. */
-void vxc_pending_returned(struct vxc_pending *r, const struct vxc_result *result,
-                          bool (*reply)(struct vxc_pending *, const struct vxc_result *))
+void vxc_pending_on_result(struct vxc_pending *r, const struct vxc_result *result,
+                           bool (*reply)(struct vxc_pending *, const struct vxc_result *))
 {
     struct vxc_caller *caller = r->caller;
     struct vxc_buffer early = {0};
     bool front = caller->head == r;
     /* Rejected for lack of space or memory before it reached the log. */
-    const bool is_refused =
-        vxc_is_lack(result->code) && result->index == 0 && r->sequence != 0 && caller->conn != NULL;
+    const bool is_refused = vxc_is_resource_error(result->code) && result->index == 0 &&
+                            r->sequence != 0 && caller->conn != NULL;
 
     if (r->audit != NULL && !vxc_membership_is_change(r->kind)) {
         /* those are audited after their last step */
@@ -679,18 +680,18 @@ void vxc_pending_returned(struct vxc_pending *r, const struct vxc_result *result
     if (result->code == VXC_EUNKNOWN && (r->flags & VXC_FRAME_SEQUENCED) != 0) {
         /* The next primary knows the outcome, and the client retries there with the same sequence
          * number. */
-        vxc_caller_leave(caller);
+        vxc_caller_close_on_step_down(caller);
     } else if (is_refused) {
         vxc_pending_refuse(r, result->code, result->text);
     } else if (caller->conn != NULL || vxc_membership_is_change(r->kind)) {
-        caller->early = front ? NULL : &early;
+        caller->early_reply = front ? NULL : &early;
         caller->outbound.reply_merges =
             r->kind == VXC_KIND_REGISTRATION_ADD || r->kind == VXC_KIND_REGISTRATION_REMOVE;
         if (reply(r, result)) {
             vxc_check(front);
             return; /* the next stage was proposed under the same request */
         }
-        caller->early = NULL;
+        caller->early_reply = NULL;
         caller->outbound.reply_merges = false;
     }
     caller->proposed--;
@@ -705,22 +706,22 @@ void vxc_pending_returned(struct vxc_pending *r, const struct vxc_result *result
         return;
     }
     if (caller->conn == NULL) { /* it failed before the log, ahead of earlier proposals */
-        take_out(r);
+        remove_request(r);
         return;
     }
-    keep_reply(r, &early);
+    buffer_reply(r, &early);
     if (caller->proposed > 0 && !is_overtaking(r, result)) {
-        (void)look_early(r->next);
+        (void)execute_reads_early(r->next);
     }
 }
 
-void vxc_caller_close(struct vxc_caller *caller)
+void vxc_caller_on_close(struct vxc_caller *caller)
 {
     struct vxc_pending *r = caller->head;
 
     caller->conn = NULL; /* first, so that clearing a pause reason does not resume it */
     stop_deferring(caller);
-    stop_awaiting(caller);
+    remove_from_waiting(caller);
     vxc_delivery_free(caller);
     vxc_backlog_forget(caller);
     vxc_renewal_untrack(caller);
@@ -744,9 +745,9 @@ void vxc_caller_close(struct vxc_caller *caller)
 
 void vxc_caller_resume(struct vxc_caller *caller)
 {
-    stop_awaiting(caller);
+    remove_from_waiting(caller);
     if (caller->proposed > 0) {
-        (void)look_early(caller->head);
+        (void)execute_reads_early(caller->head);
     }
     vxc_caller_drain(caller);
 }

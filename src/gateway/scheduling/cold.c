@@ -8,7 +8,7 @@ enum { RECENT_STALLS = 256 }; /* stalls averaged; covers several bursts of a 500
 static void enqueue(struct vxc_caller *caller)
 {
     if (!vxc_caller_is_paused(caller, VXC_PAUSE_COLD) && caller->conn != NULL) {
-        TAILQ_INSERT_TAIL(&caller->gateway->cold.paused, caller, cold.of_paused);
+        TAILQ_INSERT_TAIL(&caller->gateway->cold.paused, caller, cold.paused_link);
         vxc_caller_set_pause(caller, VXC_PAUSE_COLD, true);
     }
 }
@@ -58,7 +58,7 @@ bool vxc_cold_prefetch(struct vxc_caller *caller, const struct vxc_command *comm
 static void dequeue(struct vxc_caller *caller)
 {
     if (vxc_caller_is_paused(caller, VXC_PAUSE_COLD)) {
-        TAILQ_REMOVE(&caller->gateway->cold.paused, caller, cold.of_paused);
+        TAILQ_REMOVE(&caller->gateway->cold.paused, caller, cold.paused_link);
     }
     caller->pause_reasons &= ~(unsigned)VXC_PAUSE_COLD;
     caller->cold.stalled_us = 0;
@@ -67,8 +67,8 @@ static void dequeue(struct vxc_caller *caller)
 void vxc_cold_forget(struct vxc_caller *caller)
 {
     dequeue(caller);
-    vxc_buffer_free(&caller->cold.read.last);
-    vxc_buffer_free(&caller->cold.write.last);
+    vxc_buffer_free(&caller->cold.read.last_key);
+    vxc_buffer_free(&caller->cold.write.last_key);
 }
 
 void vxc_cold_turn(struct vxc_gateway *g)

@@ -21,7 +21,7 @@ struct vxc_cold_share {
     uint64_t stalled_us; /* loop stall caused since the connection was last resumed */
     bool is_prefetched;  /* the rows of the put-back write are prefetched */
     struct vxc_prefetch read, write;
-    TAILQ_ENTRY(vxc_caller) of_paused; /* valid with VXC_PAUSE_COLD */
+    TAILQ_ENTRY(vxc_caller) paused_link; /* valid with VXC_PAUSE_COLD */
 };
 
 struct vxc_cold {

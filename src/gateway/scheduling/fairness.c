@@ -55,18 +55,18 @@ static enum vxc_write_priority priority_of(struct vxc_caller *caller, uint64_t s
 
 /* ---- admission ---- */
 
-static void subtract(uint64_t *bytes, uint64_t size)
+static void subtract_saturating(uint64_t *bytes, uint64_t size)
 {
     *bytes -= vxc_min_u64(*bytes, size);
 }
 
 static uint64_t space_for(const struct vxc_gateway *g, enum vxc_write_priority priority)
 {
-    uint64_t space = vxc_gateway_serves(g) != 0
+    uint64_t space = vxc_gateway_check_primary(g) != 0
                          ? UINT64_MAX
                          : vxc_replica_queue_space(g->options.replica, priority);
 
-    subtract(&space, g->fairness.credits);
+    subtract_saturating(&space, g->fairness.credits);
     return space;
 }
 
@@ -76,8 +76,8 @@ static bool take_space(struct vxc_caller *caller, uint64_t size)
     struct vxc_write_share *share = &caller->share;
 
     if (share->credit > 0 && share->credit_turn == f->turn) {
-        subtract(&f->credits, vxc_min_u64(share->credit, size));
-        subtract(&share->credit, size);
+        subtract_saturating(&f->credits, vxc_min_u64(share->credit, size));
+        subtract_saturating(&share->credit, size);
         return true;
     }
     if (f->free_bytes == 0 && f->paused_count == 0) {
@@ -86,7 +86,7 @@ static bool take_space(struct vxc_caller *caller, uint64_t size)
     if (f->free_bytes == 0) {
         return false;
     }
-    subtract(&f->free_bytes, size);
+    subtract_saturating(&f->free_bytes, size);
     return true;
 }
 
@@ -97,7 +97,7 @@ bool vxc_fairness_admit(struct vxc_caller *caller, uint64_t size)
     size += WRITE_OVERHEAD;
     if (!take_space(caller, size)) {
         caller->share.waiting_size = size;
-        TAILQ_INSERT_TAIL(&f->paused, caller, share.of_paused);
+        TAILQ_INSERT_TAIL(&f->paused, caller, share.paused_link);
         f->paused_count++;
         return false;
     }
@@ -112,7 +112,7 @@ void vxc_fairness_forget(struct vxc_caller *caller)
 
     if (caller->share.waiting_size != 0) {
         caller->share.waiting_size = 0;
-        TAILQ_REMOVE(&f->paused, caller, share.of_paused);
+        TAILQ_REMOVE(&f->paused, caller, share.paused_link);
         f->paused_count--;
         vxc_caller_set_pause(caller, VXC_PAUSE_WRITE_QUEUE, false);
     }
@@ -127,13 +127,13 @@ static void resume_priority(struct vxc_gateway *g, enum vxc_write_priority prior
     struct vxc_caller *next;
 
     for (struct vxc_caller *c = TAILQ_FIRST(&f->paused); c != NULL && space > 0; c = next) {
-        next = TAILQ_NEXT(c, share.of_paused);
+        next = TAILQ_NEXT(c, share.paused_link);
         if (priority_of(c, c->share.waiting_size) == priority) {
             c->share.credit = vxc_max_u64(c->share.waiting_size,
                                           vxc_min_u64(space / f->paused_count, FREE_BYTES_MAX));
             c->share.credit_turn = f->turn;
             f->credits += c->share.credit;
-            subtract(&space, c->share.credit);
+            subtract_saturating(&space, c->share.credit);
             vxc_fairness_forget(c);
         }
     }
@@ -162,6 +162,6 @@ uint64_t vxc_fairness_turn(struct vxc_gateway *g)
     if (f->paused_count == 0) {
         return UINT64_MAX;
     }
-    vxc_replica_await_queue(g->options.replica);
+    vxc_replica_note_queue_wait(g->options.replica);
     return SCHEDULE_MS;
 }

@@ -30,7 +30,7 @@ struct vxc_write_share {
     uint64_t waiting_size; /* size of the write that paused the connection; 0 = not paused */
     uint64_t credit;       /* bytes that may be written regardless of the queue */
     uint64_t credit_turn;  /* the only turn in which `credit` is valid */
-    TAILQ_ENTRY(vxc_caller) of_paused;
+    TAILQ_ENTRY(vxc_caller) paused_link;
 };
 
 struct vxc_fairness {

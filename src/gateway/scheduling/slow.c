@@ -7,16 +7,16 @@
 #include <stdio.h>
 
 enum {
-    LOOK_US = 5000,      /* between samples of the wait cause */
-    LONG_TURN_MS = 20,   /* a longer turn counts as this node's work or CPU starvation */
-    TOLD_EVERY_MS = 1000 /* as in vxc_logger_rate_limit */
+    SAMPLE_INTERVAL_US = 5000, /* between samples of the wait cause */
+    LONG_TURN_MS = 20,         /* a longer turn counts as this node's work or CPU starvation */
+    LOG_INTERVAL_MS = 1000     /* as in vxc_logger_rate_limit */
 };
 
 #define AS_CONFIGURED UINT64_MAX
 
 static atomic_uint_fast64_t override_ms = AS_CONFIGURED;
 
-void vxc_slow_request_bound(uint64_t ms)
+void vxc_slow_set_threshold(uint64_t ms)
 {
     atomic_store(&override_ms, ms);
 }
@@ -24,7 +24,7 @@ void vxc_slow_request_bound(uint64_t ms)
 /* ---- wait causes ---- */
 
 /* Returns what the oldest unapplied entry waits for or, without one, what reads wait for. */
-static enum vxc_wait look(const struct vxc_gateway *g)
+static enum vxc_wait current_wait(const struct vxc_gateway *g)
 {
     struct vxc_replica_status status;
     uint64_t next;
@@ -33,7 +33,7 @@ static enum vxc_wait look(const struct vxc_gateway *g)
         return VXC_WAIT_NOTHING;
     }
     if (g->proposed == 0) {
-        return g->rounds.asked > g->rounds.confirmed ? VXC_WAIT_MAJORITY : VXC_WAIT_NOTHING;
+        return g->rounds.requested > g->rounds.confirmed ? VXC_WAIT_MAJORITY : VXC_WAIT_NOTHING;
     }
     vxc_replica_status(g->options.replica, &status);
     next = status.applied_index + 1;
@@ -78,7 +78,7 @@ static enum vxc_wait longest_wait(const struct vxc_slow *s, uint64_t from_us, ui
 /* ---- requests ---- */
 
 /* Copies the object name: saved for a write, and decoded from the payload for a read. */
-static size_t name_of(const struct vxc_pending *r, char name[VXC_SLOW_NAME_SIZE])
+static size_t copy_object_name(const struct vxc_pending *r, char name[VXC_SLOW_NAME_SIZE])
 {
     struct vxc_message m;
     struct vxc_command command = {0};
@@ -96,19 +96,20 @@ static size_t name_of(const struct vxc_pending *r, char name[VXC_SLOW_NAME_SIZE]
     return size;
 }
 
-void vxc_slow_judge(const struct vxc_pending *r)
+void vxc_slow_on_request_done(const struct vxc_pending *r)
 {
     struct vxc_gateway *g = r->caller->gateway;
     struct vxc_slow *s = &g->slow;
     const uint64_t ms = atomic_load_explicit(&override_ms, memory_order_relaxed);
-    const uint64_t bound = (ms == AS_CONFIGURED ? g->options.slow_request_ms : ms) * 1000;
+    const uint64_t threshold_us = (ms == AS_CONFIGURED ? g->options.slow_request_ms : ms) * 1000;
     const uint64_t now_us = vxc_gateway_turn_us(g);
 
-    if (now_us - r->arrived_us < bound || bound == 0 || vxc_membership_is_change(r->kind)) {
+    if (now_us - r->arrived_us < threshold_us || threshold_us == 0 ||
+        vxc_membership_is_change(r->kind)) {
         return;
     }
     s->total++;
-    if (s->total - s->told > 1 &&
+    if (s->total - s->logged > 1 &&
         now_us - r->arrived_us <= s->longest.ended_us - s->longest.arrived_us) {
         return;
     }
@@ -116,7 +117,7 @@ void vxc_slow_judge(const struct vxc_pending *r)
     s->longest.namespace_id = r->caller->namespace_id;
     s->longest.arrived_us = r->arrived_us;
     s->longest.ended_us = now_us;
-    s->longest.name_size = name_of(r, s->longest.name);
+    s->longest.name_size = copy_object_name(r, s->longest.name);
     (void)snprintf(s->longest.address, sizeof s->longest.address, "%s",
                    r->caller->conn != NULL ? vxc_conn_address(r->caller->conn) : "-");
 }
@@ -134,7 +135,7 @@ static void copy_text(char *out, size_t size, struct vxc_slice text)
     out[count] = '\0';
 }
 
-static void name_namespace(const struct vxc_gateway *g, uint64_t id, char *name, size_t size)
+static void format_namespace(const struct vxc_gateway *g, uint64_t id, char *name, size_t size)
 {
     struct vxc_slice found;
 
@@ -145,33 +146,33 @@ static void name_namespace(const struct vxc_gateway *g, uint64_t id, char *name,
     }
 }
 
-static void tell(struct vxc_gateway *g)
+static void log_longest(struct vxc_gateway *g)
 {
     static const char *const waits[] = {"client", "client", "flush", "majority", "apply"};
     struct vxc_slow *s = &g->slow;
     const struct vxc_message_schema *schema = vxc_message_schema(s->longest.kind);
-    char space[VXC_SLOW_NAME_SIZE + 1];
+    char namespace_text[VXC_SLOW_NAME_SIZE + 1];
     char object[VXC_SLOW_NAME_SIZE + 1];
 
-    name_namespace(g, s->longest.namespace_id, space, sizeof space);
+    format_namespace(g, s->longest.namespace_id, namespace_text, sizeof namespace_text);
     copy_text(object, sizeof object, vxc_slice(s->longest.name, s->longest.name_size));
     vxc_logger_event(g->options.logger, VXC_LOGGED_SLOW_REQUEST,
                      "kind=%s namespace=\"%s\" object=\"%s\" ms=%" PRIu64
                      " waited_for=%s address=%s left_out=%" PRIu64,
-                     schema != NULL ? schema->name : "-", space, object,
+                     schema != NULL ? schema->name : "-", namespace_text, object,
                      (s->longest.ended_us - s->longest.arrived_us) / 1000,
                      waits[longest_wait(s, s->longest.arrived_us, s->longest.ended_us)],
-                     s->longest.address, s->total - s->told - 1);
-    s->told = s->total;
+                     s->longest.address, s->total - s->logged - 1);
+    s->logged = s->total;
 }
 
 void vxc_slow_turn(struct vxc_gateway *g)
 {
     struct vxc_slow *s = &g->slow;
-    const bool waits = g->proposed > 0 || g->rounds.asked > g->rounds.confirmed;
+    const bool waits = g->proposed > 0 || g->rounds.requested > g->rounds.confirmed;
     uint64_t now_us;
 
-    if (!waits && s->total == s->told &&
+    if (!waits && s->total == s->logged &&
         (s->spans_total == 0 ||
          s->spans[(s->spans_total - 1) % VXC_SLOW_SPANS].wait == VXC_WAIT_NOTHING)) {
         return;
@@ -180,12 +181,12 @@ void vxc_slow_turn(struct vxc_gateway *g)
     if (now_us / 1000 - g->last_turn_ms >= LONG_TURN_MS) {
         begin_span(s, g->last_turn_ms * 1000, VXC_WAIT_APPLY);
     }
-    if (now_us - s->looked_us >= LOOK_US || !waits) {
-        s->looked_us = now_us;
-        begin_span(s, now_us, look(g));
+    if (now_us - s->sampled_us >= SAMPLE_INTERVAL_US || !waits) {
+        s->sampled_us = now_us;
+        begin_span(s, now_us, current_wait(g));
     }
-    if (s->total != s->told && now_us / 1000 - s->told_ms >= TOLD_EVERY_MS) {
-        s->told_ms = now_us / 1000;
-        tell(g);
+    if (s->total != s->logged && now_us / 1000 - s->logged_ms >= LOG_INTERVAL_MS) {
+        s->logged_ms = now_us / 1000;
+        log_longest(g);
     }
 }

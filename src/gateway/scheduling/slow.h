@@ -11,7 +11,7 @@
 #include <stdint.h>
 
 /* Overrides slow_request_ms for all nodes in the process; 0 = no request is slow. Thread-safe. */
-void vxc_slow_request_bound(uint64_t ms);
+void vxc_slow_set_threshold(uint64_t ms);
 
 /* ---- for the gateway ---- */
 
@@ -36,11 +36,11 @@ struct vxc_slow {
         enum vxc_wait wait;
     } spans[VXC_SLOW_SPANS];
     uint64_t spans_total;
-    uint64_t looked_us;
+    uint64_t sampled_us;
 
-    uint64_t total; /* slow requests since startup */
-    uint64_t told;  /* slow requests logged, or counted in a logged line */
-    uint64_t told_ms;
+    uint64_t total;  /* slow requests since startup */
+    uint64_t logged; /* slow requests logged, or counted in a logged line */
+    uint64_t logged_ms;
     struct {
         uint16_t kind;
         uint64_t namespace_id;
@@ -52,7 +52,7 @@ struct vxc_slow {
 };
 
 /* Records a finished request, answered or not, if it was slow. */
-void vxc_slow_judge(const struct vxc_pending *request);
+void vxc_slow_on_request_done(const struct vxc_pending *request);
 /* Samples the wait cause and logs if due. Called at the end of each turn. */
 void vxc_slow_turn(struct vxc_gateway *gateway);
 

@@ -19,8 +19,8 @@
 #include "base/timing/loop_gap.h"
 #include "gateway/internal.h"
 
-enum { LOOK_MS_MIN = 20, LOOK_MS_MAX = 1000 };
-_Static_assert(LOOK_MS_MAX < VXC_LEASE_PAUSE_MS, "an idle loop must not count as paused");
+enum { CHECK_MS_MIN = 20, CHECK_MS_MAX = 1000 };
+_Static_assert(CHECK_MS_MAX < VXC_LEASE_PAUSE_MS, "an idle loop must not count as paused");
 /* The marks are white space, so that an info in JSON stays valid for clients that ignore them. */
 enum { MARK_CLOSED = ' ', MARK_OUTLASTED = '\t' };
 
@@ -54,16 +54,16 @@ struct vxc_lease *vxc_lease_add(struct vxc_gateway *g, const struct vxc_session_
     lease->namespace_id = view->namespace_id;
     lease->timeout_ms = view->timeout_ms;
     lease->legacy = view->legacy;
-    lease->added_ms = lease->heard_ms = vxc_gateway_now_ms(g);
+    lease->added_ms = lease->last_frame_ms = vxc_gateway_now_ms(g);
     HASH_ADD(by_session, g->leases, session, sizeof lease->session, lease);
     g->leases_due_ms = 0; /* a shorter timeout may need an earlier check */
     return lease;
 }
 
-void vxc_lease_forget_review(struct vxc_lease *lease)
+void vxc_lease_clear_permission_check(struct vxc_lease *lease)
 {
-    vxc_free(lease->review.user);
-    lease->review.user = NULL;
+    vxc_free(lease->permission_check.user);
+    lease->permission_check.user = NULL;
 }
 
 void vxc_lease_attach(struct vxc_lease *lease, struct vxc_caller *caller)
@@ -73,14 +73,14 @@ void vxc_lease_attach(struct vxc_lease *lease, struct vxc_caller *caller)
     }
     vxc_lease_detach(caller);
     caller->lease = lease;
-    caller->next_of_lease = lease->callers;
+    caller->next_in_lease = lease->callers;
     lease->callers = caller;
-    lease->heard_ms = vxc_gateway_now_ms(caller->gateway);
+    lease->last_frame_ms = vxc_gateway_now_ms(caller->gateway);
     lease->closed_ms = 0;
     lease->serial_min = caller->serial;
     if (lease->is_inherited) {
         lease->is_inherited = false;
-        caller->gateway->resumed_ms = lease->heard_ms;
+        caller->gateway->resumed_ms = lease->last_frame_ms;
     }
     if (lease->expiring) {
         vxc_caller_set_pause(caller, VXC_PAUSE_EXPIRING, true);
@@ -100,18 +100,18 @@ void vxc_lease_detach(struct vxc_caller *caller)
     if (lease == NULL) {
         return;
     }
-    for (at = &lease->callers; *at != caller; at = &(*at)->next_of_lease) {
+    for (at = &lease->callers; *at != caller; at = &(*at)->next_in_lease) {
         vxc_check(*at != NULL);
     }
-    *at = caller->next_of_lease;
-    caller->next_of_lease = NULL;
+    *at = caller->next_in_lease;
+    caller->next_in_lease = NULL;
     caller->lease = NULL;
     if (caller->proposed > 0) {
         vxc_free(lease->unsettled.user);
         lease->unsettled.user = vxc_strdup(vxc_identity_name(caller));
     }
     for (struct vxc_pending *r = caller->head; r != NULL; r = r->next) {
-        if (r->state == VXC_PENDING_PROPOSED && !vxc_pending_begins(r->kind)) {
+        if (r->state == VXC_PENDING_PROPOSED && !vxc_pending_is_blocking(r->kind)) {
             r->session = lease->session;
             lease->unsettled.count++;
         }
@@ -151,23 +151,24 @@ bool vxc_lease_may_have_applied(const struct vxc_pending *r)
 /* Records when a live client that does not park connections may be about to close a silent one.
  * Such a client waits VXC_CLIENT_SILENCE_MS or a quarter of its timeout, and pings after a
  * third. */
-static void note_stall(struct vxc_lease *lease, uint64_t now_ms)
+static void record_stall(struct vxc_lease *lease, uint64_t now_ms)
 {
     const struct vxc_caller *c = lease->callers;
-    const uint64_t patience_ms = vxc_min_u64(VXC_CLIENT_SILENCE_MS, lease->timeout_ms / 4) / 2;
+    const uint64_t threshold_ms = vxc_min_u64(VXC_CLIENT_SILENCE_MS, lease->timeout_ms / 4) / 2;
 
     if (c == NULL || (c->features & VXC_FEATURE_PARKING) != 0) {
         return;
     }
-    if ((c->head != NULL && c->head->arrived_us / 1000 + patience_ms < now_ms) ||
-        (vxc_caller_is_paused(c, VXC_PAUSE_BLOCKED) && lease->heard_ms + patience_ms < now_ms) ||
-        lease->heard_ms + lease->timeout_ms * 2ull / 5 < now_ms ||
+    if ((c->head != NULL && c->head->arrived_us / 1000 + threshold_ms < now_ms) ||
+        (vxc_caller_is_paused(c, VXC_PAUSE_BLOCKED) &&
+         lease->last_frame_ms + threshold_ms < now_ms) ||
+        lease->last_frame_ms + lease->timeout_ms * 2ull / 5 < now_ms ||
         loop_gap_ms(c->gateway, now_ms) != 0) {
         lease->stalled_ms = now_ms;
     }
 }
 
-void vxc_lease_closed(struct vxc_caller *caller, int code)
+void vxc_lease_on_close(struct vxc_caller *caller, int code)
 {
     struct vxc_gateway *g = caller->gateway;
     struct vxc_lease *lease = caller->lease;
@@ -175,7 +176,7 @@ void vxc_lease_closed(struct vxc_caller *caller, int code)
     if (lease == NULL) {
         return;
     }
-    note_stall(lease, vxc_gateway_now_ms(g));
+    record_stall(lease, vxc_gateway_now_ms(g));
     vxc_lease_detach(caller);
     if (lease->callers == NULL && code == VXC_ECLOSED && !caller->waives_grace &&
         (lease->grace.expire_ms != 0 || lease->grace.withdraw_ms != 0 ||
@@ -200,17 +201,17 @@ void vxc_lease_drop(struct vxc_gateway *g, struct vxc_lease *lease)
     HASH_DELETE(by_session, g->leases, lease);
     vxc_free(lease->permitted_user);
     vxc_free(lease->unsettled.user);
-    vxc_lease_forget_review(lease);
+    vxc_lease_clear_permission_check(lease);
     vxc_free(lease);
 }
 
-static void add_each(void *data, const struct vxc_session_view *view)
+static void inherit_session(void *data, const struct vxc_session_view *view)
 {
     struct vxc_gateway *g = data;
     struct vxc_lease *lease = vxc_lease_add(g, view);
 
     if (lease != NULL) {
-        lease->heard_ms = vxc_gateway_now_ms(g);
+        lease->last_frame_ms = vxc_gateway_now_ms(g);
         lease->closed_ms = 0;
         lease->expiring = false;
         lease->is_inherited = true;
@@ -222,7 +223,7 @@ static void add_each(void *data, const struct vxc_session_view *view)
 void vxc_leases_restart(struct vxc_gateway *g)
 {
     g->announcements_left = 0;
-    vxc_fsm_each_session(g->options.fsm, add_each, g);
+    vxc_fsm_each_session(g->options.fsm, inherit_session, g);
 }
 
 /* Clients that share a slow processor advance in step, so all their hellos can precede the first
@@ -231,16 +232,16 @@ void vxc_leases_on_announcement(struct vxc_caller *caller)
 {
     struct vxc_gateway *g = caller->gateway;
 
-    if (g->leading && g->announcements_left > 0 && !caller->has_announced &&
+    if (g->leading && g->announcements_left > 0 && !caller->has_announced_resume &&
         caller->refusal == NULL && caller->close_due_ms == 0 &&
         !VXC_PLANTED(lease_announcement_ignored)) {
-        caller->has_announced = true;
+        caller->has_announced_resume = true;
         g->announcements_left--;
         g->resumed_ms = vxc_gateway_now_ms(g);
     }
 }
 
-void vxc_leases_leave(struct vxc_gateway *g)
+void vxc_leases_on_step_down(struct vxc_gateway *g)
 {
     struct vxc_lease *lease;
     struct vxc_lease *next;
@@ -252,7 +253,7 @@ void vxc_leases_leave(struct vxc_gateway *g)
 
             vxc_caller_announce_close(caller);
             vxc_lease_detach(caller);
-            vxc_caller_leave(caller);
+            vxc_caller_close_on_step_down(caller);
         }
         vxc_lease_drop(g, lease);
     }
@@ -271,11 +272,11 @@ void vxc_leases_free(struct vxc_gateway *g)
 
 uint64_t vxc_lease_contact_ms(const struct vxc_lease *lease)
 {
-    return vxc_max_u64(lease->heard_ms, lease->contact_ms);
+    return vxc_max_u64(lease->last_frame_ms, lease->contact_ms);
 }
 
 /* Returns the end of a period that starts when the connection closes; UINT64_MAX = never. */
-static uint64_t after_close_ms(const struct vxc_lease *lease, uint32_t period_ms)
+static uint64_t deadline_after_close_ms(const struct vxc_lease *lease, uint32_t period_ms)
 {
     if (lease->closed_ms == 0 || period_ms == 0) {
         return UINT64_MAX;
@@ -286,13 +287,13 @@ static uint64_t after_close_ms(const struct vxc_lease *lease, uint32_t period_ms
 
 /* The earliest expiry of an inherited session, whose client may be queued for a handshake while
  * others resume. Each resumed session extends the wait once, and only with its secret. */
-static uint64_t postponed_ms(const struct vxc_gateway *g, const struct vxc_lease *lease)
+static uint64_t postponed_until_ms(const struct vxc_gateway *g, const struct vxc_lease *lease)
 {
     if (!lease->is_inherited || VXC_PLANTED(lease_expiry_not_postponed)) {
         return 0;
     }
     return vxc_min_u64(g->resumed_ms + lease->timeout_ms / 2,
-                       lease->heard_ms + lease->timeout_ms + VXC_LEASE_POSTPONE_MS_MAX);
+                       lease->last_frame_ms + lease->timeout_ms + VXC_LEASE_POSTPONE_MS_MAX);
 }
 
 /* An expiring session's connection is not read, because a response would renew the client's
@@ -300,15 +301,15 @@ static uint64_t postponed_ms(const struct vxc_gateway *g, const struct vxc_lease
 static void set_expiring(struct vxc_lease *lease, bool expiring)
 {
     lease->expiring = expiring;
-    for (struct vxc_caller *c = lease->callers; c != NULL; c = c->next_of_lease) {
+    for (struct vxc_caller *c = lease->callers; c != NULL; c = c->next_in_lease) {
         vxc_caller_set_pause(c, VXC_PAUSE_EXPIRING,
                              expiring && !VXC_PLANTED(lease_answered_while_expiring));
     }
 }
 
 /* Proposes an expiry, withdrawal or mark. After a failure, the next lease check retries. */
-static bool propose(struct vxc_gateway *g, struct vxc_lease *lease,
-                    const struct vxc_command *command, char mark)
+static bool propose_for_lease(struct vxc_gateway *g, struct vxc_lease *lease,
+                              const struct vxc_command *command, char mark)
 {
     struct vxc_pending *r = vxc_calloc(1, sizeof *r);
 
@@ -328,7 +329,7 @@ static void propose_expiry(struct vxc_gateway *g, struct vxc_lease *lease, uint8
     const struct vxc_command expire = {
         .op = VXC_OP_SESSION_EXPIRE, .flags = flags, .a = (int64_t)lease->session};
 
-    if (propose(g, lease, &expire, 0) && flags == 0) {
+    if (propose_for_lease(g, lease, &expire, 0) && flags == 0) {
         g->stats.sessions_silent_total++;
     }
 }
@@ -359,15 +360,15 @@ static void propose_mark(struct vxc_gateway *g, struct vxc_lease *lease, char ma
                                        .namespace_id = view.node_namespace,
                                        .session = lease->session,
                                        .value = vxc_buffer_slice(&info)};
-        (void)propose(g, lease, &command, mark);
+        (void)propose_for_lease(g, lease, &command, mark);
     }
     vxc_buffer_free(&info);
 }
 
 /* Handles a result that left the session alive: it was marked, withdrawn or spared, or the command
  * failed. */
-static void on_survival(struct vxc_gateway *g, struct vxc_lease *lease, const struct vxc_pending *r,
-                        int code)
+static void on_session_survived(struct vxc_gateway *g, struct vxc_lease *lease,
+                                const struct vxc_pending *r, int code)
 {
     if (code == 0) {
         if (r->grace.mark != 0) {
@@ -375,7 +376,7 @@ static void on_survival(struct vxc_gateway *g, struct vxc_lease *lease, const st
         } else {
             lease->grace.withdraw_ms = 0;
         }
-        if (r->flags == VXC_COMMAND_SPARE_HOLDER) {
+        if (r->flags == VXC_COMMAND_WITHDRAW_IF_HOLDER) {
             lease->grace.expire_ms = 0;
             lease->grace.is_outlasted = true;
         }
@@ -397,8 +398,8 @@ void vxc_lease_on_result(struct vxc_gateway *g, struct vxc_pending *r,
             g->leases_due_ms = 0; /* a mark may be waiting for these writes */
         }
     } else if (lease != NULL && result->code != VXC_EUNKNOWN) {
-        on_survival(g, lease, r, result->code);
-    } else if (r->caller == NULL && r->flags == VXC_COMMAND_SPARE_HOLDER) {
+        on_session_survived(g, lease, r, result->code);
+    } else if (r->caller == NULL && r->flags == VXC_COMMAND_WITHDRAW_IF_HOLDER) {
         g->stats.sessions_silent_total += result->found;
     }
 }
@@ -410,17 +411,17 @@ static uint64_t check_lease(struct vxc_gateway *g, struct vxc_lease *lease, uint
                                        ? lease->grace
                                        : (struct vxc_grace){.expire_ms = lease->grace.expire_ms};
     const uint64_t silent_ms =
-        vxc_max_u64(vxc_lease_contact_ms(lease) + lease->timeout_ms, postponed_ms(g, lease));
-    const uint64_t grace_ms = after_close_ms(lease, grace.expire_ms);
-    const uint64_t withdraw_ms = after_close_ms(lease, grace.withdraw_ms);
+        vxc_max_u64(vxc_lease_contact_ms(lease) + lease->timeout_ms, postponed_until_ms(g, lease));
+    const uint64_t grace_ms = deadline_after_close_ms(lease, grace.expire_ms);
+    const uint64_t withdraw_ms = deadline_after_close_ms(lease, grace.withdraw_ms);
     const char mark = grace.is_outlasted ? MARK_OUTLASTED : MARK_CLOSED;
-    const uint64_t mark_ms = after_close_ms(lease, grace.mark == mark ? 0 : grace.mark_ms);
+    const uint64_t mark_ms = deadline_after_close_ms(lease, grace.mark == mark ? 0 : grace.mark_ms);
 
-    note_stall(lease, now_ms);
+    record_stall(lease, now_ms);
     if (now_ms > silent_ms) {
         propose_expiry(g, lease, 0);
     } else if (now_ms > grace_ms) {
-        propose_expiry(g, lease, grace.spares_holder ? VXC_COMMAND_SPARE_HOLDER : 0);
+        propose_expiry(g, lease, grace.spares_holder ? VXC_COMMAND_WITHDRAW_IF_HOLDER : 0);
     } else if (now_ms > withdraw_ms) {
         propose_expiry(g, lease, VXC_COMMAND_WITHDRAW);
     } else {
@@ -436,9 +437,9 @@ static uint64_t check_lease(struct vxc_gateway *g, struct vxc_lease *lease, uint
 }
 
 /* Checks all leases. Returns the ms until the next check. */
-static uint64_t judge(struct vxc_gateway *g, uint64_t now_ms)
+static uint64_t check_all_leases(struct vxc_gateway *g, uint64_t now_ms)
 {
-    uint64_t next_ms = LOOK_MS_MAX;
+    uint64_t next_ms = CHECK_MS_MAX;
     struct vxc_lease *lease;
     struct vxc_lease *other;
 
@@ -448,7 +449,7 @@ static uint64_t judge(struct vxc_gateway *g, uint64_t now_ms)
             next_ms = vxc_min_u64(next_ms, check_lease(g, lease, now_ms));
         }
     }
-    return next_ms < LOOK_MS_MIN ? LOOK_MS_MIN : next_ms;
+    return next_ms < CHECK_MS_MIN ? CHECK_MS_MIN : next_ms;
 }
 
 uint64_t vxc_gateway_turn(struct vxc_gateway *g)
@@ -463,9 +464,9 @@ uint64_t vxc_gateway_turn(struct vxc_gateway *g)
 
         HASH_ITER(by_session, g->leases, lease, other)
         {
-            note_stall(lease, now_ms);
+            record_stall(lease, now_ms);
             lease->added_ms += gap_ms;
-            lease->heard_ms += gap_ms; /* no frames could be read during the gap */
+            lease->last_frame_ms += gap_ms; /* no frames could be read during the gap */
             lease->contact_ms += gap_ms;
             lease->closed_ms += lease->closed_ms != 0 ? gap_ms : 0;
         }
@@ -474,25 +475,25 @@ uint64_t vxc_gateway_turn(struct vxc_gateway *g)
                          "ms=%llu; added to every session lease", (unsigned long long)gap_ms);
     }
     g->last_turn_ms = now_ms;
-    vxc_gateway_log_rest(g, now_ms);
+    vxc_gateway_log_suppressed(g, now_ms);
     vxc_topology_turn(g, now_ms);
-    if (g->heard_total != g->stats.requests_total) {
-        g->heard_total = g->stats.requests_total;
-        g->heard_ms = now_ms;
+    if (g->last_requests_total != g->stats.requests_total) {
+        g->last_requests_total = g->stats.requests_total;
+        g->last_request_ms = now_ms;
     }
     if (!g->leading) {
-        return LOOK_MS_MAX;
+        return CHECK_MS_MAX;
     }
-    vxc_gateway_upgrade(g);
+    vxc_gateway_upgrade_format(g);
     wait_ms = vxc_renewals_turn(g, now_ms);
     if (now_ms >= g->leases_due_ms) {
-        g->leases_due_ms = now_ms + judge(g, now_ms);
+        g->leases_due_ms = now_ms + check_all_leases(g, now_ms);
     }
     wait_ms = vxc_min_u64(wait_ms, vxc_membership_turn(g, now_ms));
     return vxc_min_u64(wait_ms, g->leases_due_ms - now_ms);
 }
 
-void vxc_gateway_judge(struct vxc_gateway *g)
+void vxc_gateway_check_leases(struct vxc_gateway *g)
 {
     g->leases_due_ms = 0;
     (void)vxc_gateway_turn(g); /* the next turn recomputes the timeout */

@@ -21,7 +21,7 @@ int vxc_namespace_admit_removal(const struct vxc_pending *r, struct vxc_slice na
     if (name.size == 0 || result.code != 0 || !result.found || vxc_lease_may_have_applied(r)) {
         return 0;
     }
-    LIST_FOREACH(other, &g->callers, of_gateway)
+    LIST_FOREACH(other, &g->callers, gateway_link)
     {
         if (other != r->caller && other->namespace_id == (uint64_t)result.number) {
             *text = "the namespace is in use: a client is connected to it; stop its applications "
@@ -32,7 +32,7 @@ int vxc_namespace_admit_removal(const struct vxc_pending *r, struct vxc_slice na
     return 0;
 }
 
-void vxc_namespaces_review(struct vxc_gateway *g)
+void vxc_namespaces_close_removed(struct vxc_gateway *g)
 {
     struct vxc_caller *next;
     struct vxc_slice name;
@@ -43,10 +43,10 @@ void vxc_namespaces_review(struct vxc_gateway *g)
     }
     g->namespaces_removed = vxc_fsm_namespaces_removed(g->options.fsm);
     for (struct vxc_caller *c = LIST_FIRST(&g->callers); c != NULL; c = next) {
-        next = LIST_NEXT(c, of_gateway);
+        next = LIST_NEXT(c, gateway_link);
         if (c->namespace_id != VXC_NAMESPACE_NONE && !vxc_caller_is_paused(c, VXC_PAUSE_LEAVING) &&
             !vxc_fsm_namespace_name(g->options.fsm, c->namespace_id, &name)) {
-            vxc_caller_leave_because(c, VXC_ENOTFOUND, "the namespace was removed; reconnect");
+            vxc_caller_close_when_idle(c, VXC_ENOTFOUND, "the namespace was removed; reconnect");
         }
     }
 }

@@ -17,8 +17,8 @@ static bool is_alive(void *data, uint64_t session)
     const struct vxc_caller *starter = data;
     const struct vxc_lease *lease = vxc_lease_find(starter->gateway, session);
 
-    return lease == starter->lease ||
-           (lease != NULL && lease->callers != NULL && lease->heard_ms > starter->lease->added_ms);
+    return lease == starter->lease || (lease != NULL && lease->callers != NULL &&
+                                       lease->last_frame_ms > starter->lease->added_ms);
 }
 
 int vxc_node_start_admit(struct vxc_caller *caller, const char **text)
@@ -30,7 +30,7 @@ int vxc_node_start_admit(struct vxc_caller *caller, const char **text)
         return 0; /* the state machine rejects a join without a session */
     }
     presence = vxc_fsm_node_presence(g->options.fsm, caller->namespace_id, is_alive, caller);
-    if (presence == VXC_PRESENCE_SILENT) {
+    if (presence == VXC_PRESENCE_UNRESPONSIVE) {
         *text = "none of the registered application nodes has responded since this session began; "
                 "retry until one does or all have expired (see vxc session list)";
         return VXC_ECONFLICT;

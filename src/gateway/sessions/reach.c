@@ -17,7 +17,8 @@ enum {
 
 /* ---- evidence ---- */
 
-static void record(struct vxc_caller *caller, uint64_t unreachable_term, uint64_t window_ms)
+static void record_evidence(struct vxc_caller *caller, uint64_t unreachable_term,
+                            uint64_t window_ms)
 {
     struct vxc_gateway *g = caller->gateway;
 
@@ -48,7 +49,7 @@ void vxc_reach_on_hello(struct vxc_caller *caller, const struct vxc_msg_hello *h
     }
     caller->reach.process_id = hello->process_id;
     if (hello->unreachable_term != 0 && hello->process_id != 0) {
-        record(caller, hello->unreachable_term, VXC_REACH_WINDOW_MS);
+        record_evidence(caller, hello->unreachable_term, VXC_REACH_WINDOW_MS);
     } else {
         vxc_reach_forget(caller);
     }
@@ -62,10 +63,11 @@ void vxc_reach_on_request(struct vxc_caller *caller, uint16_t kind)
     if (kind == VXC_KIND_PING && caller->lease != NULL) {
         const uint64_t interval_ms = caller->lease->timeout_ms / VXC_CLIENT_PINGS_PER_LEASE;
 
-        record(caller, 0,
-               vxc_min_u64(interval_ms, PING_INTERVAL_MS_MAX) + VXC_CLIENT_PATH_CHECK_MS);
-    } else if (!vxc_message_has(kind, VXC_TRAIT_GUEST)) { /* monitoring requests do not count */
-        record(caller, 0, VXC_REACH_WINDOW_MS);
+        record_evidence(caller, 0,
+                        vxc_min_u64(interval_ms, PING_INTERVAL_MS_MAX) + VXC_CLIENT_PATH_CHECK_MS);
+    } else if (!vxc_message_has_trait(kind,
+                                      VXC_TRAIT_GUEST)) { /* monitoring requests do not count */
+        record_evidence(caller, 0, VXC_REACH_WINDOW_MS);
     }
 }
 
@@ -73,12 +75,12 @@ void vxc_reach_on_request(struct vxc_caller *caller, uint16_t kind)
 
 /* A hash set with linear probing. Ids that collide too often count as distinct, which bounds the
  * work for ids that are not random. */
-struct processes {
+struct process_set {
     uint64_t *ids; /* 0 = free */
     size_t capacity;
 };
 
-static bool is_new(struct processes *set, uint64_t id)
+static bool insert_if_new(struct process_set *set, uint64_t id)
 {
     enum { PROBES_MAX = 32 };
 
@@ -100,13 +102,13 @@ static bool is_new(struct processes *set, uint64_t id)
 static bool has_expired(const struct vxc_caller *caller, uint64_t now_ms)
 {
     return now_ms >= caller->reach.until_ms &&
-           (caller->reach.unreachable_term != 0 || vxc_conn_is_read(caller->conn) ||
-            vxc_conn_is_choked(caller->conn));
+           (caller->reach.unreachable_term != 0 || vxc_conn_is_reading(caller->conn) ||
+            vxc_conn_has_backpressure(caller->conn));
 }
 
 /* Counts the processes that report `term` as unreachable or, if `term` is 0, those that are
  * served. */
-static uint32_t count_processes(struct vxc_gateway *g, struct processes *set, uint64_t term,
+static uint32_t count_processes(struct vxc_gateway *g, struct process_set *set, uint64_t term,
                                 uint64_t now_ms)
 {
     unsigned checks = term == 0 ? TCP_CHECKS_MAX : 0;
@@ -121,15 +123,15 @@ static uint32_t count_processes(struct vxc_gateway *g, struct processes *set, ui
             vxc_reach_forget(c);
         } else if (checks == 0 || !vxc_conn_is_stalled(c->conn)) {
             checks -= checks > 0;
-            count += is_new(set, c->reach.process_id);
+            count += insert_if_new(set, c->reach.process_id);
         }
     }
     return count;
 }
 
-static void report(struct vxc_gateway *g, uint64_t now_ms)
+static void report_counts(struct vxc_gateway *g, uint64_t now_ms)
 {
-    struct processes set = {.capacity = 2 * (size_t)g->reach.count + 1};
+    struct process_set set = {.capacity = 2 * (size_t)g->reach.count + 1};
     const bool is_primary = vxc_replica_is_primary(g->options.replica);
     struct vxc_replica_status status = {0};
     uint32_t count;
@@ -156,7 +158,7 @@ uint64_t vxc_reach_turn(struct vxc_gateway *g)
 
     if (now_ms >= g->reach.due_ms) {
         g->reach.due_ms = now_ms + REPORT_MS;
-        report(g, now_ms);
+        report_counts(g, now_ms);
     }
     return g->reach.due_ms - now_ms;
 }

@@ -10,7 +10,7 @@
 #include "base/planted.h"
 #include "gateway/internal.h"
 
-static bool takes_renewals(const struct vxc_caller *c)
+static bool accepts_renewals(const struct vxc_caller *c)
 {
     return (c->features & VXC_FEATURE_RENEWALS) != 0;
 }
@@ -28,14 +28,14 @@ void vxc_renewal_track(struct vxc_caller *c)
     struct vxc_gateway *g = c->gateway;
     const uint64_t now_ms = vxc_gateway_now_ms(g);
 
-    if (!takes_renewals(c) && c->lease == NULL) {
+    if (!accepts_renewals(c) && c->lease == NULL) {
         return;
     }
-    if (takes_renewals(c)) {
+    if (accepts_renewals(c)) {
         vxc_conn_allow_fragments(c->conn);
     }
     if (!c->contact.is_tracked) {
-        LIST_INSERT_HEAD(&g->renewals.callers, c, of_renewals);
+        LIST_INSERT_HEAD(&g->renewals.callers, c, renewals_link);
         c->contact.is_tracked = true;
         c->contact.sampled_ms = now_ms;
     }
@@ -45,7 +45,7 @@ void vxc_renewal_track(struct vxc_caller *c)
 void vxc_renewal_untrack(struct vxc_caller *c)
 {
     if (c->contact.is_tracked) {
-        LIST_REMOVE(c, of_renewals);
+        LIST_REMOVE(c, renewals_link);
         c->contact.is_tracked = false;
     }
 }
@@ -54,7 +54,8 @@ void vxc_renewal_untrack(struct vxc_caller *c)
 
 static bool output_is_full(const struct vxc_caller *c)
 {
-    return vxc_conn_is_choked(c->conn) || vxc_conn_is_writing(c->conn) || c->outbound.awaits_room;
+    return vxc_conn_has_backpressure(c->conn) || vxc_conn_is_writing(c->conn) ||
+           c->outbound.awaits_writable;
 }
 
 /* Samples the received bytes. Returns true if new ones arrived and a frame is still incomplete. */
@@ -69,17 +70,17 @@ static bool sample_input(struct vxc_caller *c, uint64_t now_ms)
 
     c->contact.received_bytes = received;
     c->contact.received_ms =
-        is_partial || c->lease == NULL ? now_ms : vxc_min_u64(c->lease->heard_ms, now_ms);
+        is_partial || c->lease == NULL ? now_ms : vxc_min_u64(c->lease->last_frame_ms, now_ms);
     return is_partial;
 }
 
 /* True if the client's silence is explained by this node's output or pause. */
-static bool excuses_silence(struct vxc_caller *c, uint64_t now_ms)
+static bool is_silence_excused(struct vxc_caller *c, uint64_t now_ms)
 {
     const uint64_t before = c->contact.acknowledged_bytes;
 
     /* Older clients send nothing while they wait for a pong. */
-    if (vxc_conn_is_read(c->conn) && (takes_renewals(c) || !output_is_full(c))) {
+    if (vxc_conn_is_reading(c->conn) && (accepts_renewals(c) || !output_is_full(c))) {
         return false;
     }
     const uint64_t acknowledged = vxc_conn_acknowledged_bytes(c->conn);
@@ -90,25 +91,25 @@ static bool excuses_silence(struct vxc_caller *c, uint64_t now_ms)
     }
     /* The kernel of a stopped process also acknowledges, so the pause is limited. A live client
      * reconnects in time. */
-    if (takes_renewals(c) &&
+    if (accepts_renewals(c) &&
         now_ms - c->contact.received_ms > (uint64_t)VXC_PAUSE_LEASES_MAX * c->lease->timeout_ms) {
         return false;
     }
-    return acknowledged != before || acknowledged == vxc_conn_taken_bytes(c->conn);
+    return acknowledged != before || acknowledged == vxc_conn_sent_bytes(c->conn);
 }
 
 /* Updates the last contact. Returns true if the client's pong may be delayed. */
-static bool sample(struct vxc_caller *c, uint64_t now_ms)
+static bool sample_contact(struct vxc_caller *c, uint64_t now_ms)
 {
     const struct vxc_contact before = c->contact;
     const bool is_uploading = sample_input(c, now_ms);
 
     c->contact.sampled_ms = now_ms;
-    if (c->lease != NULL && !c->lease->expiring && (excuses_silence(c, now_ms) || is_uploading) &&
-        !VXC_PLANTED(contact_needs_a_frame)) {
+    if (c->lease != NULL && !c->lease->expiring &&
+        (is_silence_excused(c, now_ms) || is_uploading) && !VXC_PLANTED(contact_needs_a_frame)) {
         c->lease->contact_ms = now_ms;
     }
-    return is_uploading || !vxc_conn_is_read(c->conn) || output_is_full(c) ||
+    return is_uploading || !vxc_conn_is_reading(c->conn) || output_is_full(c) ||
            c->contact.received_bytes - before.received_bytes >= VXC_RENEWAL_UPLOAD_BYTES ||
            c->outbound.replies.size > 0 ||
            (c->head != NULL && c->head->arrived_us / 1000 <= before.sampled_ms);
@@ -127,7 +128,8 @@ static void put_closing(struct vxc_buffer *out)
 void vxc_caller_announce_close(struct vxc_caller *c)
 {
     /* A stopping node may never read the resume that follows a hello. */
-    const bool may_have_session = c->lease != NULL || (c->is_dated && c->gateway->is_stopping);
+    const bool may_have_session =
+        c->lease != NULL || (c->is_serial_final && c->gateway->is_stopping);
 
     if (!may_have_session || c->waives_grace || c->conn == NULL ||
         (c->features & VXC_FEATURE_CLOSING) == 0) {
@@ -138,7 +140,7 @@ void vxc_caller_announce_close(struct vxc_caller *c)
     if (out != NULL && !VXC_PLANTED(close_not_announced)) {
         c->waives_grace = true;
         put_closing(out);
-        vxc_conn_touch(c->conn);
+        vxc_conn_mark_dirty(c->conn);
     }
 }
 
@@ -146,7 +148,7 @@ void vxc_gateway_announce_stop(struct vxc_gateway *g)
 {
     g->is_stopping = true;
     for (struct vxc_caller *c = LIST_FIRST(&g->renewals.callers); c != NULL;
-         c = LIST_NEXT(c, of_renewals)) {
+         c = LIST_NEXT(c, renewals_link)) {
         vxc_caller_announce_close(c);
     }
 }
@@ -157,7 +159,7 @@ void vxc_gateway_announce_stop(struct vxc_gateway *g)
  * out. */
 static bool may_renew(const struct vxc_caller *c)
 {
-    if (!takes_renewals(c) || vxc_caller_is_paused(c, VXC_PAUSE_LEAVING) || c->is_outdated ||
+    if (!accepts_renewals(c) || vxc_caller_is_paused(c, VXC_PAUSE_LEAVING) || c->is_outdated ||
         c->refusal != NULL) {
         return false;
     }
@@ -170,7 +172,7 @@ static bool may_renew(const struct vxc_caller *c)
 
 /* A renewal is built before its round begins, because the round proves nothing about later
  * times. */
-static void prepare(struct vxc_caller *c, uint64_t now_ms)
+static void prepare_renewal(struct vxc_caller *c, uint64_t now_ms)
 {
     const uint64_t contact_ms = c->lease != NULL ? vxc_lease_contact_ms(c->lease) : now_ms;
 
@@ -180,7 +182,7 @@ static void prepare(struct vxc_caller *c, uint64_t now_ms)
         .received_bytes = c->contact.received_bytes,
         .received_ms = c->contact.received_ms,
         .contact_ms = vxc_min_u64(contact_ms, now_ms), /* a loop gap can put it in the future */
-        .paused = !vxc_conn_is_read(c->conn) && !output_is_full(c),
+        .paused = !vxc_conn_is_reading(c->conn) && !output_is_full(c),
     };
 }
 
@@ -196,7 +198,7 @@ static void send_renewal(struct vxc_caller *c)
     if (VXC_PLANTED(renewal_waits_for_events)) {
         vxc_reply_message(c, 0, VXC_FRAME_EVENT, &m);
     } else if (out != NULL && vxc_message_frame(&m, VXC_FRAME_EVENT, 0, out) == 0) {
-        vxc_conn_touch(c->conn); /* on failure, the next renewal makes up for it */
+        vxc_conn_mark_dirty(c->conn); /* on failure, the next renewal makes up for it */
     }
 }
 
@@ -204,7 +206,7 @@ static void finish_round(struct vxc_gateway *g, bool is_confirmed)
 {
     g->renewals.round = 0;
     for (struct vxc_caller *c = LIST_FIRST(&g->renewals.callers); c != NULL;
-         c = LIST_NEXT(c, of_renewals)) {
+         c = LIST_NEXT(c, renewals_link)) {
         if (c->contact.is_prepared && is_confirmed && may_renew(c) &&
             c->contact.renewal.session == vxc_caller_session(c)) {
             send_renewal(c);
@@ -239,24 +241,24 @@ uint64_t vxc_renewals_turn(struct vxc_gateway *g, uint64_t now_ms)
         return g->renewals.due_ms - now_ms;
     }
     for (struct vxc_caller *c = LIST_FIRST(&g->renewals.callers); c != NULL;
-         c = LIST_NEXT(c, of_renewals)) {
+         c = LIST_NEXT(c, renewals_link)) {
         wait_ms = vxc_min_u64(wait_ms, interval_ms(c));
         /* The shortest interval drives this loop. Sampling after half of a caller's own interval
          * keeps it from being late. */
         if (now_ms - c->contact.sampled_ms < interval_ms(c) / 2) {
             continue;
         }
-        if (sample(c, now_ms) && g->renewals.round == 0 && may_renew(c)) {
-            prepare(c, now_ms);
+        if (sample_contact(c, now_ms) && g->renewals.round == 0 && may_renew(c)) {
+            prepare_renewal(c, now_ms);
             needs_round = true;
         }
-        if (takes_renewals(c)) {
+        if (accepts_renewals(c)) {
             vxc_backlog_check_calls(c, now_ms);
         }
     }
     g->renewals.due_ms = now_ms + wait_ms;
     if (needs_round) {
-        const int rv = vxc_rounds_ask(g, 0, &g->renewals.round);
+        const int rv = vxc_rounds_request(g, 0, &g->renewals.round);
 
         if (rv != 0 || g->renewals.round == 0 || VXC_PLANTED(renewal_without_quorum)) {
             finish_round(g, rv == 0);

@@ -35,11 +35,11 @@ uint64_t vxc_gateway_features(const struct vxc_gateway *g)
 /* For rule 5 of the primary (docs/reference/leases.md), a connection dates from the first hello
  * that is answered as the primary. A client resumes only after that reply, so it had not abandoned
  * the connection by then. A later hello may have been delayed together with the resume. */
-static void date_connection(struct vxc_caller *caller)
+static void finalize_serial(struct vxc_caller *caller)
 {
-    if ((!caller->is_dated || VXC_PLANTED(lease_dated_by_any_hello)) &&
+    if ((!caller->is_serial_final || VXC_PLANTED(lease_dated_by_any_hello)) &&
         !VXC_PLANTED(lease_kept_connection_refused)) {
-        caller->is_dated = true;
+        caller->is_serial_final = true;
         caller->serial = caller->gateway->next_serial++;
     }
 }
@@ -62,7 +62,7 @@ static void answer_hello(struct vxc_caller *caller, uint32_t request_id, uint8_t
         vxc_slice(vxc_gateway_has_state(g) ? vxc_fsm_cluster_id(g->options.fsm) : no_cluster, 16);
     m.hello_reply.connection_id = caller->id;
     m.hello_reply.server_version = vxc_slice_of_string(vxc_version());
-    m.hello_reply.primary = vxc_gateway_serves(g) == 0;
+    m.hello_reply.primary = vxc_gateway_check_primary(g) == 0;
     /* Do not claim the primary role yet. A client that stayed without the cluster id could never
      * verify other members to fail over to, and one that resumed too early would have to
      * reconnect. */
@@ -75,12 +75,12 @@ static void answer_hello(struct vxc_caller *caller, uint32_t request_id, uint8_t
     m.hello_reply.frame_size_max = VXC_FRAME_SIZE_MAX;
     m.hello_reply.refusal = vxc_slice_of_string(caller->refusal != NULL ? caller->refusal : "");
     m.hello_reply.user = vxc_slice_of_string(vxc_identity_name(caller));
-    m.hello_reply.levels = caller->levels.may;
+    m.hello_reply.levels = caller->levels.namespace_wide;
     m.hello_reply.epoch = caller->epoch = g->epoch;
     m.hello_reply.site = vxc_slice_of_string(vxc_site_of(g, g->options.node_id));
     m.hello_reply.term = status.term;
     if (m.hello_reply.primary) {
-        date_connection(caller);
+        finalize_serial(caller);
     }
     caller->lacks_cluster_id =
         !vxc_gateway_has_cluster_id(g) && (caller->features & VXC_FEATURE_CLUSTER_ID) != 0;
@@ -113,7 +113,7 @@ static void answer_namespace(struct vxc_caller *caller, const struct vxc_pending
         answer_hello(caller, r->request_id, 0);
     } else {
         struct vxc_message m = vxc_message_of(VXC_KIND_DONE_REPLY);
-        m.done_reply.index = vxc_caller_limit_index(caller, index);
+        m.done_reply.index = vxc_caller_cap_index(caller, index);
         vxc_reply_message(caller, r->request_id, 0, &m);
     }
 }
@@ -137,7 +137,7 @@ bool vxc_session_find_namespace(struct vxc_caller *caller, struct vxc_slice name
 }
 
 /* Remembers only the name of a namespace that this node lacks or the caller may not access. */
-static int leave_namespace_open(struct vxc_caller *caller, struct vxc_slice name)
+static int set_unresolved_namespace(struct vxc_caller *caller, struct vxc_slice name)
 {
     uint8_t *copy = vxc_malloc(name.size + 1); /* the default namespace's name is empty */
 
@@ -166,34 +166,34 @@ static bool is_admin_port(const struct vxc_caller *caller)
 /* Selects the namespace for hello or use_namespace, creating it first if necessary. An existing one
  * needs no log entry, because its removal closes the connection (namespace.c). A follower answers
  * hello too, so that the client can find the primary or send stale reads. */
-static void enter_namespace(struct vxc_pending *r, struct vxc_slice name)
+static void select_namespace(struct vxc_pending *r, struct vxc_slice name)
 {
     struct vxc_caller *caller = r->caller;
     struct vxc_gateway *g = caller->gateway;
     struct vxc_command ensure = {.op = VXC_OP_NAMESPACE_ENSURE, .name = name};
-    const struct vxc_levels levels = vxc_levels_in(caller, name);
+    const struct vxc_levels levels = vxc_levels_by_name(caller, name);
     const bool is_hello = r->kind == VXC_KIND_HELLO;
     bool found;
     int rv = 0;
 
-    if (!is_hello && !vxc_levels_are_some(levels)) {
+    if (!is_hello && !vxc_levels_may_read(levels)) {
         vxc_pending_refuse(r, VXC_EDENIED, "the user has no permission in this namespace");
         return;
     }
     /* A namespace without permission appears not to exist. */
-    found = vxc_levels_are_some(levels) && vxc_session_find_namespace(caller, name);
-    if (!found && vxc_levels_may_write(levels) && vxc_gateway_serves(g) == 0 &&
-        !vxc_user_change_holds(caller, NULL) && !is_admin_port(caller)) {
+    found = vxc_levels_may_read(levels) && vxc_session_find_namespace(caller, name);
+    if (!found && vxc_levels_may_write(levels) && vxc_gateway_check_primary(g) == 0 &&
+        !vxc_user_change_blocks(caller, NULL) && !is_admin_port(caller)) {
         vxc_pending_propose(r, &ensure);
         return;
     }
-    if (!found && !is_hello && vxc_gateway_serves(g) == 0) {
+    if (!found && !is_hello && vxc_gateway_check_primary(g) == 0) {
         vxc_pending_refuse(r, VXC_EDENIED,
                            "namespace not found; creating it requires write permission");
         return;
     }
     if (!found) {
-        rv = is_hello ? leave_namespace_open(caller, name) : VXC_ENOTPRIMARY;
+        rv = is_hello ? set_unresolved_namespace(caller, name) : VXC_ENOTPRIMARY;
     }
     if (rv != 0) {
         vxc_pending_refuse(r, rv, NULL);
@@ -228,7 +228,7 @@ static void open_session(struct vxc_pending *r, const struct vxc_msg_session_ope
     vxc_pending_propose(r, &command);
 }
 
-void vxc_session_opened(struct vxc_gateway *g, uint64_t session)
+void vxc_session_on_opened(struct vxc_gateway *g, uint64_t session)
 {
     struct vxc_session_view view;
 
@@ -254,7 +254,7 @@ static void answer_session(struct vxc_caller *caller, uint32_t request_id,
     vxc_reply_message(caller, request_id, 0, &m);
 }
 
-static void cut_others(struct vxc_lease *lease, const struct vxc_caller *caller)
+static void disconnect_other_callers(struct vxc_lease *lease, const struct vxc_caller *caller)
 {
     static const char resumed_elsewhere[] = "the session was resumed on another connection";
 
@@ -263,9 +263,9 @@ static void cut_others(struct vxc_lease *lease, const struct vxc_caller *caller)
 
         vxc_lease_detach(old);
         if (vxc_delivery_is_behind(old)) {
-            vxc_delivery_cut(old, VXC_ECLOSED, resumed_elsewhere);
+            vxc_delivery_disconnect(old, VXC_ECLOSED, resumed_elsewhere);
         } else {
-            vxc_conn_cut(old->conn, VXC_ECLOSED, resumed_elsewhere, true);
+            vxc_conn_disconnect(old->conn, VXC_ECLOSED, resumed_elsewhere, true);
         }
     }
 }
@@ -280,11 +280,11 @@ static bool may_see_history(const struct vxc_caller *caller, uint64_t session)
     return vxc_fsm_session(caller->gateway->options.fsm, session, &view) != 0 ||
            view.user.size == 0 ||
            vxc_slice_equal(view.user, vxc_slice_of_string(vxc_identity_name(caller))) ||
-           vxc_permissions_cover_all(caller, VXC_LEVEL_READ);
+           vxc_permissions_cover_all_namespaces(caller, VXC_LEVEL_READ);
 }
 
 /* Moves the session to this connection, and closes its previous one. */
-static void take_over(struct vxc_lease *lease, struct vxc_caller *caller)
+static void take_over_session(struct vxc_lease *lease, struct vxc_caller *caller)
 {
     const struct vxc_gateway *g = caller->gateway;
 
@@ -294,11 +294,11 @@ static void take_over(struct vxc_lease *lease, struct vxc_caller *caller)
                 ? 0
                 : vxc_max_u64(vxc_gateway_applied_index(g), g->result_index);
     }
-    cut_others(lease, caller);
+    disconnect_other_callers(lease, caller);
     vxc_lease_attach(lease, caller);
     caller->last_session = lease->session;
     caller->namespace_id = lease->namespace_id;
-    caller->levels = vxc_levels_at(caller, lease->namespace_id);
+    caller->levels = vxc_levels_by_id(caller, lease->namespace_id);
 }
 
 bool vxc_session_has_secret(const struct vxc_session_view *view, struct vxc_slice secret)
@@ -317,20 +317,21 @@ static struct vxc_grace grace_of(const struct vxc_msg_session_resume *resume)
 
 /* Counts a valid resume as contact. Returns true if the resume is valid and no expiry is in
  * flight. */
-static bool hear(const struct vxc_caller *caller, const struct vxc_msg_session_resume *resume)
+static bool renew_for_resume(const struct vxc_caller *caller,
+                             const struct vxc_msg_session_resume *resume)
 {
     struct vxc_gateway *g = caller->gateway;
     struct vxc_lease *lease = vxc_lease_find(g, resume->session);
     struct vxc_session_view view;
 
-    if (lease == NULL || lease->review.forbidden != NULL ||
+    if (lease == NULL || lease->permission_check.forbidden != NULL ||
         vxc_fsm_session(g->options.fsm, resume->session, &view) != 0 ||
         !vxc_session_has_secret(&view, resume->secret) ||
-        !vxc_levels_are_some(vxc_levels_at(caller, view.namespace_id))) {
+        !vxc_levels_may_read(vxc_levels_by_id(caller, view.namespace_id))) {
         return false;
     }
     if (!vxc_lease_supersedes(lease, caller)) {
-        lease->heard_ms = vxc_gateway_now_ms(g);
+        lease->last_frame_ms = vxc_gateway_now_ms(g);
         lease->closed_ms = 0;
         lease->grace = grace_of(resume);
     }
@@ -343,17 +344,17 @@ static bool hear(const struct vxc_caller *caller, const struct vxc_msg_session_r
 static void resume_session(struct vxc_pending *r, const struct vxc_msg_session_resume *resume)
 {
     struct vxc_command command = {.op = VXC_OP_SESSION_EXPIRE};
-    const bool is_alive = hear(r->caller, resume);
-    uint8_t kept[8 + SECRET_SIZE + 8] = {0};
+    const bool is_alive = renew_for_resume(r->caller, resume);
+    uint8_t saved[8 + SECRET_SIZE + 8] = {0};
     int rv;
 
     r->grace = grace_of(resume);
     if (resume->secret.size == SECRET_SIZE) {
-        vxc_store_u64(kept, resume->session);
-        memcpy(kept + 8, resume->secret.data, SECRET_SIZE);
-        vxc_store_u64(kept + 8 + SECRET_SIZE, resume->last_event_index);
+        vxc_store_u64(saved, resume->session);
+        memcpy(saved + 8, resume->secret.data, SECRET_SIZE);
+        vxc_store_u64(saved + 8 + SECRET_SIZE, resume->last_event_index);
     }
-    if (vxc_pending_keep(r, vxc_slice(kept, sizeof kept)) != 0) {
+    if (vxc_pending_save_payload(r, vxc_slice(saved, sizeof saved)) != 0) {
         vxc_pending_refuse(r, VXC_ENOMEM, NULL);
         return;
     }
@@ -362,13 +363,13 @@ static void resume_session(struct vxc_pending *r, const struct vxc_msg_session_r
         return;
     }
     r->state = VXC_PENDING_BEGUN;
-    rv = vxc_rounds_ask(r->caller->gateway, 0, &r->round);
+    rv = vxc_rounds_request(r->caller->gateway, 0, &r->round);
     if (rv != 0) {
         vxc_pending_refuse(r, rv, NULL);
     }
 }
 
-void vxc_session_note_permitted(const struct vxc_caller *caller)
+void vxc_session_record_permitted(const struct vxc_caller *caller)
 {
     struct vxc_lease *lease = caller->lease;
 
@@ -397,18 +398,19 @@ static bool may_replay(const struct vxc_caller *caller, const struct vxc_lease *
 
 /* Returns a session item that the caller lacks permission for, or NULL. A session gains only what
  * its user may have, so the result is cached until the user changes or another resumes it. */
-static const char *review(struct vxc_caller *caller, struct vxc_lease *lease)
+static const char *find_forbidden_cached(struct vxc_caller *caller, struct vxc_lease *lease)
 {
     const char *user = vxc_identity_name(caller);
 
-    if (lease->review.user == NULL || lease->review.user_index != caller->user_index ||
-        strcmp(lease->review.user, user) != 0) {
-        vxc_lease_forget_review(lease);
-        lease->review.user = vxc_strdup(user); /* if NULL, the check is repeated */
-        lease->review.user_index = caller->user_index;
-        lease->review.forbidden = vxc_permissions_forbid_session(caller, lease->session);
+    if (lease->permission_check.user == NULL ||
+        lease->permission_check.user_index != caller->user_index ||
+        strcmp(lease->permission_check.user, user) != 0) {
+        vxc_lease_clear_permission_check(lease);
+        lease->permission_check.user = vxc_strdup(user); /* if NULL, the check is repeated */
+        lease->permission_check.user_index = caller->user_index;
+        lease->permission_check.forbidden = vxc_permissions_find_forbidden(caller, lease->session);
     }
-    return lease->review.forbidden;
+    return lease->permission_check.forbidden;
 }
 
 /* Checks the permissions for a resume, or refuses it and returns false. The session then expires
@@ -419,14 +421,14 @@ static bool permit_resume(const struct vxc_pending *r, struct vxc_lease *lease)
     const char *what;
     char text[VXC_ERROR_TEXT_MAX];
 
-    if (!vxc_levels_are_some(vxc_levels_at(caller, lease->namespace_id))) {
+    if (!vxc_levels_may_read(vxc_levels_by_id(caller, lease->namespace_id))) {
         vxc_audit_refused(caller, r->kind, lease->session, VXC_EDENIED,
                           "no permission in the namespace of the session");
         vxc_reply_error(caller, r->kind, r->request_id, VXC_EDENIED,
                         "the user has no permission in the namespace of the session");
         return false;
     }
-    what = review(caller, lease);
+    what = find_forbidden_cached(caller, lease);
     if (what != NULL) {
         (void)snprintf(text, sizeof text,
                        "the session cannot be resumed: it has %s for which user %s has no "
@@ -440,14 +442,14 @@ static bool permit_resume(const struct vxc_pending *r, struct vxc_lease *lease)
 
 /* True while another user's writes in flight may add something that the caller lacks permission
  * for. */
-static bool is_unsettled(const struct vxc_lease *lease, const struct vxc_caller *caller)
+static bool has_other_users_writes(const struct vxc_lease *lease, const struct vxc_caller *caller)
 {
     return lease->unsettled.count > 0 &&
            (lease->unsettled.user == NULL ||
             strcmp(lease->unsettled.user, vxc_identity_name(caller)) != 0);
 }
 
-static void refuse_unknown(const struct vxc_pending *r, uint64_t session)
+static void refuse_unknown_session(const struct vxc_pending *r, uint64_t session)
 {
     const struct vxc_failover *failover = vxc_fsm_last_failover(r->caller->gateway->options.fsm);
     char text[VXC_ERROR_TEXT_MAX] =
@@ -462,7 +464,7 @@ static void refuse_unknown(const struct vxc_pending *r, uint64_t session)
     vxc_reply_error(r->caller, r->kind, r->request_id, VXC_ESESSION, text);
 }
 
-void vxc_session_resumed(struct vxc_pending *r)
+void vxc_session_finish_resume(struct vxc_pending *r)
 {
     struct vxc_caller *caller = r->caller;
     struct vxc_gateway *g = caller->gateway;
@@ -476,7 +478,7 @@ void vxc_session_resumed(struct vxc_pending *r)
         lease = vxc_lease_add(g, &view); /* creates the lease if that failed earlier */
     }
     if (lease == NULL) {
-        refuse_unknown(r, session);
+        refuse_unknown_session(r, session);
         return;
     }
     if (!vxc_session_has_secret(&view, vxc_slice(r->payload + 8, SECRET_SIZE))) {
@@ -495,15 +497,15 @@ void vxc_session_resumed(struct vxc_pending *r)
                                           "connection; reconnect and retry");
         return;
     }
-    cut_others(lease, caller);
-    if (is_unsettled(lease, caller)) {
-        vxc_lease_forget_review(lease);
+    disconnect_other_callers(lease, caller);
+    if (has_other_users_writes(lease, caller)) {
+        vxc_lease_clear_permission_check(lease);
         vxc_reply_error(caller, r->kind, r->request_id, VXC_EBUSY,
                         "writes by the session's previous user are still in flight; retry later");
         return;
     }
     resync = caller->lease != lease; /* the connection that has the session has missed nothing */
-    take_over(lease, caller);
+    take_over_session(lease, caller);
     lease->grace = r->grace;
     resync = resync && (lease->skips_replay || !may_replay(caller, lease, last_index) ||
                         vxc_subscriber_replay(caller->outbound.subscriber, last_index) != 0);
@@ -520,7 +522,7 @@ void vxc_session_resumed(struct vxc_pending *r)
 
 void vxc_session_begin(struct vxc_pending *r, const struct vxc_message *m)
 {
-    int rv = vxc_gateway_serves(r->caller->gateway);
+    int rv = vxc_gateway_check_primary(r->caller->gateway);
 
     if (m->kind == VXC_KIND_HELLO && (m->hello.version_min > VXC_PROTOCOL_VERSION ||
                                       m->hello.version_max < VXC_PROTOCOL_VERSION)) {
@@ -535,16 +537,16 @@ void vxc_session_begin(struct vxc_pending *r, const struct vxc_message *m)
             vxc_renewal_track(r->caller);
         }
         r->caller->max_staleness_ms = (uint32_t)m->hello.max_staleness_ms;
-        vxc_identity_hello(r->caller, m->hello.token);
+        vxc_identity_on_hello(r->caller, m->hello.token);
         vxc_audit_hello(r->caller, m);
         vxc_reach_on_hello(r->caller, &m->hello);
         vxc_connection_stats_on_hello(&r->caller->stats, r->caller->conn, &m->hello);
         if ((m->hello.features & VXC_FEATURE_RESUME) != 0) {
             vxc_leases_on_announcement(r->caller);
         }
-        enter_namespace(r, m->hello.namespace_name);
+        select_namespace(r, m->hello.namespace_name);
     } else if (m->kind == VXC_KIND_USE_NAMESPACE) {
-        enter_namespace(r, m->use_namespace.namespace_name);
+        select_namespace(r, m->use_namespace.namespace_name);
         if (r->state == VXC_PENDING_REFUSED && r->code == VXC_EDENIED) {
             vxc_audit_denied(r->caller, m, vxc_slice(NULL, 0));
         }
@@ -555,7 +557,7 @@ void vxc_session_begin(struct vxc_pending *r, const struct vxc_message *m)
     }
 }
 
-bool vxc_session_result(struct vxc_pending *r, const struct vxc_result *result)
+bool vxc_session_on_result(struct vxc_pending *r, const struct vxc_result *result)
 {
     struct vxc_caller *caller = r->caller;
     struct vxc_gateway *g = caller->gateway;
@@ -569,7 +571,7 @@ bool vxc_session_result(struct vxc_pending *r, const struct vxc_result *result)
         break;
     default:
         if (vxc_membership_is_change(r->kind)) {
-            return vxc_membership_result(r, result);
+            return vxc_membership_on_result(r, result);
         }
         if (result->replayed && !may_see_history(caller, caller->last_session)) {
             vxc_reply_error(
@@ -589,17 +591,17 @@ bool vxc_session_result(struct vxc_pending *r, const struct vxc_result *result)
         if (lease == NULL || rv != 0) {
             vxc_reply_error(caller, r->kind, r->request_id, VXC_ESESSION, NULL);
         } else {
-            take_over(lease, caller);
+            take_over_session(lease, caller);
             lease->grace = r->grace;
             answer_session(caller, r->request_id, &view, false, false);
         }
     } else if (r->kind == VXC_KIND_SESSION_RESUME) {
-        vxc_session_resumed(r);
+        vxc_session_finish_resume(r);
     } else {
         caller->namespace_id = (uint64_t)result->number;
         vxc_free(caller->namespace_name);
         caller->namespace_name = NULL;
-        caller->levels = vxc_levels_at(caller, caller->namespace_id);
+        caller->levels = vxc_levels_by_id(caller, caller->namespace_id);
         answer_namespace(caller, r, result->index);
     }
     return false;

@@ -24,39 +24,40 @@
 
 enum {
     /* the worker polls every twentieth of the backup interval, within these limits */
-    TICK_MS_MIN = 50,
-    TICK_MS_MAX = 30 * 1000,
+    POLL_MS_MIN = 50,
+    POLL_MS_MAX = 30 * 1000,
     UNREADY_MS = 1000,          /* longest poll interval while the node is not ready */
     SCAN_MS = 60 * 1000,        /* directory scan interval; other members may write there */
     RETRY_MS = 60 * 1000,       /* delay after a failure, at most the backup interval */
     BLOCKED_MS_MIN = 30 * 1000, /* longer than a stalled reader can delay a snapshot */
-    FIRST_LOOK_MS = 2000,       /* how long startup waits for the directory check */
-    LAST_WAIT_MS = 3000,        /* how long shutdown waits for the worker */
+    FIRST_CHECK_MS = 2000,      /* how long startup waits for the directory check */
+    SHUTDOWN_WAIT_MS = 3000,    /* how long shutdown waits for the worker */
 };
 
 struct vxc_backups {
     struct vxc_backup_link link;
     char *path; /* of the backup directory */
-    char *data;
+    char *data_dir;
     struct vxc_backup_policy policy;
     struct vxc_backup_report report;
     pthread_t worker;
     uint64_t configuration_index; /* of the last applied configuration; loop thread only */
     /* Worker thread only: */
     char target[PATH_MAX]; /* `path` with its symbolic links resolved */
-    struct vxc_backup_dir folder;
+    struct vxc_backup_dir directory;
     struct vxc_backup_view view;
-    uint64_t retry_ms; /* earliest time of the next attempt */
+    uint64_t retry_at_ms; /* earliest time of the next attempt */
     uint64_t failed_unix_ms;
     uint64_t
-        blocked_ms; /* since when a lock or a snapshot has blocked a due backup; 0 = not blocked */
+        /* since when a lock or a snapshot has blocked a due backup; 0 = not blocked */
+        blocked_since_ms;
     uint64_t needed_bytes; /* estimated size of the next backup */
     /* Protected by the lock: */
     pthread_mutex_t lock;
     pthread_cond_t changed;
-    bool has_looked;        /* the worker has run the initial directory check */
-    struct vxc_error first; /* result of the initial directory check */
-    bool has_ended;
+    bool has_checked;              /* the worker has run the initial directory check */
+    struct vxc_error check_result; /* result of the initial directory check */
+    bool has_exited;
     bool is_abandoned; /* the node is gone, so the worker frees this struct */
 };
 
@@ -77,7 +78,7 @@ static struct vxc_backup_retention retention_of(struct vxc_backups *b, uint64_t 
 {
     const struct vxc_clock *clock = vxc_clock_system();
 
-    return (struct vxc_backup_retention){.dir = &b->folder,
+    return (struct vxc_backup_retention){.dir = &b->directory,
                                          .policy = b->policy,
                                          .now_unix_ms = clock->wall_us(clock->data) / 1000,
                                          .index = index,
@@ -93,14 +94,14 @@ static int prune(struct vxc_backups *b, const char *made, uint64_t index, struct
     int rv;
 
     retention.made = made;
-    vxc_backup_report_ask(&b->report);
+    vxc_backup_report_begin_io(&b->report);
     rv = vxc_backup_retention_apply(&retention, err);
-    vxc_backup_report_answer(&b->report);
+    vxc_backup_report_end_io(&b->report);
     return rv;
 }
 
 /* True if files were removed. If not, the lack of space remains the error to report. */
-static bool free_space(struct vxc_backups *b, uint64_t bytes)
+static bool remove_backups_for_space(struct vxc_backups *b, uint64_t bytes)
 {
     const struct vxc_snapshot_progress progress = vxc_backup_report_progress(&b->report);
     const struct vxc_backup_retention retention =
@@ -108,9 +109,9 @@ static bool free_space(struct vxc_backups *b, uint64_t bytes)
     uint64_t removed;
     char text[sizeof "files= needed_bytes=" + 2 * sizeof "18446744073709551615"];
 
-    vxc_backup_report_ask(&b->report);
+    vxc_backup_report_begin_io(&b->report);
     (void)vxc_backup_retention_free_space(&retention, bytes, &removed, NULL);
-    vxc_backup_report_answer(&b->report);
+    vxc_backup_report_end_io(&b->report);
     if (removed > 0) {
         (void)snprintf(text, sizeof text, "files=%" PRIu64 " needed_bytes=%" PRIu64, removed,
                        bytes);
@@ -121,38 +122,38 @@ static bool free_space(struct vxc_backups *b, uint64_t bytes)
 
 /* On the data disk, the retained log is deleted before any backup is. Returns 0 if the next attempt
  * can start, VXC_EBUSY if it must wait for the log to shrink, or VXC_ENOSPC. */
-static int find_space(struct vxc_backups *b, uint64_t bytes)
+static int reclaim_space(struct vxc_backups *b, uint64_t bytes)
 {
     struct vxc_node_stats stats;
     uint64_t log_bytes = 0;
-    bool is_beside, log_suffices;
+    bool is_on_data_disk, log_suffices;
 
-    vxc_backup_report_ask(&b->report);
-    is_beside = vxc_backup_dir_is_beside(b->folder.path, b->data);
-    vxc_backup_report_answer(&b->report);
-    if (is_beside && vxc_backup_link_stats(&b->link, &stats, NULL) == 0) {
+    vxc_backup_report_begin_io(&b->report);
+    is_on_data_disk = vxc_backup_dir_shares_file_system(b->directory.path, b->data_dir);
+    vxc_backup_report_end_io(&b->report);
+    if (is_on_data_disk && vxc_backup_link_stats(&b->link, &stats, NULL) == 0) {
         log_bytes = vxc_min_u64(b->link.reclaimable_log_bytes, bytes);
     }
-    log_suffices = log_bytes > 0 &&
-                   vxc_backup_dir_check_room(b->data, bytes - log_bytes, 0, "a backup", NULL) == 0;
+    log_suffices = log_bytes > 0 && vxc_backup_dir_check_space(b->data_dir, bytes - log_bytes, 0,
+                                                               "a backup", NULL) == 0;
     if (log_suffices) {
         atomic_store(&b->link.space_bytes, bytes);
         return VXC_EBUSY;
     }
-    return free_space(b, bytes - log_bytes) ? 0 : VXC_ENOSPC;
+    return remove_backups_for_space(b, bytes - log_bytes) ? 0 : VXC_ENOSPC;
 }
 
 static void measure_capacity(struct vxc_backups *b)
 {
     uint64_t bytes;
 
-    vxc_backup_report_ask(&b->report);
-    bytes = vxc_backup_dir_capacity(&b->folder);
-    if (bytes != UINT64_MAX && vxc_backup_dir_is_beside(b->folder.path, b->data)) {
+    vxc_backup_report_begin_io(&b->report);
+    bytes = vxc_backup_dir_capacity(&b->directory);
+    if (bytes != UINT64_MAX && vxc_backup_dir_shares_file_system(b->directory.path, b->data_dir)) {
         bytes += b->link.reclaimable_log_bytes;
-        bytes -= vxc_min_u64(bytes, vxc_backup_dir_reserve(b->data));
+        bytes -= vxc_min_u64(bytes, vxc_backup_dir_reserve_bytes(b->data_dir));
     }
-    vxc_backup_report_answer(&b->report);
+    vxc_backup_report_end_io(&b->report);
     vxc_backup_report_capacity(&b->report, bytes);
 }
 
@@ -163,14 +164,14 @@ static uint64_t estimate_bytes(const struct vxc_backups *b)
                        b->view.stats.quota_bytes);
 }
 
-static int make(struct vxc_backups *b, struct vxc_error *err)
+static int make_backup(struct vxc_backups *b, struct vxc_error *err)
 {
     const uint64_t began_ms = vxc_clock_now_ms();
     struct vxc_backup_job job = {.link = &b->link,
-                                 .data = b->data,
+                                 .data_dir = b->data_dir,
                                  .node_id = b->view.stats.node_id,
-                                 .folder = &b->folder,
-                                 .is_primary = b->view.place == 0,
+                                 .directory = &b->directory,
+                                 .is_primary = b->view.rank == 0,
                                  .needed_bytes = estimate_bytes(b),
                                  .report = &b->report};
     char name[VXC_BACKUP_NAME_MAX];
@@ -180,14 +181,14 @@ static int make(struct vxc_backups *b, struct vxc_error *err)
     do {
         rv = vxc_backup_make(&job, &made, err);
     } while (rv == VXC_ENOSPC && job.space_bytes != 0 &&
-             (rv = find_space(b, job.space_bytes)) == 0);
+             (rv = reclaim_space(b, job.space_bytes)) == 0);
     b->needed_bytes = job.needed_bytes;
     if (rv != 0) {
         return rv;
     }
     atomic_store(&b->link.space_bytes, 0);
-    vxc_backup_view_made(&b->view, &made);
-    vxc_backup_dir_write_name(&b->folder, made.unix_ms, made.index, name);
+    vxc_backup_view_record_backup(&b->view, &made);
+    vxc_backup_dir_format_name(&b->directory, made.unix_ms, made.index, name);
     vxc_backup_report_made(&b->report, name, &made, vxc_clock_now_ms() - began_ms);
     return prune(b, name, made.index, err);
 }
@@ -195,39 +196,39 @@ static int make(struct vxc_backups *b, struct vxc_error *err)
 /* A retargeted symbolic link takes effect between backups; a removed one keeps its last target. */
 static void follow_links(struct vxc_backups *b)
 {
-    vxc_backup_report_ask(&b->report);
+    vxc_backup_report_begin_io(&b->report);
     if (vxc_path_resolve_links(b->path, b->target, sizeof b->target)) {
-        b->folder.path = b->target;
+        b->directory.path = b->target;
     }
-    vxc_backup_report_answer(&b->report);
+    vxc_backup_report_end_io(&b->report);
 }
 
-static int take_turn(struct vxc_backups *b, struct vxc_error *err)
+static int lock_and_make_if_due(struct vxc_backups *b, struct vxc_error *err)
 {
     int rv;
 
     follow_links(b);
-    vxc_backup_report_ask(&b->report);
-    rv = vxc_backup_dir_take(&b->folder, err);
-    vxc_backup_report_answer(&b->report);
+    vxc_backup_report_begin_io(&b->report);
+    rv = vxc_backup_dir_lock(&b->directory, err);
+    vxc_backup_report_end_io(&b->report);
     if (rv != 0) {
         return rv;
     }
     rv = vxc_backup_view_scan(&b->view, err); /* another member may have just made a backup */
     if (rv == 0 && vxc_backup_view_wait_ms(&b->view) == 0) {
-        rv = make(b, err);
+        rv = make_backup(b, err);
         if (rv == 0) {
-            vxc_backup_report_success(&b->report, VXC_BACKUP_TROUBLE_MAKING);
+            vxc_backup_report_success(&b->report, VXC_BACKUP_FAILURE_MAKING);
         }
     }
-    vxc_backup_report_ask(&b->report);
-    vxc_backup_dir_leave(&b->folder);
-    vxc_backup_report_answer(&b->report);
+    vxc_backup_report_begin_io(&b->report);
+    vxc_backup_dir_unlock(&b->directory);
+    vxc_backup_report_end_io(&b->report);
     return rv;
 }
 
 /* Contention or a temporarily unavailable node, which does not count as a backup failure. */
-static bool is_passing(int code)
+static bool is_transient(int code)
 {
     return code == VXC_ELOCKED || code == VXC_EBUSY || code == VXC_ECLOSED ||
            code == VXC_ENOTPRIMARY || code == VXC_ENOQUORUM;
@@ -241,58 +242,58 @@ static bool is_blocked_too_long(struct vxc_backups *b, int code)
     if (code != VXC_ELOCKED && code != VXC_EBUSY) {
         return false;
     }
-    b->blocked_ms = b->blocked_ms == 0 ? now_ms : b->blocked_ms;
-    return now_ms - b->blocked_ms >= vxc_max_u64(b->view.every_ms, BLOCKED_MS_MIN);
+    b->blocked_since_ms = b->blocked_since_ms == 0 ? now_ms : b->blocked_since_ms;
+    return now_ms - b->blocked_since_ms >= vxc_max_u64(b->view.every_ms, BLOCKED_MS_MIN);
 }
 
-static void settle(struct vxc_backups *b, int rv, enum vxc_backup_trouble trouble,
-                   const struct vxc_error *err)
+static void handle_result(struct vxc_backups *b, int rv, enum vxc_backup_failure failure,
+                          const struct vxc_error *err)
 {
     const struct vxc_clock *clock = vxc_clock_system();
 
-    if (rv != 0 && (!is_passing(rv) || is_blocked_too_long(b, rv)) &&
+    if (rv != 0 && (!is_transient(rv) || is_blocked_too_long(b, rv)) &&
         !atomic_load(&b->link.canceled)) {
-        b->retry_ms =
+        b->retry_at_ms =
             vxc_clock_now_ms() + (b->view.every_ms < RETRY_MS ? b->view.every_ms : RETRY_MS);
         b->failed_unix_ms = clock->wall_us(clock->data) / 1000;
-        vxc_backup_report_failure(&b->report, trouble, err);
+        vxc_backup_report_failure(&b->report, failure, err);
     }
 }
 
 /* Makes a backup if one is due. Returns the milliseconds until the next check is needed. */
-static uint64_t turn(struct vxc_backups *b)
+static uint64_t run_schedule(struct vxc_backups *b)
 {
     struct vxc_backup_view *view = &b->view;
     struct vxc_error err = {0};
     uint64_t now_ms, wait_ms;
-    int rv = vxc_backup_view_ask_members(view, &err);
+    int rv = vxc_backup_view_refresh(view, &err);
 
-    if (rv != 0 || !view->can_serve) {
+    if (rv != 0 || !view->is_ready) {
         return UNREADY_MS;
     }
     now_ms = vxc_clock_now_ms();
-    if (now_ms < b->retry_ms) {
-        return b->retry_ms - now_ms;
+    if (now_ms < b->retry_at_ms) {
+        return b->retry_at_ms - now_ms;
     }
     if (view->scanned_ms == 0 ||
         now_ms - view->scanned_ms >= vxc_min_u64(SCAN_MS, view->every_ms)) {
         follow_links(b);
         rv = vxc_backup_view_scan(view, &err);
-        settle(b, rv, VXC_BACKUP_TROUBLE_DIRECTORY, &err);
+        handle_result(b, rv, VXC_BACKUP_FAILURE_DIRECTORY, &err);
         if (rv == 0) {
             /* A newer backup by another member shows that the shared directory works again. */
             vxc_backup_report_success(&b->report, view->found.unix_ms > b->failed_unix_ms
-                                                      ? VXC_BACKUP_TROUBLE_MAKING
-                                                      : VXC_BACKUP_TROUBLE_DIRECTORY);
+                                                      ? VXC_BACKUP_FAILURE_MAKING
+                                                      : VXC_BACKUP_FAILURE_DIRECTORY);
             measure_capacity(b);
         }
     }
     if (rv == 0 && vxc_backup_view_wait_ms(view) == 0) {
-        settle(b, take_turn(b, &err), VXC_BACKUP_TROUBLE_MAKING, &err);
+        handle_result(b, lock_and_make_if_due(b, &err), VXC_BACKUP_FAILURE_MAKING, &err);
     }
     wait_ms = vxc_backup_view_wait_ms(view);
     if (wait_ms != 0) {
-        b->blocked_ms = 0;
+        b->blocked_since_ms = 0;
     }
     return wait_ms;
 }
@@ -306,18 +307,19 @@ static void free_backups(struct vxc_backups *b)
     (void)pthread_cond_destroy(&b->changed); /* no thread waits */
     (void)pthread_mutex_destroy(&b->lock);
     vxc_free(b->path);
-    vxc_free(b->data);
+    vxc_free(b->data_dir);
     vxc_free(b);
 }
 
-static void work_once(struct vxc_backups *b)
+static void run_and_sleep(struct vxc_backups *b)
 {
-    uint64_t pause_ms = vxc_min_u64(turn(b), vxc_min_u64(b->view.every_ms / 20, TICK_MS_MAX));
+    uint64_t pause_ms =
+        vxc_min_u64(run_schedule(b), vxc_min_u64(b->view.every_ms / 20, POLL_MS_MAX));
 
-    vxc_backup_link_await_change(&b->link, vxc_max_u64(pause_ms, TICK_MS_MIN));
+    vxc_backup_link_await_change(&b->link, vxc_max_u64(pause_ms, POLL_MS_MIN));
 }
 
-static void *work(void *data)
+static void *run_worker(void *data)
 {
     struct vxc_backups *b = data;
     struct vxc_error err = {0};
@@ -325,20 +327,20 @@ static void *work(void *data)
 
     (void)pthread_setname_np(pthread_self(), "vxc-backup");
     vxc_thread_lower_priority(); /* clients come first */
-    vxc_backup_report_ask(&b->report);
-    (void)vxc_config_check_backup_directory(b->folder.path, b->data, &err);
-    vxc_backup_report_answer(&b->report);
+    vxc_backup_report_begin_io(&b->report);
+    (void)vxc_config_check_backup_directory(b->directory.path, b->data_dir, &err);
+    vxc_backup_report_end_io(&b->report);
     follow_links(b);
     (void)pthread_mutex_lock(&b->lock);
-    b->first = err;
-    b->has_looked = true;
+    b->check_result = err;
+    b->has_checked = true;
     (void)pthread_cond_broadcast(&b->changed);
     (void)pthread_mutex_unlock(&b->lock);
     while (!atomic_load(&b->link.canceled)) {
-        work_once(b);
+        run_and_sleep(b);
     }
     (void)pthread_mutex_lock(&b->lock);
-    b->has_ended = true;
+    b->has_exited = true;
     is_abandoned = b->is_abandoned;
     (void)pthread_cond_broadcast(&b->changed);
     (void)pthread_mutex_unlock(&b->lock);
@@ -359,22 +361,23 @@ static struct vxc_backups *new_backups(struct vxc_node *node)
         return NULL;
     }
     b->path = vxc_strdup(options->backup);
-    b->data = vxc_strdup(node->identity.path);
+    b->data_dir = vxc_strdup(node->identity.path);
     b->policy = (struct vxc_backup_policy){.keep = options->backup_keep,
                                            .daily = options->backup_keep_daily,
                                            .weekly = options->backup_keep_weekly,
                                            .keep_min = options->backup_keep_min};
-    b->folder = (struct vxc_backup_dir){.path = b->path, .history = &b->link.history, .lock = -1};
+    b->directory =
+        (struct vxc_backup_dir){.path = b->path, .history = &b->link.history, .lock_fd = -1};
     b->view = (struct vxc_backup_view){.link = &b->link,
                                        .report = &b->report,
-                                       .folder = &b->folder,
+                                       .directory = &b->directory,
                                        .every_ms = options->backup_every_ms,
-                                       .watched_ms = vxc_clock_now_ms()};
+                                       .wait_started_ms = vxc_clock_now_ms()};
     vxc_backup_link_init(&b->link, node);
     vxc_backup_report_init(&b->report, &b->link, b->path, options->backup_every_ms);
     (void)pthread_cond_init(&b->changed, NULL); /* neither can fail on Linux */
     (void)pthread_mutex_init(&b->lock, NULL);
-    if (b->path == NULL || b->data == NULL) {
+    if (b->path == NULL || b->data_dir == NULL) {
         free_backups(b);
         return NULL;
     }
@@ -382,17 +385,17 @@ static struct vxc_backups *new_backups(struct vxc_node *node)
 }
 
 /* Returns the result of the worker's initial directory check, or 0 on a timeout. */
-static int await_first_look(struct vxc_backups *b, struct vxc_error *err)
+static int await_first_check(struct vxc_backups *b, struct vxc_error *err)
 {
-    const uint64_t give_up_ms = vxc_clock_now_ms() + FIRST_LOOK_MS;
-    struct vxc_error first;
+    const uint64_t deadline_ms = vxc_clock_now_ms() + FIRST_CHECK_MS;
+    struct vxc_error result;
 
     (void)pthread_mutex_lock(&b->lock);
-    while (!b->has_looked && vxc_thread_wait(&b->changed, &b->lock, give_up_ms)) {
+    while (!b->has_checked && vxc_thread_wait(&b->changed, &b->lock, deadline_ms)) {
     }
-    first = b->first;
+    result = b->check_result;
     (void)pthread_mutex_unlock(&b->lock);
-    return first.code == 0 ? 0 : vxc_error_set(err, first.code, "%s", first.text);
+    return result.code == 0 ? 0 : vxc_error_set(err, result.code, "%s", result.text);
 }
 
 int vxc_backups_start(struct vxc_node *node, struct vxc_error *err)
@@ -407,16 +410,16 @@ int vxc_backups_start(struct vxc_node *node, struct vxc_error *err)
     if (b == NULL) {
         return vxc_error_set(err, VXC_ENOMEM, "out of memory");
     }
-    rc = vxc_backup_report_watch(&b->report);
-    rc = rc != 0 ? rc : vxc_thread_create(&b->worker, work, b);
+    rc = vxc_backup_report_start_watchdog(&b->report);
+    rc = rc != 0 ? rc : vxc_thread_create(&b->worker, run_worker, b);
     if (rc != 0) {
         vxc_backups_cancel(b);
-        vxc_backup_report_stop_watching(&b->report);
+        vxc_backup_report_stop_watchdog(&b->report);
         free_backups(b);
         return vxc_error_set(err, vxc_error_from_errno(rc), "cannot start the backup thread");
     }
     node->backups = b;
-    return await_first_look(b, err);
+    return await_first_check(b, err);
 }
 
 /* A failover also ends with a configuration entry. */
@@ -444,23 +447,23 @@ void vxc_backups_cancel(struct vxc_backups *b)
 
 void vxc_backups_free(struct vxc_backups *b)
 {
-    const uint64_t give_up_ms = vxc_clock_now_ms() + LAST_WAIT_MS;
+    const uint64_t deadline_ms = vxc_clock_now_ms() + SHUTDOWN_WAIT_MS;
     pthread_t worker;
-    bool has_ended;
+    bool has_exited;
 
     if (b == NULL) {
         return;
     }
     worker = b->worker;
     vxc_backups_cancel(b);
-    vxc_backup_report_stop_watching(&b->report);
+    vxc_backup_report_stop_watchdog(&b->report);
     (void)pthread_mutex_lock(&b->lock);
-    while (!b->has_ended && vxc_thread_wait(&b->changed, &b->lock, give_up_ms)) {
+    while (!b->has_exited && vxc_thread_wait(&b->changed, &b->lock, deadline_ms)) {
     }
-    has_ended = b->has_ended;
-    b->is_abandoned = !has_ended;
+    has_exited = b->has_exited;
+    b->is_abandoned = !has_exited;
     (void)pthread_mutex_unlock(&b->lock);
-    if (has_ended) {
+    if (has_exited) {
         (void)pthread_join(worker, NULL);
         free_backups(b);
     } else {
@@ -472,7 +475,7 @@ void vxc_node_backup_status(const struct vxc_node *node, struct vxc_backup_statu
 {
     *status = (struct vxc_backup_status){0};
     if (node->backups != NULL) {
-        vxc_backup_report_look(&node->backups->report, status);
+        vxc_backup_report_get_status(&node->backups->report, status);
         status->files_max = vxc_backup_policy_files_max(&node->backups->policy, status->every_ms);
     }
 }

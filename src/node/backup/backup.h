@@ -24,7 +24,7 @@ struct vxc_backup_status {
     uint64_t files_max;      /* files that retention needs space for, including the next backup */
     uint64_t made_total;     /* backups made by this node since its start */
     uint64_t failed_total;   /* failures on this node since its start */
-    char trouble[256];       /* the current failure; "" = none. May be invalid UTF-8 */
+    char last_error[256];    /* the current failure; "" = none. May be invalid UTF-8 */
 };
 
 /* Sets node->backups if the node has a backup directory, possibly even on failure. The threads wait

@@ -26,14 +26,14 @@
 #define RESERVE_MIN (16ull * VXC_MIB)
 #define RESERVE_MAX (1024ull * VXC_MIB)
 
-static int failed(struct vxc_error *err, const char *doing, const char *path)
+static int errno_error(struct vxc_error *err, const char *operation, const char *path)
 {
-    return vxc_error_set(err, vxc_error_from_errno(errno), "%s: %s: %s", path, doing,
+    return vxc_error_set(err, vxc_error_from_errno(errno), "%s: %s: %s", path, operation,
                          strerror(errno));
 }
 
 /* Turns errno into a message that tells the operator why the directory is unusable. */
-static int refuse(struct vxc_error *err, const char *path)
+static int directory_error(struct vxc_error *err, const char *path)
 {
     switch (errno) {
     case ENOENT:
@@ -48,42 +48,42 @@ static int refuse(struct vxc_error *err, const char *path)
                              "%s: permission denied for the user of this process (uid %u)", path,
                              (unsigned)geteuid());
     default:
-        return failed(err, "open", path);
+        return errno_error(err, "open", path);
     }
 }
 
 /* ---- names ---- */
 
-static void tag_of(const struct vxc_backup_dir *folder, char tag[9])
+static void format_cluster_tag(const struct vxc_backup_dir *directory, char tag[9])
 {
     for (size_t i = 0; i < 4; i++) {
-        (void)snprintf(tag + 2 * i, 3, "%02x", folder->history->cluster_id[i]);
+        (void)snprintf(tag + 2 * i, 3, "%02x", directory->history->cluster_id[i]);
     }
 }
 
-void vxc_backup_dir_write_name(const struct vxc_backup_dir *folder, uint64_t unix_ms,
-                               uint64_t index, char name[VXC_BACKUP_NAME_MAX])
+void vxc_backup_dir_format_name(const struct vxc_backup_dir *directory, uint64_t unix_ms,
+                                uint64_t index, char name[VXC_BACKUP_NAME_MAX])
 {
     const time_t seconds = (time_t)(unix_ms / 1000);
     struct tm parts = {0};
     char time[32];
     char tag[9];
 
-    tag_of(folder, tag);
+    format_cluster_tag(directory, tag);
     (void)gmtime_r(&seconds, &parts); /* an out-of-range time yields the year 1900 */
     (void)strftime(time, sizeof time, "%Y-%m-%dT%H-%M-%SZ", &parts);
     (void)snprintf(name, VXC_BACKUP_NAME_MAX, "vxc-%s-cluster-%s-index-%" PRIu64 ".snap", time, tag,
                    index);
 }
 
-bool vxc_backup_dir_read_name(const struct vxc_backup_dir *folder, const char *name,
-                              struct vxc_backup_file *file)
+bool vxc_backup_dir_parse_name(const struct vxc_backup_dir *directory, const char *name,
+                               struct vxc_backup_file *file)
 {
     static const char before_index[] = "-cluster-########-index-";
     struct tm parts = {0};
-    char again[VXC_BACKUP_NAME_MAX];
+    char formatted[VXC_BACKUP_NAME_MAX];
     const char *at =
-        strlen(name) < sizeof again ? strptime(name, "vxc-%Y-%m-%dT%H-%M-%SZ", &parts) : NULL;
+        strlen(name) < sizeof formatted ? strptime(name, "vxc-%Y-%m-%dT%H-%M-%SZ", &parts) : NULL;
 
     if (at == NULL || strlen(at) <= strlen(before_index)) {
         return false;
@@ -91,15 +91,15 @@ bool vxc_backup_dir_read_name(const struct vxc_backup_dir *folder, const char *n
     *file = (struct vxc_backup_file){.unix_ms = (uint64_t)timegm(&parts) * 1000,
                                      .index = strtoull(at + strlen(before_index), NULL, 10)};
     (void)snprintf(file->name, sizeof file->name, "%s", name);
-    vxc_backup_dir_write_name(folder, file->unix_ms, file->index, again);
-    return strcmp(name, again) == 0; /* the round trip checks the format and the cluster id */
+    vxc_backup_dir_format_name(directory, file->unix_ms, file->index, formatted);
+    return strcmp(name, formatted) == 0; /* the round trip checks the format and the cluster id */
 }
 
 /* ---- listing and checking files ---- */
 
-bool vxc_backup_dir_has(const struct vxc_backup_dir *folder, const char *name)
+bool vxc_backup_dir_has(const struct vxc_backup_dir *directory, const char *name)
 {
-    char *path = vxc_format("%s/%s", folder->path, name);
+    char *path = vxc_format("%s/%s", directory->path, name);
     struct stat status;
     const bool has = path != NULL && lstat(path, &status) == 0;
 
@@ -107,7 +107,7 @@ bool vxc_backup_dir_has(const struct vxc_backup_dir *folder, const char *name)
     return has;
 }
 
-static int by_time(const void *a, const void *b)
+static int compare_newest_first(const void *a, const void *b)
 {
     const struct vxc_backup_file *left = a;
     const struct vxc_backup_file *right = b;
@@ -116,8 +116,8 @@ static int by_time(const void *a, const void *b)
                                            : strcmp(right->name, left->name);
 }
 
-static int add(struct vxc_backup_list *list, const struct vxc_backup_file *file,
-               struct vxc_error *err)
+static int add_file(struct vxc_backup_list *list, const struct vxc_backup_file *file,
+                    struct vxc_error *err)
 {
     if (list->count == list->capacity) {
         const size_t capacity = list->capacity == 0 ? 32 : 2 * list->capacity;
@@ -133,54 +133,54 @@ static int add(struct vxc_backup_list *list, const struct vxc_backup_file *file,
     return 0;
 }
 
-int vxc_backup_dir_list(const struct vxc_backup_dir *folder, struct vxc_backup_list *list,
+int vxc_backup_dir_list(const struct vxc_backup_dir *directory, struct vxc_backup_list *list,
                         struct vxc_error *err)
 {
-    DIR *dir = opendir(folder->path);
+    DIR *dir = opendir(directory->path);
     const struct dirent *entry;
     int rv = 0;
 
     *list = (struct vxc_backup_list){.count = 0};
     if (dir == NULL) {
-        return refuse(err, folder->path);
+        return directory_error(err, directory->path);
     }
     errno = 0;
     while (rv == 0 && (entry = readdir(dir)) != NULL) {
         struct vxc_backup_file file;
         struct stat status;
 
-        if (vxc_backup_dir_read_name(folder, entry->d_name, &file) &&
+        if (vxc_backup_dir_parse_name(directory, entry->d_name, &file) &&
             fstatat(dirfd(dir), entry->d_name, &status, AT_SYMLINK_NOFOLLOW) == 0 &&
             S_ISREG(status.st_mode)) {
             file.bytes = (uint64_t)status.st_size;
-            rv = add(list, &file, err);
+            rv = add_file(list, &file, err);
         }
         errno = 0;
     }
     if (rv == 0 && errno != 0) {
-        rv = failed(err, "read", folder->path);
+        rv = errno_error(err, "read", directory->path);
     }
     (void)closedir(dir); /* read-only */
     if (list->count > 0) {
-        qsort(list->files, list->count, sizeof *list->files, by_time);
+        qsort(list->files, list->count, sizeof *list->files, compare_newest_first);
     }
     return rv;
 }
 
-enum vxc_backup_kind vxc_backup_dir_classify(const struct vxc_backup_dir *folder,
+enum vxc_backup_kind vxc_backup_dir_classify(const struct vxc_backup_dir *directory,
                                              struct vxc_backup_file *file)
 {
-    char *path = vxc_format("%s/%s", folder->path, file->name);
+    char *path = vxc_format("%s/%s", directory->path, file->name);
     struct vxc_snapshot_metadata *info =
         vxc_malloc(sizeof *info); /* too large for the thread's stack */
     const int rv =
         path == NULL || info == NULL ? VXC_ENOMEM : vxc_snapshot_read_summary(path, info, NULL);
     enum vxc_backup_kind kind = VXC_BACKUP_FOREIGN;
 
-    if (rv == 0 && vxc_backup_history_contains(folder->history, info)) {
+    if (rv == 0 && vxc_backup_history_contains(directory->history, info)) {
         kind = info->applied_index == file->index ? VXC_BACKUP_GOOD : VXC_BACKUP_CORRUPT;
         file->node_id = info->node_id;
-    } else if (rv == VXC_ECORRUPT && !folder->history->is_restored) {
+    } else if (rv == VXC_ECORRUPT && !directory->history->is_restored) {
         kind = VXC_BACKUP_CORRUPT; /* no other cluster shares the id in the file name */
     }
     vxc_free(info);
@@ -188,10 +188,11 @@ enum vxc_backup_kind vxc_backup_dir_classify(const struct vxc_backup_dir *folder
     return kind;
 }
 
-int vxc_backup_dir_verify(const struct vxc_backup_dir *folder, const struct vxc_backup_file *file,
+int vxc_backup_dir_verify(const struct vxc_backup_dir *directory,
+                          const struct vxc_backup_file *file,
                           const struct vxc_snapshot_progress *progress, struct vxc_error *err)
 {
-    char *path = vxc_format("%s/%s", folder->path, file->name);
+    char *path = vxc_format("%s/%s", directory->path, file->name);
     struct vxc_snapshot_metadata *info = vxc_malloc(sizeof *info);
     const int rv = path == NULL || info == NULL ? vxc_error_set(err, VXC_ENOMEM, "out of memory")
                                                 : vxc_snapshot_inspect(path, progress, info, err);
@@ -201,31 +202,31 @@ int vxc_backup_dir_verify(const struct vxc_backup_dir *folder, const struct vxc_
     return rv;
 }
 
-int vxc_backup_dir_remove(const struct vxc_backup_dir *folder, const struct vxc_backup_file *file,
-                          struct vxc_error *err)
+int vxc_backup_dir_remove(const struct vxc_backup_dir *directory,
+                          const struct vxc_backup_file *file, struct vxc_error *err)
 {
-    char *path = vxc_format("%s/%s", folder->path, file->name);
+    char *path = vxc_format("%s/%s", directory->path, file->name);
     int rv = 0;
 
     if (path == NULL) {
         rv = vxc_error_set(err, VXC_ENOMEM, "out of memory");
     } else if (unlink(path) != 0 && errno != ENOENT) {
-        rv = failed(err, "remove", path);
+        rv = errno_error(err, "remove", path);
     }
     vxc_free(path);
     return rv;
 }
 
-int vxc_backup_dir_newest(const struct vxc_backup_dir *folder, uint64_t now_ms,
+int vxc_backup_dir_newest(const struct vxc_backup_dir *directory, uint64_t now_ms,
                           struct vxc_backup_file *newest, struct vxc_error *err)
 {
     struct vxc_backup_list list;
-    int rv = vxc_backup_dir_list(folder, &list, err);
+    int rv = vxc_backup_dir_list(directory, &list, err);
 
     *newest = (struct vxc_backup_file){.unix_ms = 0};
     for (size_t i = 0; rv == 0 && newest->unix_ms == 0 && i < list.count; i++) {
         if (list.files[i].unix_ms <= now_ms &&
-            vxc_backup_dir_classify(folder, &list.files[i]) == VXC_BACKUP_GOOD) {
+            vxc_backup_dir_classify(directory, &list.files[i]) == VXC_BACKUP_GOOD) {
             *newest = list.files[i];
         }
     }
@@ -236,20 +237,21 @@ int vxc_backup_dir_newest(const struct vxc_backup_dir *folder, uint64_t now_ms,
 /* ---- locking ---- */
 
 /* An unlocked partial file was left by a member that was killed. */
-static void remove_dead_part(const struct vxc_backup_dir *folder, int dir, const char *name)
+static void remove_stale_partial_file(const struct vxc_backup_dir *directory, int dir,
+                                      const char *name)
 {
-    char whole[VXC_BACKUP_NAME_MAX + sizeof VXC_ATOMIC_FILE_SUFFIX];
+    char final_name[VXC_BACKUP_NAME_MAX + sizeof VXC_ATOMIC_FILE_SUFFIX];
     const size_t size = strlen(name);
     const size_t suffix = sizeof VXC_ATOMIC_FILE_SUFFIX - 1;
     struct vxc_backup_file file;
     int fd;
 
-    if (size <= suffix || size >= sizeof whole ||
+    if (size <= suffix || size >= sizeof final_name ||
         strcmp(name + size - suffix, VXC_ATOMIC_FILE_SUFFIX) != 0) {
         return;
     }
-    (void)snprintf(whole, sizeof whole, "%.*s", (int)(size - suffix), name);
-    if (!vxc_backup_dir_read_name(folder, whole, &file)) {
+    (void)snprintf(final_name, sizeof final_name, "%.*s", (int)(size - suffix), name);
+    if (!vxc_backup_dir_parse_name(directory, final_name, &file)) {
         return;
     }
     fd = openat(dir, name, O_RDWR | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
@@ -261,98 +263,99 @@ static void remove_dead_part(const struct vxc_backup_dir *folder, int dir, const
     }
 }
 
-static void remove_dead_parts(const struct vxc_backup_dir *folder)
+static void remove_stale_partial_files(const struct vxc_backup_dir *directory)
 {
-    DIR *dir = opendir(folder->path);
+    DIR *dir = opendir(directory->path);
     const struct dirent *entry;
 
     while (dir != NULL && (entry = readdir(dir)) != NULL) {
-        remove_dead_part(folder, dirfd(dir), entry->d_name);
+        remove_stale_partial_file(directory, dirfd(dir), entry->d_name);
     }
     if (dir != NULL) {
         (void)closedir(dir); /* read-only */
     }
 }
 
-int vxc_backup_dir_take(struct vxc_backup_dir *folder, struct vxc_error *err)
+int vxc_backup_dir_lock(struct vxc_backup_dir *directory, struct vxc_error *err)
 {
     char tag[9];
     char *path;
     int rv = 0;
 
-    tag_of(folder, tag);
-    path = vxc_format("%s/.vxc-%s.lock", folder->path, tag);
+    format_cluster_tag(directory, tag);
+    path = vxc_format("%s/.vxc-%s.lock", directory->path, tag);
     if (path == NULL) {
         return vxc_error_set(err, VXC_ENOMEM, "out of memory");
     }
-    folder->lock = vxc_fork_safe_open(AT_FDCWD, path, O_RDWR | O_CREAT | O_NOFOLLOW);
-    if (folder->lock < 0) {
-        rv = errno == ENOSPC || errno == EDQUOT || errno == EROFS ? failed(err, "create", path)
-                                                                  : refuse(err, folder->path);
-    } else if (flock(folder->lock, LOCK_EX | LOCK_NB) != 0) {
+    directory->lock_fd = vxc_fork_safe_open(AT_FDCWD, path, O_RDWR | O_CREAT | O_NOFOLLOW);
+    if (directory->lock_fd < 0) {
+        rv = errno == ENOSPC || errno == EDQUOT || errno == EROFS
+                 ? errno_error(err, "create", path)
+                 : directory_error(err, directory->path);
+    } else if (flock(directory->lock_fd, LOCK_EX | LOCK_NB) != 0) {
         rv = errno == EWOULDBLOCK
                  ? vxc_error_set(err, VXC_ELOCKED, "%s: another process holds the backup lock",
-                                 folder->path)
-                 : failed(err, "lock", path);
+                                 directory->path)
+                 : errno_error(err, "lock", path);
     }
     vxc_free(path);
     if (rv != 0) {
-        vxc_backup_dir_leave(folder);
+        vxc_backup_dir_unlock(directory);
         return rv;
     }
-    remove_dead_parts(folder);
+    remove_stale_partial_files(directory);
     return 0;
 }
 
-void vxc_backup_dir_leave(struct vxc_backup_dir *folder)
+void vxc_backup_dir_unlock(struct vxc_backup_dir *directory)
 {
-    if (folder->lock >= 0) {
-        vxc_fork_safe_unlock(folder->lock);
-        folder->lock = -1;
+    if (directory->lock_fd >= 0) {
+        vxc_fork_safe_unlock(directory->lock_fd);
+        directory->lock_fd = -1;
     }
 }
 
 /* ---- disk space ---- */
 
-int vxc_backup_dir_check_room(const char *path, uint64_t bytes, uint64_t stay_free,
-                              const char *what, struct vxc_error *err)
+int vxc_backup_dir_check_space(const char *path, uint64_t bytes, uint64_t reserve_bytes,
+                               const char *what, struct vxc_error *err)
 {
     struct statvfs fs;
     char texts[3][32];
-    uint64_t is_free;
+    uint64_t free_bytes;
 
     if (statvfs(path, &fs) != 0) {
-        return refuse(err, path);
+        return directory_error(err, path);
     }
-    is_free = (uint64_t)fs.f_bavail * fs.f_frsize;
-    if (is_free >= bytes + stay_free) {
+    free_bytes = (uint64_t)fs.f_bavail * fs.f_frsize;
+    if (free_bytes >= bytes + reserve_bytes) {
         return 0;
     }
-    (void)vxc_size_text(bytes + stay_free, texts[0]);
-    (void)vxc_size_text(is_free, texts[1]);
-    (void)vxc_size_text(bytes + stay_free - is_free, texts[2]);
+    (void)vxc_size_text(bytes + reserve_bytes, texts[0]);
+    (void)vxc_size_text(free_bytes, texts[1]);
+    (void)vxc_size_text(bytes + reserve_bytes - free_bytes, texts[2]);
     return vxc_error_set(err, VXC_ENOSPC,
                          "%s: not enough disk space for %s: %s required, %s free, %s missing", path,
                          what, texts[0], texts[1], texts[2]);
 }
 
-uint64_t vxc_backup_dir_reserve(const char *data)
+uint64_t vxc_backup_dir_reserve_bytes(const char *data_dir)
 {
     struct statvfs fs;
     uint64_t part;
 
-    if (statvfs(data, &fs) != 0) {
+    if (statvfs(data_dir, &fs) != 0) {
         return RESERVE_MIN;
     }
     part = (uint64_t)fs.f_blocks * fs.f_frsize / 20;
     return part < RESERVE_MIN ? RESERVE_MIN : part > RESERVE_MAX ? RESERVE_MAX : part;
 }
 
-uint64_t vxc_backup_dir_capacity(const struct vxc_backup_dir *folder)
+uint64_t vxc_backup_dir_capacity(const struct vxc_backup_dir *directory)
 {
-    const struct vxc_capacity disk = vxc_capacity_of(folder->path);
+    const struct vxc_capacity disk = vxc_capacity_of(directory->path);
     struct vxc_backup_list list;
-    const int rv = vxc_backup_dir_list(folder, &list, NULL);
+    const int rv = vxc_backup_dir_list(directory, &list, NULL);
     uint64_t bytes = disk.free;
 
     for (size_t i = 0; i < list.count; i++) {
@@ -362,10 +365,10 @@ uint64_t vxc_backup_dir_capacity(const struct vxc_backup_dir *folder)
     return rv == 0 && disk.total != 0 ? bytes : UINT64_MAX;
 }
 
-bool vxc_backup_dir_is_beside(const char *path, const char *data)
+bool vxc_backup_dir_shares_file_system(const char *path, const char *data_dir)
 {
     struct stat a;
     struct stat b;
 
-    return stat(path, &a) == 0 && stat(data, &b) == 0 && a.st_dev == b.st_dev;
+    return stat(path, &a) == 0 && stat(data_dir, &b) == 0 && a.st_dev == b.st_dev;
 }

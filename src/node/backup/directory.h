@@ -22,7 +22,7 @@ enum { VXC_BACKUP_NAME_MAX = 96 }; /* bytes of a backup file name, including the
 struct vxc_backup_dir {
     const char *path;                         /* borrowed */
     const struct vxc_backup_history *history; /* borrowed */
-    int lock;                                 /* lock file descriptor; -1 = not locked */
+    int lock_fd;                              /* lock file descriptor; -1 = not locked */
 };
 
 struct vxc_backup_file {
@@ -47,44 +47,45 @@ enum vxc_backup_kind {
 };
 
 /* Returns false unless `name` is a backup file name of this cluster. */
-bool vxc_backup_dir_read_name(const struct vxc_backup_dir *folder, const char *name,
-                              struct vxc_backup_file *file);
-void vxc_backup_dir_write_name(const struct vxc_backup_dir *folder, uint64_t unix_ms,
-                               uint64_t index, char name[VXC_BACKUP_NAME_MAX]);
+bool vxc_backup_dir_parse_name(const struct vxc_backup_dir *directory, const char *name,
+                               struct vxc_backup_file *file);
+void vxc_backup_dir_format_name(const struct vxc_backup_dir *directory, uint64_t unix_ms,
+                                uint64_t index, char name[VXC_BACKUP_NAME_MAX]);
 
 /* Whether a directory entry with this name exists. */
-bool vxc_backup_dir_has(const struct vxc_backup_dir *folder, const char *name);
+bool vxc_backup_dir_has(const struct vxc_backup_dir *directory, const char *name);
 
 /* The caller frees list->files, even after a failure. */
-int vxc_backup_dir_list(const struct vxc_backup_dir *folder, struct vxc_backup_list *list,
+int vxc_backup_dir_list(const struct vxc_backup_dir *directory, struct vxc_backup_list *list,
                         struct vxc_error *err);
 /* Reads only the file's header and trailer. Sets file->node_id. */
-enum vxc_backup_kind vxc_backup_dir_classify(const struct vxc_backup_dir *folder,
+enum vxc_backup_kind vxc_backup_dir_classify(const struct vxc_backup_dir *directory,
                                              struct vxc_backup_file *file);
 /* Reads the whole file and checks every checksum. VXC_ECORRUPT and others. */
-int vxc_backup_dir_verify(const struct vxc_backup_dir *folder, const struct vxc_backup_file *file,
+int vxc_backup_dir_verify(const struct vxc_backup_dir *directory,
+                          const struct vxc_backup_file *file,
                           const struct vxc_snapshot_progress *progress, struct vxc_error *err);
-int vxc_backup_dir_remove(const struct vxc_backup_dir *folder, const struct vxc_backup_file *file,
-                          struct vxc_error *err);
+int vxc_backup_dir_remove(const struct vxc_backup_dir *directory,
+                          const struct vxc_backup_file *file, struct vxc_error *err);
 
 /* Finds the newest good backup made no later than now_ms; unix_ms is 0 if there is none.
  * VXC_ENOTFOUND, VXC_EINVAL: the path is not a directory; VXC_EREADONLY, VXC_EIO. */
-int vxc_backup_dir_newest(const struct vxc_backup_dir *folder, uint64_t now_ms,
+int vxc_backup_dir_newest(const struct vxc_backup_dir *directory, uint64_t now_ms,
                           struct vxc_backup_file *newest, struct vxc_error *err);
 
 /* Takes the lock that lets one member of a cluster write at a time, and removes partial files of
  * killed members. VXC_ELOCKED: another member holds it. */
-int vxc_backup_dir_take(struct vxc_backup_dir *folder, struct vxc_error *err);
-void vxc_backup_dir_leave(struct vxc_backup_dir *folder);
+int vxc_backup_dir_lock(struct vxc_backup_dir *directory, struct vxc_error *err);
+void vxc_backup_dir_unlock(struct vxc_backup_dir *directory);
 
 /* Checks that `bytes` fit with `reserve_bytes` left free. The VXC_ENOSPC message names `what` and
  * the shortfall. */
-int vxc_backup_dir_check_room(const char *path, uint64_t bytes, uint64_t stay_free,
-                              const char *what, struct vxc_error *err);
+int vxc_backup_dir_check_space(const char *path, uint64_t bytes, uint64_t reserve_bytes,
+                               const char *what, struct vxc_error *err);
 /* The bytes that must stay free on the data disk: a twentieth of its size, within limits. */
-uint64_t vxc_backup_dir_reserve(const char *data);
+uint64_t vxc_backup_dir_reserve_bytes(const char *data_dir);
 /* The free bytes plus those in the files of this cluster; UINT64_MAX if that is unknown. */
-uint64_t vxc_backup_dir_capacity(const struct vxc_backup_dir *folder);
-bool vxc_backup_dir_is_beside(const char *path, const char *data);
+uint64_t vxc_backup_dir_capacity(const struct vxc_backup_dir *directory);
+bool vxc_backup_dir_shares_file_system(const char *path, const char *data_dir);
 
 #endif

@@ -6,7 +6,7 @@
 
 enum { ORIGIN_SIZE = 16 };
 
-struct gathering {
+struct gather_context {
     struct vxc_backup_history *history;
     int code;
 };
@@ -23,7 +23,7 @@ int vxc_backup_history_add(struct vxc_backup_history *history, uint64_t node_id,
 
 static void add_member(void *data, const struct vxc_member_view *member)
 {
-    struct gathering *g = data;
+    struct gather_context *g = data;
 
     if (g->code == 0 && member->incarnation != 0) {
         g->code = vxc_backup_history_add(g->history, member->id, member->incarnation);
@@ -32,7 +32,7 @@ static void add_member(void *data, const struct vxc_member_view *member)
 
 int vxc_backup_history_gather(struct vxc_backup_history *history, struct vxc_node *node)
 {
-    struct gathering g = {.history = history};
+    struct gather_context g = {.history = history};
 
     if (!vxc_node_has_replica(node)) {
         return 0; /* the state is being repaired, and no backup is made meanwhile */

@@ -8,8 +8,8 @@
 
 #include <string.h>
 
-struct line {
-    struct vxc_letter letter; /* must be first */
+struct log_event {
+    struct vxc_mailbox_message message; /* must be first */
     const struct vxc_node *node;
     enum vxc_logged event;
     char text[];
@@ -25,7 +25,7 @@ static void gather_stats(void *data)
         link->code = VXC_ECLOSED; /* the start has failed, and the node is being freed */
         return;
     }
-    vxc_node_gather(link->node, &link->stats);
+    vxc_node_collect_stats(link->node, &link->stats);
     link->reclaimable_log_bytes = vxc_node_has_replica(link->node)
                                       ? vxc_replica_reclaimable_log_bytes(link->node->replica)
                                       : 0;
@@ -33,18 +33,18 @@ static void gather_stats(void *data)
     vxc_backup_membership_gather(&link->membership, link->node);
 }
 
-static void log_line(struct vxc_letter *letter)
+static void log_line(struct vxc_mailbox_message *message)
 {
-    struct line *line = (struct line *)(void *)letter;
+    struct log_event *log_event = (struct log_event *)(void *)message;
 
-    vxc_logger_event(&line->node->logger, line->event, "%s", line->text);
-    vxc_free(line);
+    vxc_logger_event(&log_event->node->logger, log_event->event, "%s", log_event->text);
+    vxc_free(log_event);
 }
 
-static void record_corruption(struct vxc_letter *letter)
+static void record_corruption(struct vxc_mailbox_message *message)
 {
     const struct vxc_backup_link *link =
-        (void *)((char *)letter - offsetof(struct vxc_backup_link, corruption));
+        (void *)((char *)message - offsetof(struct vxc_backup_link, corruption));
 
     vxc_node_record_corruption(link->node, VXC_CORRUPTION_SNAPSHOT);
 }
@@ -54,9 +54,9 @@ static void record_corruption(struct vxc_letter *letter)
 void vxc_backup_link_init(struct vxc_backup_link *link, struct vxc_node *node)
 {
     *link = (struct vxc_backup_link){.node = node,
-                                     .mailbox = vxc_mailbox_keep(node->mailbox),
-                                     .gather = {.work = gather_stats, .data = link},
-                                     .corruption = {.open = record_corruption}};
+                                     .mailbox = vxc_mailbox_retain(node->mailbox),
+                                     .stats_call = {.work = gather_stats, .data = link},
+                                     .corruption = {.handler = record_corruption}};
     (void)pthread_cond_init(&link->changed, NULL); /* neither can fail on Linux */
     (void)pthread_mutex_init(&link->lock, NULL);
 }
@@ -67,7 +67,7 @@ void vxc_backup_link_cancel(struct vxc_backup_link *link)
     atomic_store(&link->canceled, true);
     (void)pthread_cond_broadcast(&link->changed);
     (void)pthread_mutex_unlock(&link->lock);
-    vxc_mailbox_cancel(link->mailbox, &link->gather);
+    vxc_mailbox_cancel(link->mailbox, &link->stats_call);
 }
 
 void vxc_backup_link_destroy(struct vxc_backup_link *link)
@@ -78,15 +78,15 @@ void vxc_backup_link_destroy(struct vxc_backup_link *link)
     (void)pthread_mutex_destroy(&link->lock);
 }
 
-static bool post(struct vxc_backup_link *link, struct vxc_letter *letter)
+static bool post(struct vxc_backup_link *link, struct vxc_mailbox_message *message)
 {
-    return !atomic_load(&link->canceled) && vxc_mailbox_post(link->mailbox, letter);
+    return !atomic_load(&link->canceled) && vxc_mailbox_post(link->mailbox, message);
 }
 
 int vxc_backup_link_stats(struct vxc_backup_link *link, struct vxc_node_stats *stats,
                           struct vxc_error *err)
 {
-    const int rv = vxc_mailbox_await(link->mailbox, &link->gather, UINT64_MAX, err);
+    const int rv = vxc_mailbox_await(link->mailbox, &link->stats_call, UINT64_MAX, err);
 
     if (rv != 0) {
         return rv;
@@ -99,13 +99,14 @@ int vxc_backup_link_connect(struct vxc_backup_link *link, struct vxc_local_clien
                             struct vxc_error *err)
 {
     /* Backups continue when clients have taken all connections. */
-    const struct vxc_connection_who who = {.source = "backup", .takes_no_place = true};
+    const struct vxc_connection_principal principal = {.source = "backup",
+                                                       .is_exempt_from_limit = true};
     int rv = 0;
 
     (void)pthread_mutex_lock(&link->lock);
     if (atomic_load(&link->canceled)) {
         rv = vxc_error_set(err, VXC_ECLOSED, "the node has been stopped");
-    } else if ((*client = vxc_local_client_open(link->node, &who, &link->canceled)) == NULL) {
+    } else if ((*client = vxc_local_client_open(link->node, &principal, &link->canceled)) == NULL) {
         rv = vxc_error_set(err, VXC_ENOMEM, "out of memory");
     }
     (void)pthread_mutex_unlock(&link->lock);
@@ -115,17 +116,17 @@ int vxc_backup_link_connect(struct vxc_backup_link *link, struct vxc_local_clien
 void vxc_backup_link_log(struct vxc_backup_link *link, enum vxc_logged event, const char *text)
 {
     const size_t size = strlen(text) + 1;
-    struct line *line = vxc_malloc(sizeof *line + size);
+    struct log_event *log_event = vxc_malloc(sizeof *log_event + size);
 
-    if (line == NULL) {
+    if (log_event == NULL) {
         return; /* the status still reports the event */
     }
-    line->letter = (struct vxc_letter){.open = log_line};
-    line->node = link->node;
-    line->event = event;
-    memcpy(line->text, text, size);
-    if (!post(link, &line->letter)) {
-        vxc_free(line);
+    log_event->message = (struct vxc_mailbox_message){.handler = log_line};
+    log_event->node = link->node;
+    log_event->event = event;
+    memcpy(log_event->text, text, size);
+    if (!post(link, &log_event->message)) {
+        vxc_free(log_event);
     }
 }
 

@@ -15,11 +15,11 @@
 #include <pthread.h>
 
 struct vxc_backup_link {
-    struct vxc_node *node;          /* borrowed until `canceled` */
-    struct vxc_mailbox *mailbox;    /* holds a reference */
-    struct vxc_mailbox_call gather; /* requests the statistics from the loop thread */
-    struct vxc_letter corruption;   /* makes the loop thread count a corrupt backup */
-    atomic_bool canceled;           /* set under the lock */
+    struct vxc_node *node;                 /* borrowed until `canceled` */
+    struct vxc_mailbox *mailbox;           /* holds a reference */
+    struct vxc_mailbox_call stats_call;    /* requests the statistics from the loop thread */
+    struct vxc_mailbox_message corruption; /* makes the loop thread count a corrupt backup */
+    atomic_bool canceled;                  /* set under the lock */
     pthread_mutex_t lock;
     pthread_cond_t changed;
     bool has_change; /* the membership changed since the last wait; under the lock */

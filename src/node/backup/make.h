@@ -10,10 +10,10 @@
 
 struct vxc_backup_job {
     struct vxc_backup_link *link;
-    const char *data;
+    const char *data_dir;
     uint64_t node_id;
-    struct vxc_backup_dir *folder; /* locked by the caller */
-    bool is_primary;               /* only the primary updates the replicated record */
+    struct vxc_backup_dir *directory; /* locked by the caller */
+    bool is_primary;                  /* only the primary updates the replicated record */
     uint64_t needed_bytes; /* in: estimated backup size, 0 if unknown; out: the size, if measured */
     struct vxc_backup_report *report;
     /* After VXC_ENOSPC: the free space that the backup directory needs; 0 = another disk is
@@ -24,7 +24,7 @@ struct vxc_backup_job {
 /* On success, *made describes the backup. VXC_EBUSY: another snapshot is being saved, or the state
  * is being repaired; VXC_ECLOSED: the node is stopping; VXC_ENOSPC, VXC_ECORRUPT and others: no
  * file is left behind. */
-int vxc_backup_make(struct vxc_backup_job *make, struct vxc_backup_record *made,
+int vxc_backup_make(struct vxc_backup_job *job, struct vxc_backup_record *made,
                     struct vxc_error *err);
 
 #endif

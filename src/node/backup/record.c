@@ -9,30 +9,30 @@
 
 /* Holds the keys "last" and "busy". "last" is JSON, so that operators can read it with `vxc map
  * get`. */
-static const char map[] = "backups";
-#define LAST_HEAD "{\"cluster\":\"%s\""
+static const char map_name[] = "backups";
+#define RECORD_PREFIX "{\"cluster\":\"%s\""
 
-static struct vxc_request request_of(int operation, const char *key)
+static struct vxc_request map_request(int operation, const char *key)
 {
     struct vxc_request request = vxc_request(operation);
 
-    request.name = vxc_text(map);
+    request.name = vxc_text(map_name);
     request.key = vxc_text(key);
     return request;
 }
 
-static void write_head(const uint8_t cluster_id[16], char head[64])
+static void format_prefix(const uint8_t cluster_id[16], char prefix[64])
 {
     char tag[33];
 
     for (size_t i = 0; i < 16; i++) {
         (void)snprintf(tag + 2 * i, 3, "%02x", cluster_id[i]);
     }
-    (void)snprintf(head, 64, LAST_HEAD, tag);
+    (void)snprintf(prefix, 64, RECORD_PREFIX, tag);
 }
 
 /* Parses ,"NAME":NUMBER and advances *at. */
-static bool take_number(const char **at, const char *name, uint64_t *number)
+static bool parse_number(const char **at, const char *name, uint64_t *number)
 {
     const size_t size = strlen(name);
     char *end;
@@ -47,26 +47,26 @@ static bool take_number(const char **at, const char *name, uint64_t *number)
 }
 
 /* Ignores a value that is malformed or from another cluster. */
-static void read_last(struct vxc_bytes value, const uint8_t cluster_id[16],
-                      struct vxc_backup_record *last)
+static void parse_record(struct vxc_bytes value, const uint8_t cluster_id[16],
+                         struct vxc_backup_record *last)
 {
     char text[256];
-    char head[64];
+    char prefix[64];
     const char *at = text;
     struct vxc_backup_record r;
 
-    write_head(cluster_id, head);
+    format_prefix(cluster_id, prefix);
     if (value.size >= sizeof text) {
         return;
     }
     memcpy(text, value.data, value.size);
     text[value.size] = '\0';
-    if (strncmp(text, head, strlen(head)) != 0) {
+    if (strncmp(text, prefix, strlen(prefix)) != 0) {
         return;
     }
-    at += strlen(head);
-    if (take_number(&at, "unix_ms", &r.unix_ms) && take_number(&at, "bytes", &r.bytes) &&
-        take_number(&at, "index", &r.index) && take_number(&at, "node", &r.node_id)) {
+    at += strlen(prefix);
+    if (parse_number(&at, "unix_ms", &r.unix_ms) && parse_number(&at, "bytes", &r.bytes) &&
+        parse_number(&at, "index", &r.index) && parse_number(&at, "node", &r.node_id)) {
         *last = r;
     }
 }
@@ -91,7 +91,7 @@ int vxc_backup_record_open(struct vxc_backup_link *link, struct vxc_local_client
 int vxc_backup_record_read(struct vxc_local_client *client, const uint8_t cluster_id[16],
                            struct vxc_backup_record *last, bool *is_busy, struct vxc_error *err)
 {
-    struct vxc_request request = request_of(VXC_CALL_MAP_GET, "last");
+    struct vxc_request request = map_request(VXC_CALL_MAP_GET, "last");
     const struct vxc_reply *reply;
     int rv =
         vxc_local_client_await(client, vxc_local_client_request(client, &request), &reply, err);
@@ -102,9 +102,9 @@ int vxc_backup_record_read(struct vxc_local_client *client, const uint8_t cluste
         return rv;
     }
     if (reply->found) {
-        read_last(reply->value, cluster_id, last);
+        parse_record(reply->value, cluster_id, last);
     }
-    request = request_of(VXC_CALL_MAP_GET, "busy");
+    request = map_request(VXC_CALL_MAP_GET, "busy");
     rv = vxc_local_client_await(client, vxc_local_client_request(client, &request), &reply, err);
     if (rv == 0) {
         *is_busy = reply->found;
@@ -115,15 +115,15 @@ int vxc_backup_record_read(struct vxc_local_client *client, const uint8_t cluste
 int vxc_backup_record_write(struct vxc_local_client *client, const uint8_t cluster_id[16],
                             const struct vxc_backup_record *last, struct vxc_error *err)
 {
-    struct vxc_request request = request_of(VXC_CALL_MAP_PUT, "last");
+    struct vxc_request request = map_request(VXC_CALL_MAP_PUT, "last");
     char text[256];
-    char head[64];
+    char prefix[64];
 
-    write_head(cluster_id, head);
+    format_prefix(cluster_id, prefix);
     (void)snprintf(text, sizeof text,
                    "%s,\"unix_ms\":%" PRIu64 ",\"bytes\":%" PRIu64 ",\"index\":%" PRIu64
                    ",\"node\":%" PRIu64 "}",
-                   head, last->unix_ms, last->bytes, last->index, last->node_id);
+                   prefix, last->unix_ms, last->bytes, last->index, last->node_id);
     request.value = vxc_text(text);
     return vxc_local_client_await(client, vxc_local_client_request(client, &request), NULL, err);
 }
@@ -131,7 +131,7 @@ int vxc_backup_record_write(struct vxc_local_client *client, const uint8_t clust
 int vxc_backup_record_set_busy(struct vxc_local_client *client, bool is_busy, struct vxc_error *err)
 {
     struct vxc_request request =
-        request_of(is_busy ? VXC_CALL_MAP_PUT : VXC_CALL_MAP_REMOVE, "busy");
+        map_request(is_busy ? VXC_CALL_MAP_PUT : VXC_CALL_MAP_REMOVE, "busy");
 
     if (is_busy) {
         request.value = vxc_text("1");

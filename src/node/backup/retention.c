@@ -57,7 +57,7 @@ uint64_t vxc_backup_policy_files_max(const struct vxc_backup_policy *policy, uin
 
 /* ---- selection ---- */
 
-static int newest_first(const void *a, const void *b)
+static int compare_newest_first(const void *a, const void *b)
 {
     const struct entry *left = a;
     const struct entry *right = b;
@@ -75,7 +75,7 @@ static int newest_first(const void *a, const void *b)
 }
 
 /* True if the period had no backup yet, and is within the limit. */
-static bool claim(struct periods *periods, uint64_t number)
+static bool claim_period(struct periods *periods, uint64_t number)
 {
     if (periods->count == periods->limit) {
         return false;
@@ -92,8 +92,8 @@ static bool claim(struct periods *periods, uint64_t number)
 static bool claim_periods(struct plan *plan, uint64_t unix_ms)
 {
     const uint64_t day = unix_ms / DAY_MS;
-    const bool is_daily = claim(&plan->days, day);
-    const bool is_weekly = claim(&plan->weeks, (day + EPOCH_WEEKDAY) / 7);
+    const bool is_daily = claim_period(&plan->days, day);
+    const bool is_weekly = claim_period(&plan->weeks, (day + EPOCH_WEEKDAY) / 7);
 
     return is_daily || is_weekly;
 }
@@ -107,8 +107,8 @@ static bool would_fit(const struct plan *plan)
         bytes += plan->entries[i].is_expired ? plan->entries[i].file->bytes : 0;
     }
     return bytes >= plan->needed_bytes ||
-           vxc_backup_dir_check_room(plan->retention->dir->path, plan->needed_bytes - bytes, 0,
-                                     "a backup", NULL) == 0;
+           vxc_backup_dir_check_space(plan->retention->dir->path, plan->needed_bytes - bytes, 0,
+                                      "a backup", NULL) == 0;
 }
 
 /* Expires the oldest files until the next backup fits, and returns how many. The newest keep_min
@@ -183,7 +183,7 @@ static int verify_newest(struct plan *plan, struct vxc_error *err)
 }
 
 /* Repeats the selection until the newest kept files pass verification. */
-static int decide(struct plan *plan, bool with_next, struct vxc_error *err)
+static int select_and_verify(struct plan *plan, bool with_next, struct vxc_error *err)
 {
     int rv;
 
@@ -236,7 +236,7 @@ static int open_plan(struct plan *plan, const struct vxc_backup_retention *r, st
         }
         add_entry(plan, &plan->list.files[i]);
     }
-    qsort(plan->entries, plan->count, sizeof *plan->entries, newest_first);
+    qsort(plan->entries, plan->count, sizeof *plan->entries, compare_newest_first);
     return 0;
 }
 
@@ -266,18 +266,19 @@ static int remove_expired(struct plan *plan, struct vxc_error *err)
     return rv;
 }
 
-static int apply(struct plan *plan, const struct vxc_backup_retention *r, struct vxc_error *err)
+static int apply_policy(struct plan *plan, const struct vxc_backup_retention *r,
+                        struct vxc_error *err)
 {
     int rv = open_plan(plan, r, err);
 
-    rv = rv != 0 ? rv : decide(plan, false, err);
+    rv = rv != 0 ? rv : select_and_verify(plan, false, err);
     return rv != 0 ? rv : remove_expired(plan, err);
 }
 
 int vxc_backup_retention_apply(const struct vxc_backup_retention *r, struct vxc_error *err)
 {
     struct plan plan;
-    const int rv = apply(&plan, r, err);
+    const int rv = apply_policy(&plan, r, err);
 
     close_plan(&plan);
     return rv;
@@ -287,13 +288,13 @@ int vxc_backup_retention_free_space(const struct vxc_backup_retention *r, uint64
                                     uint64_t *removed, struct vxc_error *err)
 {
     struct plan plan;
-    int rv = apply(&plan, r, err);
+    int rv = apply_policy(&plan, r, err);
 
     plan.needed_bytes = needed_bytes;
     /* Backups that the policy still keeps are removed only as a last resort, and only if the next
      * one then fits. */
     if (rv == 0 && plan.removed == 0 && select_expired(&plan, true) > 0 && would_fit(&plan)) {
-        rv = decide(&plan, true, err);
+        rv = select_and_verify(&plan, true, err);
         if (rv == 0 && would_fit(&plan)) {
             rv = remove_expired(&plan, err);
         }

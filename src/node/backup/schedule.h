@@ -19,14 +19,14 @@ struct vxc_backup_schedule {
     uint64_t newest_unix_ms; /* the newest backup that this member knows of; 0 = none */
     bool is_own;             /* this member made the newest backup */
     /* monotonic time since this member's start, its last backup or a membership change */
-    uint64_t watched_ms;
-    bool can_serve; /* there is a primary, and this member has a state */
-    bool is_busy;   /* some member is making a backup */
-    uint32_t place; /* 0 = the primary; the other members follow in id order */
+    uint64_t waited_ms;
+    bool is_ready; /* there is a primary, and this member has a state */
+    bool is_busy;  /* some member is making a backup */
+    uint32_t rank; /* 0 = the primary; the other members follow in id order */
 };
 
 /* Time until this member should make a backup; 0 = now, VXC_BACKUP_NEVER = not in the current
  * state. */
-uint64_t vxc_backup_schedule_wait_ms(const struct vxc_backup_schedule *view);
+uint64_t vxc_backup_schedule_wait_ms(const struct vxc_backup_schedule *schedule);
 
 #endif

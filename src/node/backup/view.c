@@ -17,17 +17,17 @@ static uint64_t unix_ms(void)
 }
 
 /* A record from a clock that was far ahead must not hide the backups that were made since. */
-static const struct vxc_backup_record *newest_of(const struct vxc_backup_view *s)
+static const struct vxc_backup_record *newest_backup(const struct vxc_backup_view *s)
 {
-    return s->told.unix_ms > s->found.unix_ms && s->told.unix_ms <= unix_ms() + s->every_ms
-               ? &s->told
+    return s->recorded.unix_ms > s->found.unix_ms && s->recorded.unix_ms <= unix_ms() + s->every_ms
+               ? &s->recorded
                : &s->found;
 }
 
 /* The log of a new epoch may not continue a backup of an earlier one. */
 static void report_newest(const struct vxc_backup_view *s)
 {
-    struct vxc_backup_record newest = *newest_of(s);
+    struct vxc_backup_record newest = *newest_backup(s);
 
     if (vxc_backup_predates_failover(&s->membership, newest.node_id, newest.index)) {
         newest.index = 0;
@@ -37,36 +37,36 @@ static void report_newest(const struct vxc_backup_view *s)
 
 /* ---- the members ---- */
 
-static uint32_t read_place(const struct vxc_backup_view *s, struct vxc_rows rows)
+static uint32_t compute_rank(const struct vxc_backup_view *s, struct vxc_rows rows)
 {
     struct vxc_bytes id;
     struct vxc_bytes value;
     struct vxc_member_record member;
-    uint32_t place = 1;
+    uint32_t rank = 1;
 
     while (vxc_rows_next(&rows, &id, &value)) {
         if (vxc_member_record_read(value, &member) == 0 && member.id < s->stats.node_id &&
             member.id != s->stats.primary_id) {
-            place++;
+            rank++;
         }
     }
-    return place;
+    return rank;
 }
 
-static int ask_place(struct vxc_backup_view *s, struct vxc_local_client *client,
-                     struct vxc_error *err)
+static int update_rank(struct vxc_backup_view *s, struct vxc_local_client *client,
+                       struct vxc_error *err)
 {
     const struct vxc_request request = vxc_request(VXC_CALL_MEMBER_LIST);
     const struct vxc_reply *reply;
     int rv;
 
-    s->place = 0;
+    s->rank = 0;
     if (s->stats.primary_id == s->stats.node_id) {
         return 0;
     }
     rv = vxc_local_client_await(client, vxc_local_client_request(client, &request), &reply, err);
     if (rv == 0) {
-        s->place = read_place(s, reply->rows);
+        s->rank = compute_rank(s, reply->rows);
     }
     return rv;
 }
@@ -79,7 +79,7 @@ static bool has_cluster_id(const struct vxc_node_stats *stats)
     return memcmp(stats->cluster_id, none, sizeof none) != 0;
 }
 
-int vxc_backup_view_ask_members(struct vxc_backup_view *s, struct vxc_error *err)
+int vxc_backup_view_refresh(struct vxc_backup_view *s, struct vxc_error *err)
 {
     struct vxc_local_client *client;
     bool has_record;
@@ -90,27 +90,28 @@ int vxc_backup_view_ask_members(struct vxc_backup_view *s, struct vxc_error *err
     }
     if (!vxc_backup_membership_equals(&s->membership, &s->link->membership)) {
         s->membership = s->link->membership;
-        s->watched_ms = vxc_clock_now_ms(); /* if a backup is due now, the primary goes first */
+        s->wait_started_ms =
+            vxc_clock_now_ms(); /* if a backup is due now, the primary goes first */
         s->scanned_ms = 0;
     }
-    s->can_serve = s->stats.primary_id != 0 && has_cluster_id(&s->stats) &&
-                   strcmp(s->stats.role, "repairing") != 0 &&
-                   s->stats.commit_index - s->stats.applied_index <= BEHIND_ENTRIES_MAX;
-    rv = s->can_serve ? vxc_backup_record_open(s->link, &client, &has_record, err) : 0;
-    if (rv != 0 || !s->can_serve) {
+    s->is_ready = s->stats.primary_id != 0 && has_cluster_id(&s->stats) &&
+                  strcmp(s->stats.role, "repairing") != 0 &&
+                  s->stats.commit_index - s->stats.applied_index <= BEHIND_ENTRIES_MAX;
+    rv = s->is_ready ? vxc_backup_record_open(s->link, &client, &has_record, err) : 0;
+    if (rv != 0 || !s->is_ready) {
         return rv;
     }
     s->is_busy = false;
     rv = has_record
-             ? vxc_backup_record_read(client, s->stats.cluster_id, &s->told, &s->is_busy, err)
+             ? vxc_backup_record_read(client, s->stats.cluster_id, &s->recorded, &s->is_busy, err)
              : 0;
     /* For this member's own backups, only the directory counts. The backups of a member that was
      * removed or demoted may be lost, or out of the voters' reach. */
-    if (s->told.node_id == s->stats.node_id ||
-        !vxc_backup_membership_has_voter(&s->membership, s->told.node_id)) {
-        s->told = (struct vxc_backup_record){.unix_ms = 0};
+    if (s->recorded.node_id == s->stats.node_id ||
+        !vxc_backup_membership_has_voter(&s->membership, s->recorded.node_id)) {
+        s->recorded = (struct vxc_backup_record){.unix_ms = 0};
     }
-    rv = rv != 0 ? rv : ask_place(s, client, err);
+    rv = rv != 0 ? rv : update_rank(s, client, err);
     vxc_local_client_close(client);
     report_newest(s);
     return rv;
@@ -123,9 +124,9 @@ int vxc_backup_view_scan(struct vxc_backup_view *s, struct vxc_error *err)
     struct vxc_backup_file file;
     int rv;
 
-    vxc_backup_report_ask(s->report);
-    rv = vxc_backup_dir_newest(s->folder, unix_ms(), &file, err);
-    vxc_backup_report_answer(s->report);
+    vxc_backup_report_begin_io(s->report);
+    rv = vxc_backup_dir_newest(s->directory, unix_ms(), &file, err);
+    vxc_backup_report_end_io(s->report);
     if (rv == 0) {
         s->scanned_ms = vxc_clock_now_ms();
         s->found = (struct vxc_backup_record){.unix_ms = file.unix_ms,
@@ -137,30 +138,30 @@ int vxc_backup_view_scan(struct vxc_backup_view *s, struct vxc_error *err)
     return rv;
 }
 
-void vxc_backup_view_made(struct vxc_backup_view *s, const struct vxc_backup_record *made)
+void vxc_backup_view_record_backup(struct vxc_backup_view *s, const struct vxc_backup_record *made)
 {
-    s->watched_ms = vxc_clock_now_ms();
+    s->wait_started_ms = vxc_clock_now_ms();
     s->found = *made;
     report_newest(s);
 }
 
 uint64_t vxc_backup_view_wait_ms(const struct vxc_backup_view *s)
 {
-    const struct vxc_backup_record *newest = newest_of(s);
+    const struct vxc_backup_record *newest = newest_backup(s);
     /* A cluster restored from a backup that predates the failover could reissue the new epoch's
      * fencing tokens. */
     const bool is_outdated =
         vxc_backup_predates_failover(&s->membership, newest->node_id, newest->index);
-    const struct vxc_backup_schedule view = {
+    const struct vxc_backup_schedule schedule = {
         .every_ms = s->every_ms,
         .now_unix_ms = unix_ms(),
         .newest_unix_ms = is_outdated ? 0 : newest->unix_ms,
         .is_own = !is_outdated && newest->node_id == s->stats.node_id,
-        .watched_ms = vxc_clock_now_ms() - s->watched_ms,
-        .can_serve = s->can_serve,
+        .waited_ms = vxc_clock_now_ms() - s->wait_started_ms,
+        .is_ready = s->is_ready,
         .is_busy = s->is_busy,
-        .place = s->place,
+        .rank = s->rank,
     };
 
-    return vxc_backup_schedule_wait_ms(&view);
+    return vxc_backup_schedule_wait_ms(&schedule);
 }

@@ -114,7 +114,7 @@ static int check_listens(const struct vxc_config *config, struct vxc_error *err)
 int vxc_config_discover(const struct vxc_config *config, struct vxc_cluster_spec *names,
                         struct vxc_error *err)
 {
-    const bool has_id = config->node_id != 1 || vxc_config_source(config, "node-id") != NOWHERE;
+    const bool has_id = config->node_id != 1 || vxc_config_source(config, "node-id") != NOT_GIVEN;
     const uint16_t port = (uint16_t)(config->port != 0 ? config->port : VXC_DISCOVERY_PORT);
     int rv;
 
@@ -205,8 +205,8 @@ int vxc_config_check_admin(const char *address, bool has_tls, struct vxc_error *
 }
 
 /* Validates a string option that another module parses; "" is valid. VXC_EINVAL. */
-static int judge_option(const struct vxc_option *o, const struct vxc_config *config,
-                        struct vxc_error *err)
+static int check_option_syntax(const struct vxc_option *o, const struct vxc_config *config,
+                               struct vxc_error *err)
 {
     char host[VXC_ADDRESS_TEXT_MAX];
     uint8_t id[VXC_CLUSTER_ID_SIZE];
@@ -247,17 +247,17 @@ static bool heartbeat_fits(const struct vxc_config *config)
 }
 
 /* Keeps the ratio of the two defaults. */
-static uint64_t good_heartbeat_ms(uint64_t election_timeout_ms)
+static uint64_t suggested_heartbeat_ms(uint64_t election_timeout_ms)
 {
-    const uint64_t times = VXC_ELECTION_TIMEOUT_MS_DEFAULT / VXC_HEARTBEAT_MS_DEFAULT;
+    const uint64_t ratio = VXC_ELECTION_TIMEOUT_MS_DEFAULT / VXC_HEARTBEAT_MS_DEFAULT;
 
-    return election_timeout_ms / times;
+    return election_timeout_ms / ratio;
 }
 
 void vxc_config_fit_heartbeat(struct vxc_config *config)
 {
     if (!heartbeat_fits(config)) {
-        config->heartbeat_ms = good_heartbeat_ms(config->election_timeout_ms);
+        config->heartbeat_ms = suggested_heartbeat_ms(config->election_timeout_ms);
     }
 }
 
@@ -271,7 +271,7 @@ static int check_heartbeat(const struct vxc_config *config, struct vxc_error *er
                          ", which would cause needless leader elections; use --heartbeat %" PRIu64
                          ", or omit it",
                          config->heartbeat_ms, config->election_timeout_ms,
-                         good_heartbeat_ms(config->election_timeout_ms));
+                         suggested_heartbeat_ms(config->election_timeout_ms));
 }
 
 bool vxc_option_has_default(const struct vxc_config *config, const struct vxc_option *o)
@@ -340,7 +340,8 @@ static int check(const struct vxc_config *config, const struct vxc_config_collec
     for (size_t i = 0; rv == 0 && i < vxc_option_count; i++) {
         const struct vxc_option *o = &vxc_option_table[i];
 
-        rv = vxc_config_collect(collector, OPTIONS(o->name), judge_option(o, config, err), err);
+        rv = vxc_config_collect(collector, OPTIONS(o->name), check_option_syntax(o, config, err),
+                                err);
     }
     if (rv == 0) {
         rv = vxc_config_collect(collector, OPTIONS("host"), check_address(config, err), err);

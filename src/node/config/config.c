@@ -102,7 +102,7 @@ const void *vxc_option_field(const struct vxc_config *config, const struct vxc_o
 }
 
 /* Translates "localhost" without a DNS lookup. */
-static const char *numeric(const char *host)
+static const char *resolve_localhost(const char *host)
 {
     return strcmp(host, "localhost") == 0 ? "127.0.0.1" : host;
 }
@@ -138,7 +138,7 @@ int vxc_option_set(struct vxc_config *config, const struct vxc_option *o, const 
 
     switch (o->kind) {
     case KIND_ADDRESS:
-        value = numeric(value);
+        value = resolve_localhost(value);
         if (!vxc_host_is_numeric(value)) {
             return vxc_error_set(err, VXC_EINVAL,
                                  "%s: \"%s\" is not a numeric IPv4 or IPv6 address, such as "
@@ -147,7 +147,7 @@ int vxc_option_set(struct vxc_config *config, const struct vxc_option *o, const 
         }
         /* fall through */
     case KIND_TEXT:
-        if (value[0] == '\0' && o->initial[0] != '\0') {
+        if (value[0] == '\0' && o->default_value[0] != '\0') {
             return vxc_error_set(err, VXC_EINVAL,
                                  "%s: the value is empty; specify a value or omit the option",
                                  where);
@@ -209,8 +209,8 @@ struct vxc_config vxc_config_defaults(void)
     struct vxc_config config = {0};
 
     for (size_t i = 0; i < vxc_option_count; i++) {
-        (void)vxc_option_set(&config, &vxc_option_table[i], "default", vxc_option_table[i].initial,
-                             NULL); /* the defaults are valid */
+        (void)vxc_option_set(&config, &vxc_option_table[i], "default",
+                             vxc_option_table[i].default_value, NULL); /* the defaults are valid */
     }
     return config;
 }

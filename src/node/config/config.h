@@ -90,7 +90,7 @@ int vxc_config_check_backup_directory(const char *backup, const char *data, stru
 
 /* Calls back with a warning for each VERTX_CLUSTER_ environment variable that is unknown or
  * ignored. */
-void vxc_config_stray_variables(void *data, void (*on_stray)(void *data, const char *text));
+void vxc_config_unknown_variables(void *data, void (*on_unknown)(void *data, const char *text));
 
 /* Prints the options with defaults and environment variables. */
 void vxc_config_help(FILE *out);

@@ -37,7 +37,7 @@ struct vxc_option {
     unsigned traits;    /* enum vxc_option_trait */
     size_t offset;      /* in struct vxc_config */
     uint64_t low, high; /* range of a number or size */
-    const char *initial;
+    const char *default_value;
     const char *help;
     const char *section; /* only groups options for display */
 };
@@ -48,7 +48,7 @@ extern const size_t vxc_option_count;
 /* Finds the option named by the first `size` bytes of `name`; NULL if there is none. */
 const struct vxc_option *vxc_option_find(const char *name, size_t size);
 /* Finds an option by either spelling that a file allows: node-id or VERTX_CLUSTER_NODE_ID. */
-const struct vxc_option *vxc_option_find_written(const char *name);
+const struct vxc_option *vxc_option_find_any_spelling(const char *name);
 /* Reports an unknown option and suggests a similar name. Returns VXC_EINVAL. */
 int vxc_option_unknown(const char *where, const char *name, struct vxc_error *err);
 /* Writes the name of the option's environment variable. */
@@ -96,42 +96,43 @@ bool vxc_config_path_is_within(const char *path, const char *directory);
 
 /* ---- sources.c: option values and their sources ---- */
 
-enum vxc_given_rank { NOWHERE, BY_SERVICE_LINK, BY_FILE, BY_ENVIRONMENT, BY_FLAG, BY_PROGRAM };
+enum vxc_given_rank { NOT_GIVEN, BY_SERVICE_LINK, BY_FILE, BY_ENVIRONMENT, BY_FLAG, BY_PROGRAM };
 
 /* For each option, the value from the highest-ranking source. Within one source, the last wins. */
-struct vxc_given {
+struct vxc_given_option {
     struct {
         enum vxc_given_rank rank;
         const char *value;    /* borrowed */
         const char *variable; /* environment variable; NULL = the option's usual one */
         unsigned line;        /* in the configuration file */
         char *copy;           /* owned: the value, if converted from its form in the environment */
-    } of[VXC_OPTIONS_MAX];
+    } options[VXC_OPTIONS_MAX];
     const char *path;                             /* the configuration file */
     const struct vxc_config_collector *collector; /* may be NULL */
 };
 
-void vxc_given_note(struct vxc_given *given, const struct vxc_option *o, enum vxc_given_rank rank,
-                    const char *value);
-void vxc_given_note_line(struct vxc_given *given, const struct vxc_option *o, unsigned line,
-                         const char *value);
+void vxc_given_record(struct vxc_given_option *given, const struct vxc_option *o,
+                      enum vxc_given_rank rank, const char *value);
+void vxc_given_record_line(struct vxc_given_option *given, const struct vxc_option *o,
+                           unsigned line, const char *value);
 /* Records the options in the environment. With `embedded`, short variable names also count, and
  * values point into the environment unconverted. */
-void vxc_given_note_environment(struct vxc_given *given, bool embedded);
+void vxc_given_record_environment(struct vxc_given_option *given, bool embedded);
 /* Records the options in argv, and sets config->help and config->version. VXC_EINVAL. */
-int vxc_given_note_flags(struct vxc_given *given, int argc, char **argv, struct vxc_config *config,
-                         struct vxc_error *err);
+int vxc_given_record_flags(struct vxc_given_option *given, int argc, char **argv,
+                           struct vxc_config *config, struct vxc_error *err);
 /* Describes a value's source: "default", "--port", "VERTX_CLUSTER_PORT", "vxcd.conf:3". */
-void vxc_given_origin(const struct vxc_given *given, const struct vxc_option *o,
+void vxc_given_origin(const struct vxc_given_option *given, const struct vxc_option *o,
                       char text[VXC_ERROR_TEXT_MAX]);
 /* Sets one option to its given value. */
-int vxc_given_apply(const struct vxc_given *given, const struct vxc_option *o,
+int vxc_given_apply(const struct vxc_given_option *given, const struct vxc_option *o,
                     struct vxc_config *config, struct vxc_error *err);
 /* Overwrites all given options in *config, which borrows the strings. */
-int vxc_given_apply_all(struct vxc_given *given, struct vxc_config *config, struct vxc_error *err);
-void vxc_given_free(struct vxc_given *given);
+int vxc_given_apply_all(struct vxc_given_option *given, struct vxc_config *config,
+                        struct vxc_error *err);
+void vxc_given_free(struct vxc_given_option *given);
 
-enum vxc_given_rank vxc_given_rank_of(const struct vxc_given *given, const char *name);
+enum vxc_given_rank vxc_given_rank_of(const struct vxc_given_option *given, const char *name);
 /* The source of an option's applied value. */
 enum vxc_given_rank vxc_config_source(const struct vxc_config *config, const char *name);
 

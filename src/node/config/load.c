@@ -13,8 +13,8 @@
 static int on_setting(void *data, unsigned line, const char *name, const char *value,
                       struct vxc_error *err)
 {
-    struct vxc_given *given = data;
-    const struct vxc_option *o = vxc_option_find_written(name);
+    struct vxc_given_option *given = data;
+    const struct vxc_option *o = vxc_option_find_any_spelling(name);
 
     if (o == NULL) {
         char where[VXC_ERROR_TEXT_MAX];
@@ -22,19 +22,19 @@ static int on_setting(void *data, unsigned line, const char *name, const char *v
         (void)snprintf(where, sizeof where, "%s:%u", given->path, line);
         return vxc_option_unknown(where, name, err);
     }
-    vxc_given_note_line(given, o, line, value);
+    vxc_given_record_line(given, o, line, value);
     return 0;
 }
 
 /* ---- the command line ---- */
 
-static bool is_word(const char *name, size_t size, const char *word)
+static bool name_equals(const char *name, size_t size, const char *word)
 {
     return size == strlen(word) && memcmp(name, word, size) == 0;
 }
 
-int vxc_given_note_flags(struct vxc_given *given, int argc, char **argv, struct vxc_config *config,
-                         struct vxc_error *err)
+int vxc_given_record_flags(struct vxc_given_option *given, int argc, char **argv,
+                           struct vxc_config *config, struct vxc_error *err)
 {
     for (int i = 1; i < argc; i++) {
         const char *name = argv[i];
@@ -50,7 +50,7 @@ int vxc_given_note_flags(struct vxc_given *given, int argc, char **argv, struct 
         name += 2;
         size = equals == NULL ? strlen(name) : (size_t)(equals - name);
         o = vxc_option_find(name, size);
-        if (is_word(name, size, "help") || is_word(name, size, "version")) {
+        if (name_equals(name, size, "help") || name_equals(name, size, "version")) {
             if (!config->is_vxcd) {
                 return vxc_error_set(err, VXC_EINVAL,
                                      "--%s is available only in vxcd, not in an embedded node",
@@ -59,7 +59,7 @@ int vxc_given_note_flags(struct vxc_given *given, int argc, char **argv, struct 
             *(name[0] == 'h' ? &config->help : &config->version) = true;
             continue;
         }
-        if (o == NULL && !is_word(name, size, "config")) {
+        if (o == NULL && !name_equals(name, size, "config")) {
             char plain[64];
             (void)snprintf(plain, sizeof plain, "%.*s", (int)(size < 60 ? size : 60), name);
             return vxc_option_unknown("command line", plain, err);
@@ -75,7 +75,7 @@ int vxc_given_note_flags(struct vxc_given *given, int argc, char **argv, struct 
         if (o == NULL) {
             given->path = value;
         } else {
-            vxc_given_note(given, o, BY_FLAG, value);
+            vxc_given_record(given, o, BY_FLAG, value);
         }
     }
     return 0;
@@ -103,7 +103,7 @@ void vxc_config_free(struct vxc_config *config)
 
 /* Applies the given values and those of the file at given->path: all of them or none. Frees
  * *given. */
-static int apply(struct vxc_given *given, struct vxc_config *config, struct vxc_error *err)
+static int apply(struct vxc_given_option *given, struct vxc_config *config, struct vxc_error *err)
 {
     struct vxc_buffer text = {0}; /* contents of the file */
     struct vxc_config next = *config;
@@ -125,7 +125,7 @@ static int find(const char *operation, const char *name, const struct vxc_option
                 struct vxc_error *err)
 {
     name = name == NULL ? "" : name;
-    *o = vxc_option_find_written(name);
+    *o = vxc_option_find_any_spelling(name);
     if (*o == NULL) {
         (void)vxc_option_unknown(operation, name, err);
         return VXC_EINVAL;
@@ -136,7 +136,7 @@ static int find(const char *operation, const char *name, const struct vxc_option
 int vxc_config_set(struct vxc_config *config, const char *name, const char *value,
                    struct vxc_error *err)
 {
-    struct vxc_given given = {0};
+    struct vxc_given_option given = {0};
     const struct vxc_option *o;
 
     if (find("vxc_config_set", name, &o, err) != 0) {
@@ -150,7 +150,7 @@ int vxc_config_set(struct vxc_config *config, const char *name, const char *valu
     if (value == NULL) {
         return vxc_error_set(err, VXC_EINVAL, "option %s: the value is NULL", o->name);
     }
-    vxc_given_note(&given, o, BY_PROGRAM, value);
+    vxc_given_record(&given, o, BY_PROGRAM, value);
     return apply(&given, config, err);
 }
 
@@ -183,7 +183,7 @@ void vxc_config_set_log(struct vxc_config *config, void *data,
 
 int vxc_config_read_file(struct vxc_config *config, const char *path, struct vxc_error *err)
 {
-    struct vxc_given given = {.path = path};
+    struct vxc_given_option given = {.path = path};
 
     return path == NULL ? vxc_error_set(err, VXC_EINVAL, "vxc_config_read_file: the path is NULL")
                         : apply(&given, config, err);
@@ -191,22 +191,22 @@ int vxc_config_read_file(struct vxc_config *config, const char *path, struct vxc
 
 int vxc_config_read_environment(struct vxc_config *config, struct vxc_error *err)
 {
-    struct vxc_given given = {0};
+    struct vxc_given_option given = {0};
 
-    vxc_given_note_environment(&given, false);
+    vxc_given_record_environment(&given, false);
     return apply(&given, config, err);
 }
 
 int vxc_config_read_arguments(struct vxc_config *config, int argc, char **argv,
                               struct vxc_error *err)
 {
-    struct vxc_given given = {0};
-    const int rv = vxc_given_note_flags(&given, argc, argv, config, err);
+    struct vxc_given_option given = {0};
+    const int rv = vxc_given_record_flags(&given, argc, argv, config, err);
 
     if (rv != 0 || config->help || config->version) {
         return rv;
     }
-    vxc_given_note_environment(&given, false);
+    vxc_given_record_environment(&given, false);
     return apply(&given, config, err);
 }
 
@@ -260,7 +260,7 @@ void vxc_config_help(FILE *out)
         print_help_row(out, flag, o->help);
         if ((o->traits & NO_VARIABLE) == 0) {
             (void)snprintf(source, sizeof source, "[%s, default %s]", name,
-                           o->initial[0] != '\0' ? o->initial : "none");
+                           o->default_value[0] != '\0' ? o->default_value : "none");
             print_help_row(out, "", source);
         }
     }

@@ -14,9 +14,9 @@
 enum { GUESS_DISTANCE_MAX = 3 }; /* largest edit distance for a suggestion */
 
 /* Variables that clients and vxc read, or that `vxc lock run` passes to its command. */
-static const char *const of_clients[] = {"ENDPOINTS",  "CLIENT_TLS",   "TLS_NAME",   "CONTEXT",
-                                         "TOKEN_FILE", "NAMESPACE",    "NEAR_CACHE", "EPHEMERAL",
-                                         "STANDALONE", "FENCING_TOKEN"};
+static const char *const client_variables[] = {
+    "ENDPOINTS", "CLIENT_TLS", "TLS_NAME",  "CONTEXT",    "TOKEN_FILE",
+    "NAMESPACE", "NEAR_CACHE", "EPHEMERAL", "STANDALONE", "FENCING_TOKEN"};
 
 /* ---- suggestions ---- */
 
@@ -62,7 +62,7 @@ int vxc_option_unknown(const char *where, const char *name, struct vxc_error *er
 
 /* ---- in files ---- */
 
-const struct vxc_option *vxc_option_find_written(const char *name)
+const struct vxc_option *vxc_option_find_any_spelling(const char *name)
 {
     static const char prefix[] = "vertx-cluster-";
     char plain[64];
@@ -81,9 +81,9 @@ const struct vxc_option *vxc_option_find_written(const char *name)
 
 bool vxc_config_is_client_variable(const char *variable)
 {
-    for (size_t i = 0; i < sizeof of_clients / sizeof of_clients[0]; i++) {
+    for (size_t i = 0; i < sizeof client_variables / sizeof client_variables[0]; i++) {
         if (strncmp(variable, PREFIX, sizeof PREFIX - 1) == 0 &&
-            strcmp(variable + sizeof PREFIX - 1, of_clients[i]) == 0) {
+            strcmp(variable + sizeof PREFIX - 1, client_variables[i]) == 0) {
             return true;
         }
     }
@@ -91,14 +91,14 @@ bool vxc_config_is_client_variable(const char *variable)
 }
 
 /* Matches the port variables of a Kubernetes service: "PORT_7400_TCP", "..._PORT_7400_TCP_ADDR". */
-static bool is_port_of_service(const char *name)
+static bool is_service_port_variable(const char *name)
 {
     for (const char *at = strstr(name, "PORT_"); at != NULL; at = strstr(at + 1, "PORT_")) {
-        const char *behind = at + 5 + strspn(at + 5, "0123456789");
+        const char *after_digits = at + 5 + strspn(at + 5, "0123456789");
 
-        if ((at == name || at[-1] == '_') && behind != at + 5 &&
-            (strncmp(behind, "_TCP", 4) == 0 || strncmp(behind, "_UDP", 4) == 0 ||
-             strncmp(behind, "_SCTP", 5) == 0)) {
+        if ((at == name || at[-1] == '_') && after_digits != at + 5 &&
+            (strncmp(after_digits, "_TCP", 4) == 0 || strncmp(after_digits, "_UDP", 4) == 0 ||
+             strncmp(after_digits, "_SCTP", 5) == 0)) {
             return true;
         }
     }
@@ -107,17 +107,17 @@ static bool is_port_of_service(const char *name)
 
 /* Kubernetes sets such variables for each service in the namespace, including those whose names
  * begin with vertx-cluster. */
-static bool is_of_service(const char *name, const char *value)
+static bool is_service_variable(const char *name, const char *value)
 {
     return strstr(name, "SERVICE_HOST") != NULL || strstr(name, "SERVICE_PORT") != NULL ||
-           is_port_of_service(name) || strstr(value, "://") != NULL;
+           is_service_port_variable(name) || strstr(value, "://") != NULL;
 }
 
 /* Returns true and writes a warning if the variable is unknown or ignored. `name` excludes the
  * prefix. */
-static bool is_stray(const char *name, const char *value, char text[VXC_ERROR_TEXT_MAX])
+static bool is_unknown_variable(const char *name, const char *value, char text[VXC_ERROR_TEXT_MAX])
 {
-    const struct vxc_option *o = vxc_option_find_written(name);
+    const struct vxc_option *o = vxc_option_find_any_spelling(name);
     char names[VXC_OPTIONS_MAX][64];
     struct guess guess = begin_guess(name);
 
@@ -128,8 +128,8 @@ static bool is_stray(const char *name, const char *value, char text[VXC_ERROR_TE
                        name, o->name);
         return true;
     }
-    for (size_t i = 0; i < sizeof of_clients / sizeof of_clients[0]; i++) {
-        consider(&guess, of_clients[i]);
+    for (size_t i = 0; i < sizeof client_variables / sizeof client_variables[0]; i++) {
+        consider(&guess, client_variables[i]);
     }
     for (size_t i = 0; i < vxc_option_count; i++) {
         if ((vxc_option_table[i].traits & NO_VARIABLE) == 0) {
@@ -137,7 +137,7 @@ static bool is_stray(const char *name, const char *value, char text[VXC_ERROR_TE
             consider(&guess, names[i] + sizeof PREFIX - 1);
         }
     }
-    if (guess.distance == 0 || is_of_service(name, value)) {
+    if (guess.distance == 0 || is_service_variable(name, value)) {
         return false;
     }
     (void)snprintf(text, VXC_ERROR_TEXT_MAX, PREFIX "%.100s is not a vxcd variable%s%s%s", name,
@@ -146,7 +146,7 @@ static bool is_stray(const char *name, const char *value, char text[VXC_ERROR_TE
     return true;
 }
 
-void vxc_config_stray_variables(void *data, void (*on_stray)(void *data, const char *text))
+void vxc_config_unknown_variables(void *data, void (*on_unknown)(void *data, const char *text))
 {
     for (char **at = environ; at != NULL && *at != NULL; at++) {
         const char *equals = strchr(*at, '=');
@@ -157,8 +157,8 @@ void vxc_config_stray_variables(void *data, void (*on_stray)(void *data, const c
             const char *rest = *at + sizeof PREFIX - 1;
 
             (void)snprintf(name, sizeof name, "%.*s", (int)(equals - rest), rest);
-            if (is_stray(name, equals + 1, text)) {
-                on_stray(data, text);
+            if (is_unknown_variable(name, equals + 1, text)) {
+                on_unknown(data, text);
             }
         }
     }

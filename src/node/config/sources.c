@@ -24,23 +24,23 @@ static const char *short_name(const struct vxc_option *o)
     return NULL;
 }
 
-void vxc_given_note(struct vxc_given *given, const struct vxc_option *o, enum vxc_given_rank rank,
-                    const char *value)
+void vxc_given_record(struct vxc_given_option *given, const struct vxc_option *o,
+                      enum vxc_given_rank rank, const char *value)
 {
     const size_t at = (size_t)(o - vxc_option_table);
 
-    if (rank >= given->of[at].rank) {
-        given->of[at].rank = rank;
-        given->of[at].value = value;
+    if (rank >= given->options[at].rank) {
+        given->options[at].rank = rank;
+        given->options[at].value = value;
     }
 }
 
-void vxc_given_note_line(struct vxc_given *given, const struct vxc_option *o, unsigned line,
-                         const char *value)
+void vxc_given_record_line(struct vxc_given_option *given, const struct vxc_option *o,
+                           unsigned line, const char *value)
 {
-    vxc_given_note(given, o, BY_FILE, value);
-    if (given->of[o - vxc_option_table].rank == BY_FILE) {
-        given->of[o - vxc_option_table].line = line;
+    vxc_given_record(given, o, BY_FILE, value);
+    if (given->options[o - vxc_option_table].rank == BY_FILE) {
+        given->options[o - vxc_option_table].line = line;
     }
 }
 
@@ -52,7 +52,7 @@ static bool is_service_link(const struct vxc_option *o, const char *value)
 }
 
 /* A YAML block scalar leaves a trailing newline in the variable. */
-static const char *without_line_end(const char *value, char **copy)
+static const char *strip_trailing_newlines(const char *value, char **copy)
 {
     size_t size = strlen(value);
 
@@ -66,7 +66,7 @@ static const char *without_line_end(const char *value, char **copy)
     return value;
 }
 
-void vxc_given_note_environment(struct vxc_given *given, bool embedded)
+void vxc_given_record_environment(struct vxc_given_option *given, bool embedded)
 {
     for (size_t i = 0; i < vxc_option_count; i++) {
         const struct vxc_option *o = &vxc_option_table[i];
@@ -82,23 +82,23 @@ void vxc_given_note_environment(struct vxc_given *given, bool embedded)
         if (other != NULL && getenv(other) != NULL &&
             (value == NULL || (is_service_link(o, value) && !is_service_link(o, getenv(other))))) {
             value = getenv(other);
-            given->of[i].variable = other;
+            given->options[i].variable = other;
         }
         if (value != NULL) {
-            value = embedded ? value : without_line_end(value, &given->of[i].copy);
-            vxc_given_note(given, o, is_service_link(o, value) ? BY_SERVICE_LINK : BY_ENVIRONMENT,
-                           value);
+            value = embedded ? value : strip_trailing_newlines(value, &given->options[i].copy);
+            vxc_given_record(given, o, is_service_link(o, value) ? BY_SERVICE_LINK : BY_ENVIRONMENT,
+                             value);
         }
     }
 }
 
-void vxc_given_origin(const struct vxc_given *given, const struct vxc_option *o,
+void vxc_given_origin(const struct vxc_given_option *given, const struct vxc_option *o,
                       char text[VXC_ERROR_TEXT_MAX])
 {
     const size_t at = (size_t)(o - vxc_option_table);
 
-    switch (given->of[at].rank) {
-    case NOWHERE:
+    switch (given->options[at].rank) {
+    case NOT_GIVEN:
         (void)snprintf(text, VXC_ERROR_TEXT_MAX, "default");
         break;
     case BY_FLAG:
@@ -108,34 +108,35 @@ void vxc_given_origin(const struct vxc_given *given, const struct vxc_option *o,
         (void)snprintf(text, VXC_ERROR_TEXT_MAX, "option %s", o->name);
         break;
     case BY_FILE:
-        (void)snprintf(text, VXC_ERROR_TEXT_MAX, "%s:%u", given->path, given->of[at].line);
+        (void)snprintf(text, VXC_ERROR_TEXT_MAX, "%s:%u", given->path, given->options[at].line);
         break;
     case BY_ENVIRONMENT:
     case BY_SERVICE_LINK:
         vxc_option_variable(o, text);
-        if (given->of[at].variable != NULL) {
-            (void)snprintf(text, VXC_ERROR_TEXT_MAX, "%s", given->of[at].variable);
+        if (given->options[at].variable != NULL) {
+            (void)snprintf(text, VXC_ERROR_TEXT_MAX, "%s", given->options[at].variable);
         }
         break;
     }
 }
 
-int vxc_given_apply(const struct vxc_given *given, const struct vxc_option *o,
+int vxc_given_apply(const struct vxc_given_option *given, const struct vxc_option *o,
                     struct vxc_config *config, struct vxc_error *err)
 {
     const size_t at = (size_t)(o - vxc_option_table);
-    const char *value = given->of[at].value;
+    const char *value = given->options[at].value;
     char where[VXC_ERROR_TEXT_MAX];
 
-    if (given->of[at].rank == NOWHERE) {
+    if (given->options[at].rank == NOT_GIVEN) {
         return 0;
     }
-    if (given->of[at].rank == BY_FILE) {
-        (void)snprintf(where, sizeof where, "%s:%u: %s", given->path, given->of[at].line, o->name);
+    if (given->options[at].rank == BY_FILE) {
+        (void)snprintf(where, sizeof where, "%s:%u: %s", given->path, given->options[at].line,
+                       o->name);
     } else {
         vxc_given_origin(given, o, where);
     }
-    if (given->of[at].rank == BY_SERVICE_LINK) {
+    if (given->options[at].rank == BY_SERVICE_LINK) {
         if (config->port != 0) {
             return 0; /* an explicit port takes precedence */
         }
@@ -145,39 +146,40 @@ int vxc_given_apply(const struct vxc_given *given, const struct vxc_option *o,
                              "--%s, or set enableServiceLinks: false on the pod",
                              where, value, o->low, o->high, o->name);
     }
-    config->given_by[at] = (uint8_t)given->of[at].rank;
+    config->given_by[at] = (uint8_t)given->options[at].rank;
     config->lacks_unit[at] = value[strspn(value, "0123456789")] == '\0';
     return vxc_option_set(config, o, where, value, err);
 }
 
-void vxc_given_free(struct vxc_given *given)
+void vxc_given_free(struct vxc_given_option *given)
 {
     for (size_t i = 0; i < vxc_option_count; i++) {
-        vxc_free(given->of[i].copy);
+        vxc_free(given->options[i].copy);
     }
 }
 
 /* ---- options that depend on each other ---- */
 
-enum vxc_given_rank vxc_given_rank_of(const struct vxc_given *given, const char *name)
+enum vxc_given_rank vxc_given_rank_of(const struct vxc_given_option *given, const char *name)
 {
-    return given->of[vxc_option_find(name, strlen(name)) - vxc_option_table].rank;
+    return given->options[vxc_option_find(name, strlen(name)) - vxc_option_table].rank;
 }
 
 /* Of initial-cluster and join, the one from the higher-ranking source overrides the other. */
-static void choose_cluster(struct vxc_given *given)
+static void choose_initial_cluster_or_join(struct vxc_given_option *given)
 {
     const size_t initial =
         (size_t)(vxc_option_find("initial-cluster", sizeof "initial-cluster" - 1) -
                  vxc_option_table);
     const size_t join = (size_t)(vxc_option_find("join", sizeof "join" - 1) - vxc_option_table);
 
-    if (given->of[initial].rank != given->of[join].rank) {
-        const size_t lower = given->of[initial].rank < given->of[join].rank ? initial : join;
+    if (given->options[initial].rank != given->options[join].rank) {
+        const size_t lower =
+            given->options[initial].rank < given->options[join].rank ? initial : join;
         const size_t higher = lower == initial ? join : initial;
 
-        if (given->of[higher].value[0] != '\0') {
-            given->of[lower].rank = NOWHERE;
+        if (given->options[higher].value[0] != '\0') {
+            given->options[lower].rank = NOT_GIVEN;
         }
     }
 }
@@ -189,8 +191,8 @@ enum vxc_given_rank vxc_config_source(const struct vxc_config *config, const cha
 
 /* A file may allow plaintext on a non-loopback address only if the host was chosen deliberately, in
  * the file or by a flag. VXC_EINVAL if the host comes from the environment. */
-static int check_acceptance(const struct vxc_given *given, const struct vxc_config *config,
-                            struct vxc_error *err)
+static int check_plaintext_source(const struct vxc_given_option *given,
+                                  const struct vxc_config *config, struct vxc_error *err)
 {
     if (vxc_config_source(config, "i-accept-plaintext-on") != BY_FILE ||
         vxc_config_source(config, "host") != BY_ENVIRONMENT || vxc_host_is_loopback(config->host) ||
@@ -205,25 +207,27 @@ static int check_acceptance(const struct vxc_given *given, const struct vxc_conf
                          config->host);
 }
 
-int vxc_given_apply_all(struct vxc_given *given, struct vxc_config *config, struct vxc_error *err)
+int vxc_given_apply_all(struct vxc_given_option *given, struct vxc_config *config,
+                        struct vxc_error *err)
 {
     int rv = 0;
 
-    choose_cluster(given);
+    choose_initial_cluster_or_join(given);
     for (size_t i = 0; rv == 0 && i < vxc_option_count; i++) {
         rv = vxc_given_apply(given, &vxc_option_table[i], config, err);
         if (rv != 0) { /* a collector continues with the default */
-            given->of[i].rank = NOWHERE;
-            config->given_by[i] = NOWHERE;
+            given->options[i].rank = NOT_GIVEN;
+            config->given_by[i] = NOT_GIVEN;
         }
         rv = vxc_config_collect(given->collector, NULL, rv, err);
     }
     if (rv != 0) {
         return rv;
     }
-    if (vxc_config_source(config, "heartbeat") == NOWHERE) {
+    if (vxc_config_source(config, "heartbeat") == NOT_GIVEN) {
         config->heartbeat_ms = VXC_HEARTBEAT_MS_DEFAULT;
         vxc_config_fit_heartbeat(config);
     }
-    return vxc_config_collect(given->collector, NULL, check_acceptance(given, config, err), err);
+    return vxc_config_collect(given->collector, NULL, check_plaintext_source(given, config, err),
+                              err);
 }

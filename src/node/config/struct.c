@@ -97,14 +97,14 @@ struct vxc_node_options vxc_node_options(void)
 int vxc_node_options_environment(struct vxc_node_options *options, struct vxc_error *err)
 {
     struct vxc_config config = vxc_config_defaults();
-    struct vxc_given given = {0};
+    struct vxc_given_option given = {0};
     size_t mark = 0;
     int rv = from_struct(options, &config, err);
 
-    vxc_given_note_environment(&given, true);
+    vxc_given_record_environment(&given, true);
     for (size_t i = 0; rv == 0 && i < vxc_option_count; i++) {
         rv = vxc_given_apply(&given, &vxc_option_table[i], &config, err);
-        if (given.of[i].rank != NOWHERE && !is_in_struct(&vxc_option_table[i])) {
+        if (given.options[i].rank != NOT_GIVEN && !is_in_struct(&vxc_option_table[i])) {
             mark = READS_ENVIRONMENT;
         }
     }
@@ -142,7 +142,7 @@ int vxc_node_create_tls(const struct vxc_node_options *options, const char *tls,
                         struct vxc_node **node, struct vxc_error *err)
 {
     struct vxc_config config = vxc_config_defaults();
-    struct vxc_given given = {0};
+    struct vxc_given_option given = {0};
     int rv = from_struct(options, &config, err);
 
     if (rv != 0) {
@@ -152,10 +152,10 @@ int vxc_node_create_tls(const struct vxc_node_options *options, const char *tls,
         return vxc_error_set(err, VXC_EINVAL, "option data: a data directory is required");
     }
     if ((options->struct_size & READS_ENVIRONMENT) != 0) {
-        vxc_given_note_environment(&given, true);
+        vxc_given_record_environment(&given, true);
     }
     if (tls != NULL && tls[0] != '\0') {
-        vxc_given_note(&given, vxc_option_find("tls", sizeof "tls" - 1), BY_PROGRAM, tls);
+        vxc_given_record(&given, vxc_option_find("tls", sizeof "tls" - 1), BY_PROGRAM, tls);
     }
     if (config.heartbeat_ms == VXC_HEARTBEAT_MS_DEFAULT) {
         vxc_config_fit_heartbeat(&config);

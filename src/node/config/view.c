@@ -55,11 +55,11 @@ static void write_number(const struct vxc_option *o, uint64_t number, char *text
 
 /* The value of an option. `buffer` is used unless it is a string. */
 static struct vxc_config_value value_of(const struct vxc_config *config, const struct vxc_option *o,
-                                        char room[64])
+                                        char buffer[64])
 {
     static const char *const levels[] = {"error", "warn", "info", "debug"};
     const void *at = vxc_option_field(config, o);
-    struct vxc_config_value value = {.name = o->name, .text = room};
+    struct vxc_config_value value = {.name = o->name, .text = buffer};
 
     switch (o->kind) {
     case KIND_TEXT:
@@ -71,7 +71,7 @@ static struct vxc_config_value value_of(const struct vxc_config *config, const s
     case KIND_SIZE:
         value.is_number = true;
         value.number = *(const uint64_t *)at;
-        write_number(o, value.number, room, 64);
+        write_number(o, value.number, buffer, 64);
         break;
     case KIND_APPLY:
         value.text = *(const bool *)at ? "each" : "fast";
@@ -94,13 +94,13 @@ const char *vxc_option_text(const struct vxc_config *config, const struct vxc_op
     return text == NULL ? "" : text;
 }
 
-bool vxc_config_describe(size_t at, struct vxc_config_description *d)
+bool vxc_config_describe(size_t index, struct vxc_config_description *d)
 {
-    const struct vxc_option *o = &vxc_option_table[at];
+    const struct vxc_option *o = &vxc_option_table[index];
     const struct vxc_config defaults = vxc_config_defaults();
-    char room[64];
+    char buffer[64];
 
-    if (at >= vxc_option_count) {
+    if (index >= vxc_option_count) {
         return false;
     }
     *d = (struct vxc_config_description){.name = o->name,
@@ -112,18 +112,19 @@ bool vxc_config_describe(size_t at, struct vxc_config_description *d)
     if ((o->traits & NO_VARIABLE) == 0) {
         vxc_option_variable(o, d->variable);
     }
-    (void)snprintf(d->initial, sizeof d->initial, "%s", value_of(&defaults, o, room).text);
+    (void)snprintf(d->default_value, sizeof d->default_value, "%s",
+                   value_of(&defaults, o, buffer).text);
     if (o->kind == KIND_NUMBER || o->kind == KIND_SIZE) {
         char low[24];
         char high[24];
 
         write_number(o, o->low, low, sizeof low);
         write_number(o, o->high, high, sizeof high);
-        (void)snprintf(d->bounds, sizeof d->bounds, "%s to %s", low, high);
+        (void)snprintf(d->range, sizeof d->range, "%s to %s", low, high);
     } else if (o->kind == KIND_APPLY || o->kind == KIND_CHOICE || o->kind == KIND_SWITCH) {
-        (void)snprintf(d->bounds, sizeof d->bounds, "%s", o->value);
+        (void)snprintf(d->range, sizeof d->range, "%s", o->value);
     } else if (o->kind == KIND_LEVEL) {
-        (void)snprintf(d->bounds, sizeof d->bounds, "error|warn|info|debug");
+        (void)snprintf(d->range, sizeof d->range, "error|warn|info|debug");
     }
     return true;
 }
@@ -133,15 +134,15 @@ bool vxc_config_describe(size_t at, struct vxc_config_description *d)
 struct view {
     const struct vxc_config_viewer *viewer;
     struct vxc_config *config;
-    struct vxc_given given;
+    struct vxc_given_option given;
     unsigned lines[VXC_OPTIONS_MAX]; /* each option's last line in the file; 0 = absent */
-    bool good;
+    bool is_valid;
 };
 
-static void tell(struct view *v, bool is_fatal, const char *format, ...)
+static void report(struct view *v, bool is_fatal, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
-static void tell(struct view *v, bool is_fatal, const char *format, ...)
+static void report(struct view *v, bool is_fatal, const char *format, ...)
 {
     char text[2 * VXC_ERROR_TEXT_MAX];
     va_list args;
@@ -149,8 +150,8 @@ static void tell(struct view *v, bool is_fatal, const char *format, ...)
     va_start(args, format);
     (void)vsnprintf(text, sizeof text, format, args);
     va_end(args);
-    v->good = v->good && !is_fatal;
-    v->viewer->on_trouble(v->viewer->data, is_fatal, text);
+    v->is_valid = v->is_valid && !is_fatal;
+    v->viewer->on_problem(v->viewer->data, is_fatal, text);
 }
 
 /* vxcd does not parse a line that is overridden, but will as soon as the override is removed. */
@@ -163,7 +164,7 @@ static void warn_if_invalid(struct view *v, const struct vxc_option *o, unsigned
 
     (void)snprintf(where, sizeof where, "%s:%u: %s", v->given.path, line, o->name);
     if (vxc_option_set(&scratch, o, where, value, &err) != 0) {
-        tell(v, false, "%s (this line is overridden)", err.text);
+        report(v, false, "%s (this line is overridden)", err.text);
     }
 }
 
@@ -171,93 +172,95 @@ static int on_line(void *data, unsigned line, const char *name, const char *valu
                    struct vxc_error *err)
 {
     struct view *v = data;
-    const struct vxc_option *o = name == NULL ? NULL : vxc_option_find_written(name);
+    const struct vxc_option *o = name == NULL ? NULL : vxc_option_find_any_spelling(name);
     size_t at;
     char where[VXC_ERROR_TEXT_MAX];
 
     (void)snprintf(where, sizeof where, "%s:%u", v->given.path, line);
     if (name == NULL) {
-        tell(v, true, "%s: %s", where, value);
+        report(v, true, "%s: %s", where, value);
         return 0;
     }
     if (o == NULL) {
         (void)vxc_option_unknown(where, name, err);
-        tell(v, true, "%s", err->text);
+        report(v, true, "%s", err->text);
         return 0;
     }
     at = (size_t)(o - vxc_option_table);
     if (v->lines[at] != 0) {
-        tell(v, false, "%s: %s: also set on line %u; this line takes precedence", where, o->name,
-             v->lines[at]);
+        report(v, false, "%s: %s: also set on line %u; this line takes precedence", where, o->name,
+               v->lines[at]);
     }
     v->lines[at] = line;
-    if (v->given.of[at].rank == BY_FILE) {
-        warn_if_invalid(v, o, v->given.of[at].line, v->given.of[at].value);
-    } else if (v->given.of[at].rank > BY_FILE) {
+    if (v->given.options[at].rank == BY_FILE) {
+        warn_if_invalid(v, o, v->given.options[at].line, v->given.options[at].value);
+    } else if (v->given.options[at].rank > BY_FILE) {
         warn_if_invalid(v, o, line, value);
     }
-    vxc_given_note_line(&v->given, o, line, value);
+    vxc_given_record_line(&v->given, o, line, value);
     return 0;
 }
 
-static void on_stray(void *data, const char *text)
+static void on_unknown_variable(void *data, const char *text)
 {
-    tell(data, false, "%s", text);
+    report(data, false, "%s", text);
 }
 
 static void read_all(struct view *v, int argc, char **argv, struct vxc_buffer *text)
 {
     struct vxc_error err = {0};
 
-    if (vxc_given_note_flags(&v->given, argc, argv, v->config, &err) != 0) {
-        tell(v, true, "%s", err.text);
+    if (vxc_given_record_flags(&v->given, argc, argv, v->config, &err) != 0) {
+        report(v, true, "%s", err.text);
     }
-    vxc_config_stray_variables(v, on_stray);
-    vxc_given_note_environment(&v->given, false);
+    vxc_config_unknown_variables(v, on_unknown_variable);
+    vxc_given_record_environment(&v->given, false);
     if (v->given.path == NULL) {
         return;
     }
     if (vxc_settings_read_all(v->given.path, text, on_line, v, &err) != 0) {
-        tell(v, true, "%s", err.text);
+        report(v, true, "%s", err.text);
     } else if (text->size == 1 &&
                strcmp(v->given.path, "/dev/null") != 0) { /* only the terminating NUL */
-        tell(v, false, "%s: the file is empty; it may have been truncated", v->given.path);
+        report(v, false, "%s: the file is empty; it may have been truncated", v->given.path);
     }
 }
 
 /* Prefixes the text with the origin of the first of these options that was given. */
-static void tell_of(struct view *v, bool is_fatal, const char *const *names, const char *text)
+static void report_with_origin(struct view *v, bool is_fatal, const char *const *names,
+                               const char *text)
 {
     char origin[VXC_ERROR_TEXT_MAX];
 
     for (; names != NULL && *names != NULL; names++) {
-        if (vxc_given_rank_of(&v->given, *names) != NOWHERE) {
+        if (vxc_given_rank_of(&v->given, *names) != NOT_GIVEN) {
             vxc_given_origin(&v->given, vxc_option_find(*names, strlen(*names)), origin);
-            tell(v, is_fatal, "%s: %s", origin, text);
+            report(v, is_fatal, "%s: %s", origin, text);
             return;
         }
     }
-    tell(v, is_fatal, "%s", text);
+    report(v, is_fatal, "%s", text);
 }
 
 static void on_error(void *data, const char *const *options, const char *text)
 {
-    tell_of(data, true, options, text);
+    report_with_origin(data, true, options, text);
 }
 
 static void on_warning(void *data, const char *option, const char *text)
 {
-    tell_of(data, false, (const char *const[]){option, NULL}, text);
+    report_with_origin(data, false, (const char *const[]){option, NULL}, text);
 }
 
 /* ---- the files that options name ---- */
 
 /* A file that is readable and invalid is an error. One that is missing or unreadable is a warning,
  * because the node may run as another user or on another machine. */
-static void tell_of_file(struct view *v, const char *option, bool is_readable, const char *text)
+static void report_file_problem(struct view *v, const char *option, bool is_readable,
+                                const char *text)
 {
-    tell(v, is_readable, "%s: %s%s", option, text,
-         is_readable ? "" : " (vxcd does not start unless it can access this)");
+    report(v, is_readable, "%s: %s%s", option, text,
+           is_readable ? "" : " (vxcd does not start unless it can access this)");
 }
 
 static bool can_read(const char *directory, const char *name)
@@ -268,7 +271,7 @@ static bool can_read(const char *directory, const char *name)
            access(path, R_OK) == 0;
 }
 
-static void look_at_credentials(struct view *v)
+static void check_credentials(struct view *v)
 {
     const char *secret_file = v->config->secret_file;
     const char *tls = v->config->tls;
@@ -277,19 +280,19 @@ static void look_at_credentials(struct view *v)
     struct vxc_error err = {0};
 
     if (secret_file[0] != '\0' && vxc_secret_read(secret_file, &secret, &err) != 0) {
-        tell_of_file(v, "secret-file", access(secret_file, R_OK) == 0, err.text);
+        report_file_problem(v, "secret-file", access(secret_file, R_OK) == 0, err.text);
     }
     vxc_secret_free(&secret);
     if (tls[0] != '\0' && vxc_tls_context_create(tls, VXC_TLS_SERVER, &context, &err) != 0) {
-        tell_of_file(v, "tls",
-                     can_read(tls, "ca.crt") && can_read(tls, "tls.crt") &&
-                         can_read(tls, "tls.key"),
-                     err.text);
+        report_file_problem(v, "tls",
+                            can_read(tls, "ca.crt") && can_read(tls, "tls.crt") &&
+                                can_read(tls, "tls.key"),
+                            err.text);
     }
     vxc_tls_context_free(context);
 }
 
-static void look_at_directories(struct view *v)
+static void check_directories(struct view *v)
 {
     const char *data = v->config->data;
     char parent[VXC_CONFIG_TEXT_MAX];
@@ -299,11 +302,11 @@ static void look_at_directories(struct view *v)
     (void)snprintf(parent, sizeof parent, "%s", data);
     if (stat(data, &status) == 0 ? !S_ISDIR(status.st_mode)
                                  : errno == ENOTDIR || errno == ENAMETOOLONG) {
-        tell(v, true, "data: %.200s is not a directory and cannot be created", data);
+        report(v, true, "data: %.200s is not a directory and cannot be created", data);
     } else if (access(dirname(parent), F_OK) != 0 && errno == ENOENT) {
         (void)vxc_error_set(&err, VXC_EINVAL, "the parent directory of %.200s does not exist",
                             data);
-        tell_of_file(v, "data", false, err.text);
+        report_file_problem(v, "data", false, err.text);
     }
     if (v->config->backup[0] != '\0' &&
         vxc_config_check_backup_directory(v->config->backup, data, &err) != 0) {
@@ -313,16 +316,16 @@ static void look_at_directories(struct view *v)
 
 /* ---- entry point ---- */
 
-static void show_all(struct view *v)
+static void report_values(struct view *v)
 {
     for (size_t i = 0; i < vxc_option_count; i++) {
         const struct vxc_option *o = &vxc_option_table[i];
         char origin[VXC_ERROR_TEXT_MAX];
-        char room[64];
-        struct vxc_config_value value = value_of(v->config, o, room);
+        char buffer[64];
+        struct vxc_config_value value = value_of(v->config, o, buffer);
 
         vxc_given_origin(&v->given, o, origin);
-        if (v->given.of[i].rank == NOWHERE && strcmp(o->name, "heartbeat") == 0 &&
+        if (v->given.options[i].rank == NOT_GIVEN && strcmp(o->name, "heartbeat") == 0 &&
             value.number != VXC_HEARTBEAT_MS_DEFAULT) {
             (void)snprintf(origin, sizeof origin, "follows election-timeout");
         }
@@ -334,7 +337,7 @@ static void show_all(struct view *v)
 bool vxc_config_view(int argc, char **argv, const struct vxc_config_viewer *viewer)
 {
     struct vxc_config config = vxc_config_defaults();
-    struct view v = {.viewer = viewer, .config = &config, .good = true};
+    struct view v = {.viewer = viewer, .config = &config, .is_valid = true};
     const struct vxc_config_collector collector = {&v, on_error};
     struct vxc_buffer text = {0}; /* contents of the file; values point into it */
     struct vxc_error err = {0};
@@ -345,10 +348,10 @@ bool vxc_config_view(int argc, char **argv, const struct vxc_config_viewer *view
     (void)vxc_given_apply_all(&v.given, &config, &err); /* errors go to the collector */
     (void)vxc_config_check_all(&config, &collector, &err);
     vxc_config_warnings(&config, &v, on_warning);
-    look_at_credentials(&v);
-    look_at_directories(&v);
-    show_all(&v);
+    check_credentials(&v);
+    check_directories(&v);
+    report_values(&v);
     vxc_buffer_free(&text);
     vxc_given_free(&v.given);
-    return v.good;
+    return v.is_valid;
 }

@@ -23,7 +23,7 @@ struct vxc_config_viewer {
     void (*on_value)(void *data, const struct vxc_config_value *value);
     /* Reports a problem and its location. It is not fatal if a node would start anyway, or if it
      * may exist only on this machine. */
-    void (*on_trouble)(void *data, bool is_fatal, const char *text);
+    void (*on_problem)(void *data, bool is_fatal, const char *text);
 };
 
 /* Evaluates vxcd's arguments, including --config, and the environment. Returns false if vxcd would
@@ -39,12 +39,12 @@ struct vxc_config_description {
     const char *help;
     const char *section;
     char variable[64];
-    char initial[64]; /* in a form that the option accepts; "" = none */
-    char bounds[64];  /* "100ms to 1h"; "" = any text */
+    char default_value[64]; /* in a form that the option accepts; "" = none */
+    char range[64];         /* "100ms to 1h"; "" = any text */
 };
 
 /* Returns false if `index` is past the last option. */
-bool vxc_config_describe(size_t at, struct vxc_config_description *description);
+bool vxc_config_describe(size_t index, struct vxc_config_description *description);
 
 /* Whether clients or vxc read this environment variable. */
 bool vxc_config_is_client_variable(const char *variable);

@@ -148,7 +148,7 @@ static void write_record(const struct vxc_clock_file *file)
     if (file->fd >= 0 && vxc_disk_write(file->fd, 0, raw, sizeof raw) != 0) {
         /* The old record must not remain. If this fails too, the disk accepts no log entries
          * either. */
-        (void)vxc_disk_empty(file->fd);
+        (void)vxc_disk_truncate_to_zero(file->fd);
     }
 }
 
@@ -174,7 +174,7 @@ static void *run_writer(void *data)
     return NULL;
 }
 
-static bool store(void *data, const struct vxc_time_record *record, bool wait)
+static bool store_record(void *data, const struct vxc_time_record *record, bool wait)
 {
     struct vxc_clock_file *file = data;
     bool accepted;
@@ -261,7 +261,7 @@ struct vxc_time_options vxc_clock_file_options(struct vxc_clock_file *file, bool
     struct vxc_time_options options = {.record = file->record,
                                        .trust_wall_clock = trust_wall_clock,
                                        .data = file,
-                                       .store = store,
+                                       .store = store_record,
                                        .is_storing = is_storing};
 
     memcpy(options.boot_id, file->boot_id, sizeof options.boot_id);

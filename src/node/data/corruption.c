@@ -41,7 +41,7 @@ void vxc_node_record_corruption(struct vxc_node *n, enum vxc_corruption_kind kin
     vxc_identity_write_line(&n->identity, file_name, line);
 }
 
-static void record_copy(struct vxc_node *n, const char *directory)
+static void record_repaired_copy(struct vxc_node *n, const char *directory)
 {
     vxc_logger_event(&n->logger, VXC_LOGGED_COPY_REPAIRED, "directory=\"%s/%s\"", n->options.data,
                      directory);
@@ -57,10 +57,10 @@ void vxc_node_record_log_repairs(struct vxc_node *n)
         vxc_node_record_corruption(n, VXC_CORRUPTION_LOG);
     }
     if (n->log != NULL && vxc_log_base_was_repaired(n->log)) {
-        record_copy(n, "log");
+        record_repaired_copy(n, "log");
     }
     if (n->vote != NULL && vxc_vote_was_repaired(n->vote)) {
-        record_copy(n, "vote");
+        record_repaired_copy(n, "vote");
     }
 }
 

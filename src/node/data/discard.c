@@ -11,7 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-static const char prefix[] = "state.damaged-";
+static const char corrupt_prefix[] = "state.damaged-";
 
 /* ---- discarding a founder's storage ---- */
 
@@ -19,18 +19,18 @@ static const char prefix[] = "state.damaged-";
 static int discard(const struct vxc_node *n, const char *name, struct vxc_error *err)
 {
     char path[1200];
-    char aside[1200];
+    char discarded[1200];
 
     vxc_identity_path(&n->identity, name, path);
-    vxc_identity_path(&n->identity, "discarded", aside);
-    vxc_snapshot_remove_directory(aside);
-    (void)unlink(aside); /* a crash may have left a directory or a file */
-    if (rename(path, aside) != 0 && errno != ENOENT) {
+    vxc_identity_path(&n->identity, "discarded", discarded);
+    vxc_snapshot_remove_directory(discarded);
+    (void)unlink(discarded); /* a crash may have left a directory or a file */
+    if (rename(path, discarded) != 0 && errno != ENOENT) {
         return vxc_error_set(err, vxc_error_from_errno(errno), "cannot rename %s: %s", path,
                              strerror(errno));
     }
-    vxc_snapshot_remove_directory(aside);
-    (void)unlink(aside); /* if it is a file */
+    vxc_snapshot_remove_directory(discarded);
+    (void)unlink(discarded); /* if it is a file */
     return vxc_identity_flush(&n->identity, err);
 }
 
@@ -63,7 +63,7 @@ bool vxc_node_has_discarded_state(const struct vxc_node *n)
     char path[1200];
 
     vxc_identity_path(&n->identity, "discarded", path);
-    return n->damage.is_missing && access(path, F_OK) == 0;
+    return n->corruption_report.is_missing && access(path, F_OK) == 0;
 }
 
 void vxc_node_forget_discarded_state(const struct vxc_node *n)
@@ -98,21 +98,21 @@ int vxc_node_discard_cluster(struct vxc_node *n, struct vxc_error *err)
 /* ---- a corrupt state ---- */
 
 /* Returns N for the name "state.damaged-N", and 0 for any other name. */
-static unsigned long number_of(const char *name)
+static unsigned long parse_corrupt_number(const char *name)
 {
-    return strncmp(name, prefix, sizeof prefix - 1) == 0
-               ? strtoul(name + sizeof prefix - 1, NULL, 10)
+    return strncmp(name, corrupt_prefix, sizeof corrupt_prefix - 1) == 0
+               ? strtoul(name + sizeof corrupt_prefix - 1, NULL, 10)
                : 0;
 }
 
-static unsigned long highest_number(DIR *folder)
+static unsigned long highest_number(DIR *dir)
 {
     const struct dirent *entry;
     unsigned long highest = 0;
 
-    rewinddir(folder);
-    while ((entry = readdir(folder)) != NULL) {
-        unsigned long number = number_of(entry->d_name);
+    rewinddir(dir);
+    while ((entry = readdir(dir)) != NULL) {
+        unsigned long number = parse_corrupt_number(entry->d_name);
 
         highest = number > highest ? number : highest;
     }
@@ -120,14 +120,14 @@ static unsigned long highest_number(DIR *folder)
 }
 
 /* Removes corrupt states numbered below `newest`, which is kept for diagnosis. */
-static void remove_older(struct vxc_node *n, DIR *folder, unsigned long newest)
+static void remove_older(struct vxc_node *n, DIR *dir, unsigned long newest)
 {
     const struct dirent *entry;
     char path[1500];
 
-    rewinddir(folder);
-    while ((entry = readdir(folder)) != NULL) {
-        unsigned long number = number_of(entry->d_name);
+    rewinddir(dir);
+    while ((entry = readdir(dir)) != NULL) {
+        unsigned long number = parse_corrupt_number(entry->d_name);
 
         if (number != 0 && number < newest &&
             snprintf(path, sizeof path, "%.1200s/%.255s", n->identity.path, entry->d_name) > 0) {
@@ -138,52 +138,53 @@ static void remove_older(struct vxc_node *n, DIR *folder, unsigned long newest)
 
 bool vxc_node_discard_corrupt(struct vxc_node *n)
 {
-    DIR *folder = opendir(n->identity.path);
+    DIR *dir = opendir(n->identity.path);
     unsigned long number = 0;
 
-    if (folder != NULL) {
-        number = highest_number(folder);
-        remove_older(n, folder, number + 1);
-        (void)closedir(folder); /* read-only */
+    if (dir != NULL) {
+        number = highest_number(dir);
+        remove_older(n, dir, number + 1);
+        (void)closedir(dir); /* read-only */
     }
     return number != 0;
 }
 
-static int put_aside(struct vxc_node *n, struct vxc_error *err)
+static int rename_corrupt_state(struct vxc_node *n, struct vxc_error *err)
 {
-    DIR *folder = opendir(n->identity.path);
+    DIR *dir = opendir(n->identity.path);
     unsigned long number;
     int rv = 0;
 
-    if (folder == NULL) {
+    if (dir == NULL) {
         return vxc_error_set(err, vxc_error_from_errno(errno), "%s: open: %s", n->options.data,
                              strerror(errno));
     }
-    number = highest_number(folder) + 1;
-    (void)snprintf(n->damage.moved_to, sizeof n->damage.moved_to, "%s%lu", prefix, number);
-    if ((renameat(dirfd(folder), "state", dirfd(folder), n->damage.moved_to) != 0 &&
+    number = highest_number(dir) + 1;
+    (void)snprintf(n->corruption_report.moved_to, sizeof n->corruption_report.moved_to, "%s%lu",
+                   corrupt_prefix, number);
+    if ((renameat(dirfd(dir), "state", dirfd(dir), n->corruption_report.moved_to) != 0 &&
          errno != ENOENT) ||
-        fsync(dirfd(folder)) != 0) {
+        fsync(dirfd(dir)) != 0) {
         rv = vxc_error_set(err, vxc_error_from_errno(errno), "%s/state: cannot rename to %s: %s",
-                           n->options.data, n->damage.moved_to, strerror(errno));
+                           n->options.data, n->corruption_report.moved_to, strerror(errno));
     } else {
-        remove_older(n, folder, number);
+        remove_older(n, dir, number);
     }
-    (void)closedir(folder); /* read-only */
+    (void)closedir(dir); /* read-only */
     return rv;
 }
 
-int vxc_node_move_state_aside(struct vxc_node *n, struct vxc_error *err)
+int vxc_node_quarantine_state(struct vxc_node *n, struct vxc_error *err)
 {
     char path[1200];
 
     vxc_store_close(n->store);
     n->store = NULL;
-    if (!n->damage.is_missing) {
-        return put_aside(n, err);
+    if (!n->corruption_report.is_missing) {
+        return rename_corrupt_state(n, err);
     }
     /* Opening created an empty state, which is not worth keeping. */
-    (void)snprintf(n->damage.moved_to, sizeof n->damage.moved_to, "none");
+    (void)snprintf(n->corruption_report.moved_to, sizeof n->corruption_report.moved_to, "none");
     vxc_identity_path(&n->identity, "state", path);
     vxc_snapshot_remove_directory(path);
     return 0;

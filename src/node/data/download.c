@@ -29,17 +29,17 @@ static int hash(struct hash *h, const uint8_t *bytes, size_t size, struct vxc_er
 {
     const size_t hashed =
         h->tail_size + size - (size_t)vxc_min_u64(h->tail_size + size, TAIL_BYTES);
-    const size_t of_tail = (size_t)vxc_min_u64(hashed, h->tail_size);
-    const size_t of_bytes = hashed - of_tail;
+    const size_t from_tail = (size_t)vxc_min_u64(hashed, h->tail_size);
+    const size_t from_input = hashed - from_tail;
 
-    if (EVP_DigestUpdate(h->context, h->tail, of_tail) != 1 ||
-        EVP_DigestUpdate(h->context, bytes, of_bytes) != 1) {
+    if (EVP_DigestUpdate(h->context, h->tail, from_tail) != 1 ||
+        EVP_DigestUpdate(h->context, bytes, from_input) != 1) {
         return vxc_error_set(err, VXC_ENOMEM, "SHA-256 failed");
     }
-    h->tail_size -= of_tail;
-    memmove(h->tail, h->tail + of_tail, h->tail_size);
-    memcpy(h->tail + h->tail_size, bytes + of_bytes, size - of_bytes);
-    h->tail_size += size - of_bytes;
+    h->tail_size -= from_tail;
+    memmove(h->tail, h->tail + from_tail, h->tail_size);
+    memcpy(h->tail + h->tail_size, bytes + from_input, size - from_input);
+    h->tail_size += size - from_input;
     return 0;
 }
 
@@ -59,7 +59,8 @@ static int check_hash(const struct vxc_download *d, const struct hash *h, struct
     return 0;
 }
 
-static int ask(struct vxc_download *d, const struct vxc_request *request, struct vxc_error *err)
+static int request_status(struct vxc_download *d, const struct vxc_request *request,
+                          struct vxc_error *err)
 {
     struct vxc_snapshot_record record;
     struct vxc_bytes value;
@@ -86,7 +87,7 @@ int vxc_download_poll(struct vxc_download *d, struct vxc_error *err)
     struct vxc_request request = vxc_request(VXC_CALL_SNAPSHOT_GET);
 
     request.id = d->snapshot.id;
-    return ask(d, &request, err);
+    return request_status(d, &request, err);
 }
 
 /* Reads what the node has reported as written. */
@@ -129,7 +130,7 @@ int vxc_download_run(struct vxc_download *d, enum vxc_snapshot_codec compression
     request.flags = VXC_REQUEST_STREAM;
     rv = h.context == NULL || EVP_DigestInit_ex(h.context, EVP_sha256(), NULL) != 1
              ? vxc_error_set(err, VXC_ENOMEM, "out of memory")
-             : ask(d, &request, err);
+             : request_status(d, &request, err);
     while (rv == 0 && (!d->snapshot.ready || d->offset < d->snapshot.file_bytes)) {
         rv = d->offset < d->snapshot.file_bytes ? read_backlog(d, &h, err)
                                                 : d->pause(d->data, POLL_MS, err);

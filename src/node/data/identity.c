@@ -34,7 +34,7 @@ void vxc_identity_path(const struct vxc_identity *identity, const char *name, ch
     (void)snprintf(out, 1200, "%s/%s", identity->path, name);
 }
 
-static int failed(struct vxc_error *err, const char *what, const char *path)
+static int errno_error(struct vxc_error *err, const char *what, const char *path)
 {
     /* an invalid path is a configuration error, not a disk error */
     int code = errno == ENOENT || errno == ENOTDIR || errno == ENAMETOOLONG || errno == ELOOP
@@ -56,7 +56,7 @@ int vxc_identity_flush(const struct vxc_identity *identity, struct vxc_error *er
     int rv = 0;
 
     if (dir < 0 || fsync(dir) != 0) {
-        rv = failed(err, "cannot fsync", identity->path);
+        rv = errno_error(err, "cannot fsync", identity->path);
     }
     if (dir >= 0) {
         (void)close(dir); /* read-only */
@@ -65,8 +65,8 @@ int vxc_identity_flush(const struct vxc_identity *identity, struct vxc_error *er
 }
 
 /* Writes a small file atomically. With `durable`, it also survives a power failure. */
-static int write_whole(const struct vxc_identity *identity, const char *name, const void *bytes,
-                       size_t size, bool durable, struct vxc_error *err)
+static int write_atomically(const struct vxc_identity *identity, const char *name,
+                            const void *bytes, size_t size, bool durable, struct vxc_error *err)
 {
     char path[1200];
     char part[1210];
@@ -77,11 +77,11 @@ static int write_whole(const struct vxc_identity *identity, const char *name, co
     (void)snprintf(part, sizeof part, "%s.part", path);
     fd = open(part, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     if (fd < 0) {
-        return failed(err, "cannot write", part);
+        return errno_error(err, "cannot write", part);
     }
     written = vxc_disk_write(fd, 0, bytes, size) == 0 && (!durable || fsync(fd) == 0);
     if (close(fd) != 0 || !written || rename(part, path) != 0) {
-        int rv = failed(err, "cannot write", path);
+        int rv = errno_error(err, "cannot write", path);
         (void)unlink(part); /* best effort: the write error is already set */
         return rv;
     }
@@ -104,10 +104,10 @@ static bool overwrite_file(const char *path, const void *bytes, size_t size, boo
 
 /* For files that remain between starts. On a full disk the file is overwritten in place, which is
  * atomic too if it fits one sector. */
-static int rewrite(const struct vxc_identity *identity, const char *name, const void *bytes,
-                   size_t size, bool durable, struct vxc_error *err)
+static int rewrite_file(const struct vxc_identity *identity, const char *name, const void *bytes,
+                        size_t size, bool durable, struct vxc_error *err)
 {
-    const int rv = write_whole(identity, name, bytes, size, durable, err);
+    const int rv = write_atomically(identity, name, bytes, size, durable, err);
     char path[1200];
 
     vxc_identity_path(identity, name, path);
@@ -141,7 +141,7 @@ static int write_from_spare(const struct vxc_identity *identity, const char *nam
         return durable ? vxc_identity_flush(identity, err) : 0;
     }
     (void)unlink(spare); /* missing or unusable */
-    return rewrite(identity, name, text, strlen(text), durable, err);
+    return rewrite_file(identity, name, text, strlen(text), durable, err);
 }
 
 /* Call before opening the log and the state, which may preallocate all free space. */
@@ -151,12 +151,12 @@ static void create_spare(const struct vxc_identity *identity)
 
     vxc_identity_path(identity, "spare", spare);
     if (access(spare, F_OK) != 0) {
-        (void)write_whole(identity, "spare", "\n", 1, false, NULL); /* the disk may be full */
+        (void)write_atomically(identity, "spare", "\n", 1, false, NULL); /* the disk may be full */
     }
 }
 
 /* The lock holder's process id, from the file's text; 0 if unreadable. */
-static long holder(int fd)
+static long read_holder_pid(int fd)
 {
     char text[32] = {0};
 
@@ -200,11 +200,11 @@ static int take_lock(struct vxc_identity *identity, struct vxc_error *err)
     vxc_identity_path(identity, "lock", path);
     fd = vxc_fork_safe_open(AT_FDCWD, path, O_RDWR | O_CREAT);
     if (fd < 0) {
-        return failed(err, "cannot open the lock file", path);
+        return errno_error(err, "cannot open the lock file", path);
     }
     if (!lock_file(fd)) {
-        int rv = errno == EWOULDBLOCK ? 0 : failed(err, "cannot lock", path);
-        long pid = holder(fd);
+        int rv = errno == EWOULDBLOCK ? 0 : errno_error(err, "cannot lock", path);
+        long pid = read_holder_pid(fd);
 
         (void)close(fd);
         if (rv != 0) {
@@ -218,7 +218,7 @@ static int take_lock(struct vxc_identity *identity, struct vxc_error *err)
     size = snprintf(text, sizeof text, "%ld\n", (long)getpid());
     /* The process id is only used in an error message. */
     if (!overwrite(fd, text, (size_t)size) && vxc_error_from_errno(errno) != VXC_ENOSPC) {
-        int rv = failed(err, "cannot write", path);
+        int rv = errno_error(err, "cannot write", path);
         (void)close(fd);
         return rv;
     }
@@ -238,7 +238,7 @@ uint64_t vxc_identity_new_incarnation(void)
 }
 
 /* Increments `life` in DIR/node. The node must send nothing before this is durable. */
-static int begin_life(struct vxc_identity *identity, struct vxc_error *err)
+static int record_start(struct vxc_identity *identity, struct vxc_error *err)
 {
     uint8_t raw[NODE_FILE_SIZE];
 
@@ -252,7 +252,7 @@ static int begin_life(struct vxc_identity *identity, struct vxc_error *err)
     vxc_store_u64(raw + AT_INCARNATION, identity->incarnation);
     vxc_store_u64(raw + AT_LIFE, identity->life);
     vxc_store_u32(raw + sizeof raw - 4, vxc_crc32(0, raw, sizeof raw - 4));
-    return rewrite(identity, "node", raw, sizeof raw, true, err);
+    return rewrite_file(identity, "node", raw, sizeof raw, true, err);
 }
 
 /* Whether a log, vote or state exists, in which case a missing DIR/node was lost. */
@@ -270,17 +270,17 @@ static bool holds_data(const struct vxc_identity *identity)
     return false;
 }
 
-static bool is_sound(const uint8_t *raw, ssize_t size)
+static bool is_intact(const uint8_t *raw, ssize_t size)
 {
     return size >= NODE_FILE_SIZE_1 && memcmp(raw, magic, sizeof magic) == 0 &&
            vxc_load_u32(raw + size - 4) == vxc_crc32(0, raw, (size_t)size - 4);
 }
 
 /* Decodes the node id, incarnation and life from DIR/node. */
-static int take_node_file(struct vxc_identity *identity, const char *path, const uint8_t *raw,
-                          ssize_t size, struct vxc_error *err)
+static int decode_node_file(struct vxc_identity *identity, const char *path, const uint8_t *raw,
+                            ssize_t size, struct vxc_error *err)
 {
-    uint32_t format = is_sound(raw, size) ? vxc_load_u32(raw + AT_FORMAT) : 0;
+    uint32_t format = is_intact(raw, size) ? vxc_load_u32(raw + AT_FORMAT) : 0;
 
     if (format > NODE_FORMAT) {
         return vxc_error_set(err, VXC_EVERSION, "%s was written by a newer version (format %u)",
@@ -311,10 +311,10 @@ int vxc_identity_read_file(const struct vxc_identity *identity, const char *name
     vxc_identity_path(identity, name, path);
     fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0) {
-        return errno == ENOENT ? VXC_ENOTFOUND : failed(err, "cannot read", path);
+        return errno == ENOENT ? VXC_ENOTFOUND : errno_error(err, "cannot read", path);
     }
     got = read(fd, bytes, *size);
-    rv = got < 0 ? failed(err, "cannot read", path) : 0;
+    rv = got < 0 ? errno_error(err, "cannot read", path) : 0;
     (void)close(fd); /* read-only */
     *size = got < 0 ? 0 : (size_t)got;
     return rv;
@@ -323,7 +323,7 @@ int vxc_identity_read_file(const struct vxc_identity *identity, const char *name
 int vxc_identity_write_file(const struct vxc_identity *identity, const char *name,
                             struct vxc_slice bytes, struct vxc_error *err)
 {
-    return write_whole(identity, name, bytes.data, bytes.size, true, err);
+    return write_atomically(identity, name, bytes.data, bytes.size, true, err);
 }
 
 static int check_node_file(struct vxc_identity *identity, struct vxc_error *err)
@@ -335,7 +335,7 @@ static int check_node_file(struct vxc_identity *identity, struct vxc_error *err)
 
     vxc_identity_path(identity, "node", path);
     if (rv != VXC_ENOTFOUND) {
-        return rv != 0 ? rv : take_node_file(identity, path, raw, (ssize_t)size, err);
+        return rv != 0 ? rv : decode_node_file(identity, path, raw, (ssize_t)size, err);
     }
     if (holds_data(identity)) {
         return vxc_error_set(err, VXC_ECORRUPT,
@@ -434,7 +434,7 @@ int vxc_identity_lock(const char *path, struct vxc_identity *identity, struct vx
         return rv;
     }
     if (mkdir(path, 0700) != 0 && errno != EEXIST) {
-        return failed(err, "cannot create the data directory", path);
+        return errno_error(err, "cannot create the data directory", path);
     }
     /* A path that cannot be resolved is used as given. */
     (void)vxc_path_resolve_links(path, identity->path, sizeof identity->path);
@@ -458,7 +458,7 @@ int vxc_identity_claim(struct vxc_identity *identity, uint64_t node_id, struct v
             identity->path, owner, (unsigned long long)node_id, owner);
     } else {
         identity->node_id = node_id;
-        rv = begin_life(identity, err);
+        rv = record_start(identity, err);
     }
     if (rv == 0) {
         vxc_identity_remove_endpoint(identity); /* left by a killed process */
@@ -511,7 +511,7 @@ int vxc_identity_write_endpoint(const struct vxc_identity *identity, const char 
                                 struct vxc_error *err)
 {
     char line[160];
-    char both[192];
+    char pid_and_address[192];
     int rv;
 
     (void)snprintf(line, sizeof line, "%s\n", endpoint);
@@ -519,8 +519,9 @@ int vxc_identity_write_endpoint(const struct vxc_identity *identity, const char 
     rv = write_from_spare(identity, "endpoint", line, false, err);
     if (rv == VXC_ENOSPC) {
         /* The lock file already has a disk block. Clients need the address to delete data. */
-        (void)snprintf(both, sizeof both, "%ld\n%s", (long)getpid(), line);
-        (void)overwrite(identity->lock_descriptor, both, strlen(both)); /* the caller retries */
+        (void)snprintf(pid_and_address, sizeof pid_and_address, "%ld\n%s", (long)getpid(), line);
+        (void)overwrite(identity->lock_descriptor, pid_and_address,
+                        strlen(pid_and_address)); /* the caller retries */
     }
     return rv;
 }
@@ -551,7 +552,7 @@ void vxc_identity_write_line(const struct vxc_identity *identity, const char *na
 
     if (vxc_buffer_append(&bytes, line, strlen(line)) == 0 &&
         vxc_buffer_append(&bytes, "\n", 1) == 0) {
-        (void)rewrite(identity, name, bytes.data, bytes.size, false, NULL);
+        (void)rewrite_file(identity, name, bytes.data, bytes.size, false, NULL);
     }
     vxc_buffer_free(&bytes);
 }
@@ -586,13 +587,13 @@ void vxc_identity_read_peers(const struct vxc_identity *identity, char *peers, s
     vxc_identity_read_line(identity, "peers", peers, size);
 }
 
-void vxc_identity_write_alone(const struct vxc_identity *identity, uint64_t began_s)
+void vxc_identity_write_alone(const struct vxc_identity *identity, uint64_t founded_s)
 {
     char path[1200];
     char line[24];
 
-    if (began_s != 0) {
-        (void)snprintf(line, sizeof line, "%llu", (unsigned long long)began_s);
+    if (founded_s != 0) {
+        (void)snprintf(line, sizeof line, "%llu", (unsigned long long)founded_s);
         vxc_identity_write_line(identity, "alone", line);
         return;
     }

@@ -67,7 +67,7 @@ void vxc_identity_write_peers(const struct vxc_identity *identity, const char *p
 void vxc_identity_read_peers(const struct vxc_identity *identity, char *peers, size_t size);
 
 /* When the node founded a single-node cluster; 0 = never, or irrelevant now. */
-void vxc_identity_write_alone(const struct vxc_identity *identity, uint64_t began_s);
+void vxc_identity_write_alone(const struct vxc_identity *identity, uint64_t founded_s);
 uint64_t vxc_identity_read_alone(const struct vxc_identity *identity);
 
 /* One-line files whose loss is harmless: not flushed, errors ignored. "" = there is no line. */

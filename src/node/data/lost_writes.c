@@ -20,15 +20,16 @@
 enum {
     /* most copies are a few entries; a larger entry gets a larger segment */
     SEGMENT_BYTES_MIN = 256 * 1024,
-    SEGMENTS = 8,    /* segments per large copy, which limits the unused space to one or two */
+    SEGMENTS_PER_COPY =
+        8,           /* segments per large copy, which limits the unused space to one or two */
     RETRY_MS = 1000, /* delay after a failure, because each attempt blocks the loop */
 };
 
-static int failed(const struct vxc_node *n, const char *doing, const char *name,
-                  struct vxc_error *err)
+static int errno_error(const struct vxc_node *n, const char *operation, const char *name,
+                       struct vxc_error *err)
 {
     return vxc_error_set(err, vxc_error_from_errno(errno), "%s/%s: %s: %s", n->options.data, name,
-                         doing, strerror(errno));
+                         operation, strerror(errno));
 }
 
 static int make_directory(const struct vxc_node *n, const char *name, struct vxc_error *err)
@@ -36,7 +37,7 @@ static int make_directory(const struct vxc_node *n, const char *name, struct vxc
     char path[1200];
 
     vxc_identity_path(&n->identity, name, path);
-    return mkdir(path, 0700) == 0 || errno == EEXIST ? 0 : failed(n, "create", name, err);
+    return mkdir(path, 0700) == 0 || errno == EEXIST ? 0 : errno_error(n, "create", name, err);
 }
 
 static int sync_directory(const struct vxc_node *n, const char *name, struct vxc_error *err)
@@ -46,7 +47,7 @@ static int sync_directory(const struct vxc_node *n, const char *name, struct vxc
 
     vxc_identity_path(&n->identity, name, path);
     fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    rv = fd >= 0 && vxc_disk_sync_directory(fd) == 0 ? 0 : failed(n, "flush", name, err);
+    rv = fd >= 0 && vxc_disk_sync_directory(fd) == 0 ? 0 : errno_error(n, "flush", name, err);
     if (fd >= 0) {
         (void)close(fd); /* read-only */
     }
@@ -90,7 +91,7 @@ static int append_entries(struct vxc_log *from, uint64_t first, struct vxc_log *
 
 static int copy_log(struct vxc_node *n, uint64_t first, struct vxc_error *err)
 {
-    const uint64_t share = vxc_log_bytes_after(n->log, first - 1) / SEGMENTS;
+    const uint64_t share = vxc_log_bytes_after(n->log, first - 1) / SEGMENTS_PER_COPY;
     const struct vxc_log_options options = {
         .io = VXC_LOG_IO_THREAD,
         .node_id = n->options.node_id,
@@ -122,7 +123,7 @@ static int link_state(const struct vxc_node *n, struct vxc_error *err)
     vxc_identity_path(&n->identity, "state/data.mdb", from);
     vxc_identity_path(&n->identity, PART "/state/data.mdb", to);
     if (rv == 0 && link(from, to) != 0) {
-        rv = failed(n, "link", "state/data.mdb", err);
+        rv = errno_error(n, "link", "state/data.mdb", err);
     }
     return rv != 0 ? rv : sync_directory(n, PART "/state", err);
 }
@@ -144,7 +145,7 @@ static int write_directory(struct vxc_node *n, uint64_t after, const char *name,
     vxc_identity_path(&n->identity, PART, part);
     vxc_identity_path(&n->identity, name, path);
     if (rv == 0 && rename(part, path) != 0) {
-        rv = failed(n, "rename", PART, err);
+        rv = errno_error(n, "rename", PART, err);
     }
     remove_part(n);
     return rv;
@@ -169,7 +170,7 @@ static bool has_commands(struct vxc_log *log, uint64_t after)
 }
 
 /* Idempotent, because the caller's removal of the entries can fail and be retried. */
-static int save(struct vxc_node *n, uint64_t after, uint64_t epoch, struct vxc_error *err)
+static int save_entries(struct vxc_node *n, uint64_t after, uint64_t epoch, struct vxc_error *err)
 {
     const uint64_t last = vxc_log_last_index(n->log);
     char name[128], path[1200];
@@ -205,8 +206,9 @@ int vxc_node_on_discard(void *data, uint64_t index, uint64_t epoch)
     struct vxc_node *n = data;
     struct vxc_error err = {0};
 
-    return vxc_clock_ms(n->clock) < n->lost_writes_retry_ms ? VXC_EBUSY
-                                                            : save(n, index - 1, epoch, &err);
+    return vxc_clock_ms(n->clock) < n->lost_writes_retry_ms
+               ? VXC_EBUSY
+               : save_entries(n, index - 1, epoch, &err);
 }
 
 /* ---- before installing a snapshot ---- */
@@ -256,7 +258,7 @@ int vxc_node_save_lost_writes(struct vxc_node *n, uint64_t term, struct vxc_erro
     }
     vxc_identity_path(&n->identity, "incoming/state", path);
     rv = vxc_store_open(path, &options, &store, err);
-    if (rv == 0 && vxc_table_create(store, VXC_CLEAN_BYTES_USUAL, &table) != 0) {
+    if (rv == 0 && vxc_table_create(store, VXC_CLEAN_BYTES_DEFAULT, &table) != 0) {
         rv = vxc_error_set(err, VXC_ENOMEM, "out of memory");
     }
     rv = rv != 0 ? rv : vxc_fsm_create(table, &fsm, err);
@@ -266,7 +268,7 @@ int vxc_node_save_lost_writes(struct vxc_node *n, uint64_t term, struct vxc_erro
     vxc_fsm_free(fsm);
     vxc_table_free(table);
     vxc_store_close(store);
-    return rv != 0 ? rv : save(n, after, vxc_term_epoch(term), err);
+    return rv != 0 ? rv : save_entries(n, after, vxc_term_epoch(term), err);
 }
 
 /* ---- reading ---- */
@@ -293,14 +295,14 @@ static bool precedes(const struct vxc_lost_writes *a, const struct vxc_lost_writ
     return a->epoch != b->epoch ? a->epoch < b->epoch : strcmp(a->name, b->name) < 0;
 }
 
-int vxc_lost_writes_find(const char *data, struct vxc_lost_writes *found, struct vxc_error *err)
+int vxc_lost_writes_find(const char *data_dir, struct vxc_lost_writes *found, struct vxc_error *err)
 {
-    struct vxc_lost_writes next = {.epoch = UINT64_MAX}, one;
+    struct vxc_lost_writes next = {.epoch = UINT64_MAX}, candidate;
     const struct dirent *entry;
     char path[1200];
     DIR *directory;
 
-    (void)snprintf(path, sizeof path, "%s/" VXC_LOST_WRITES_DIRECTORY, data);
+    (void)snprintf(path, sizeof path, "%s/" VXC_LOST_WRITES_DIRECTORY, data_dir);
     directory = opendir(path);
     if (directory == NULL) {
         return errno == ENOENT ? VXC_ENOTFOUND
@@ -308,8 +310,9 @@ int vxc_lost_writes_find(const char *data, struct vxc_lost_writes *found, struct
                                                path, strerror(errno));
     }
     while ((entry = readdir(directory)) != NULL) {
-        if (parse_name(entry->d_name, &one) && precedes(found, &one) && precedes(&one, &next)) {
-            next = one;
+        if (parse_name(entry->d_name, &candidate) && precedes(found, &candidate) &&
+            precedes(&candidate, &next)) {
+            next = candidate;
         }
     }
     (void)closedir(directory); /* read-only */

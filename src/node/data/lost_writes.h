@@ -42,6 +42,7 @@ uint64_t vxc_lost_writes_find_fork(const struct vxc_log *log, const struct vxc_f
 
 /* Advances *found, which starts zeroed, to the next directory in epoch order. VXC_ENOTFOUND, with
  * *err unset, if there is none. */
-int vxc_lost_writes_find(const char *data, struct vxc_lost_writes *found, struct vxc_error *err);
+int vxc_lost_writes_find(const char *data_dir, struct vxc_lost_writes *found,
+                         struct vxc_error *err);
 
 #endif

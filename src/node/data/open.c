@@ -12,7 +12,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-enum { COMPACT_TELL_MS = 5000 }; /* interval between progress log lines */
+enum { COMPACT_REPORT_MS = 5000 }; /* interval between progress log lines */
 
 /* ---- the state ---- */
 
@@ -27,7 +27,7 @@ static int verify_state(struct vxc_node *n, const char *path, struct vxc_error *
     }
     rv = vxc_verify_state(path, &report, err);
     if (rv == VXC_ENOTFOUND) {
-        n->damage.is_missing = true;
+        n->corruption_report.is_missing = true;
         return 0; /* killed before the first commit: the log has all entries */
     }
     if (rv == 0) {
@@ -38,20 +38,21 @@ static int verify_state(struct vxc_node *n, const char *path, struct vxc_error *
 
 /* Logs the progress of a state compaction at startup, which takes about a second per gigabyte of
  * rows. */
-static void on_compact(void *data, const struct vxc_store_compaction *news)
+static void on_compact(void *data, const struct vxc_store_compaction *progress)
 {
     struct vxc_node *n = data;
     const uint64_t now_ms = vxc_clock_now_ms();
 
-    if (news->finished) {
+    if (progress->finished) {
         vxc_logger_event(&n->logger, VXC_LOGGED_STATE_COMPACTED,
-                         "bytes=%" PRIu64 " before=%" PRIu64, news->after, news->before);
-    } else if (n->compact_told_ms == 0) {
-        n->compact_told_ms = now_ms; /* do not log the first step, which may be the only one */
-    } else if (now_ms - n->compact_told_ms >= COMPACT_TELL_MS) {
-        n->compact_told_ms = now_ms;
+                         "bytes=%" PRIu64 " before=%" PRIu64, progress->after_bytes,
+                         progress->before_bytes);
+    } else if (n->compact_logged_ms == 0) {
+        n->compact_logged_ms = now_ms; /* do not log the first step, which may be the only one */
+    } else if (now_ms - n->compact_logged_ms >= COMPACT_REPORT_MS) {
+        n->compact_logged_ms = now_ms;
         vxc_logger_event(&n->logger, VXC_LOGGED_STATE_COMPACTING, "done=%" PRIu64 " of=%" PRIu64,
-                         news->done, news->after);
+                         progress->written_bytes, progress->after_bytes);
     }
 }
 
@@ -63,9 +64,9 @@ static int open_state(struct vxc_node *n, bool verify, struct vxc_error *err)
                                               .buffer_bytes_max = n->budget.commit,
                                               .synchronous = n->options.apply_each,
                                               /* only at startup, when no clients wait */
-                                              .compacts = verify,
+                                              .compact_at_open = verify,
                                               .on_compact = on_compact,
-                                              .data_of_compact = n};
+                                              .on_compact_data = n};
     char path[1200];
     int rv = 0;
 
@@ -74,7 +75,7 @@ static int open_state(struct vxc_node *n, bool verify, struct vxc_error *err)
         rv = verify_state(n, path, err);
     }
     rv = rv != 0 ? rv : vxc_store_open(path, &options, &n->store, err);
-    n->damage.is_in_state = rv == VXC_ECORRUPT;
+    n->corruption_report.is_in_state = rv == VXC_ECORRUPT;
     return rv;
 }
 
@@ -90,7 +91,7 @@ static bool on_pending_write(void *data, const char *name, bool report)
                          "file=\"%s/log/%s\" why=\"an earlier process can still write to it\"",
                          n->identity.path, name);
     }
-    return atomic_load(&n->stops_asked) == 0;
+    return atomic_load(&n->stops_requested) == 0;
 }
 
 int vxc_node_await_pending_writes(struct vxc_node *n, struct vxc_error *err)
@@ -150,7 +151,7 @@ int vxc_node_open_storage(struct vxc_node *n, bool verify, struct vxc_error *err
     rv = rv != 0 ? rv : vxc_node_open_log(n, err);
     if (rv == 0) { /* a state that ends before the log begins can be repaired from a peer */
         rv = vxc_recovery_check_state(n->log, vxc_store_meta(n->store), err);
-        n->damage.is_in_state = rv != 0;
+        n->corruption_report.is_in_state = rv != 0;
     }
     if (rv == 0 && vxc_table_create(n->store, n->budget.clean, &n->table) != 0) {
         rv = vxc_error_set(err, VXC_ENOMEM, "out of memory");
@@ -190,7 +191,7 @@ int vxc_node_open_snapshots(struct vxc_node *n, struct vxc_error *err)
     char path[1200];
 
     vxc_identity_path(&n->identity, "snapshots", path);
-    options.folder = path;
+    options.directory = path;
     options.origin = vxc_snapshot_origin(n->identity.incarnation);
     return vxc_snapshot_jobs_create(&options, &n->snapshots, err);
 }

@@ -25,10 +25,10 @@
 
 #define REASON "restored from a snapshot"
 /* prefix of the hash input; release 0.1.0 used version 1 */
-#define ID_OF_CLUSTER "vxc restored cluster 2\n"
+#define CLUSTER_ID_PREFIX "vxc restored cluster 2\n"
 
 /* Inputs and results of one restore. */
-struct life {
+struct restore {
     uint64_t node_id;
     struct vxc_cluster_spec spec; /* sorted by id; count 0 = a single node */
     struct vxc_member_view members[VXC_CONFIGURATION_MEMBERS_MAX];
@@ -36,7 +36,7 @@ struct life {
     struct vxc_buffer configuration;
     struct vxc_fsm_restore_options options;
     struct vxc_fsm_restore_report report;
-    struct vxc_restore_entry beginning;
+    struct vxc_restore_entry restore_entry;
     struct vxc_buffer entry; /* the encoded restore entry */
     uint64_t stamp_ms;       /* cluster time of the state */
 };
@@ -68,7 +68,7 @@ static void make_canonical(struct vxc_cluster_spec *spec)
     }
 }
 
-static int read_spec(struct life *life, const char *initial_cluster, struct vxc_error *err)
+static int read_spec(struct restore *restore, const char *initial_cluster, struct vxc_error *err)
 {
     bool found = false;
     int rv;
@@ -76,44 +76,44 @@ static int read_spec(struct life *life, const char *initial_cluster, struct vxc_
     if (initial_cluster == NULL) {
         return 0;
     }
-    rv = vxc_cluster_parse_initial(initial_cluster, &life->spec, err);
+    rv = vxc_cluster_parse_initial(initial_cluster, &restore->spec, err);
     if (rv != 0) {
         (void)vxc_error_prefix(err, "initial cluster");
         return rv;
     }
-    make_canonical(&life->spec);
-    for (uint32_t i = 0; i < life->spec.count; i++) {
-        const struct vxc_cluster_address *member = &life->spec.members[i];
+    make_canonical(&restore->spec);
+    for (uint32_t i = 0; i < restore->spec.count; i++) {
+        const struct vxc_cluster_address *member = &restore->spec.members[i];
 
-        found = found || member->id == life->node_id;
-        life->members[i] = (struct vxc_member_view){
+        found = found || member->id == restore->node_id;
+        restore->members[i] = (struct vxc_member_view){
             .id = member->id, .address = vxc_slice_of_string(member->address)};
     }
     return found ? 0
                  : vxc_error_set(err, VXC_EINVAL,
                                  "node %" PRIu64 " is not listed in the initial cluster",
-                                 life->node_id);
+                                 restore->node_id);
 }
 
-static int encode_configuration(struct life *life, struct vxc_error *err)
+static int encode_configuration(struct restore *restore, struct vxc_error *err)
 {
     struct vxc_configuration configuration = {.count = 1};
 
-    configuration.members[0].id = life->node_id;
+    configuration.members[0].id = restore->node_id;
     configuration.members[0].role = VXC_MEMBER_VOTER;
-    for (uint32_t i = 0; i < life->spec.count; i++) {
-        configuration.members[i].id = life->spec.members[i].id;
+    for (uint32_t i = 0; i < restore->spec.count; i++) {
+        configuration.members[i].id = restore->spec.members[i].id;
         configuration.members[i].role = VXC_MEMBER_VOTER;
         configuration.count = i + 1;
     }
-    return vxc_configuration_encode(&configuration, &life->configuration) == 0
+    return vxc_configuration_encode(&configuration, &restore->configuration) == 0
                ? 0
                : vxc_error_set(err, VXC_ENOMEM, "out of memory");
 }
 
 /* ---- cluster id and first entry ---- */
 
-static void begin_alone(struct vxc_fsm_restore_options *options)
+static void choose_random_cluster_id(struct vxc_fsm_restore_options *options)
 {
     const struct vxc_clock *clock = vxc_clock_system();
 
@@ -123,17 +123,17 @@ static void begin_alone(struct vxc_fsm_restore_options *options)
 
 /* The cluster id is a prefix of the SHA-256 of CLUSTER_ID_PREFIX, the file's SHA-256 and the member
  * list. */
-static int begin_together(struct life *life, const struct vxc_snapshot_metadata *info,
-                          struct vxc_error *err)
+static int derive_cluster_id(struct restore *restore, const struct vxc_snapshot_metadata *info,
+                             struct vxc_error *err)
 {
-    struct vxc_fsm_restore_options *options = &life->options;
+    struct vxc_fsm_restore_options *options = &restore->options;
     struct vxc_buffer text = {0};
     uint8_t hash[32];
-    int rv = vxc_buffer_append(&text, ID_OF_CLUSTER, strlen(ID_OF_CLUSTER));
+    int rv = vxc_buffer_append(&text, CLUSTER_ID_PREFIX, strlen(CLUSTER_ID_PREFIX));
 
     rv = rv != 0 ? rv : vxc_buffer_append(&text, info->sha256, sizeof info->sha256);
-    for (uint32_t i = 0; rv == 0 && i < life->spec.count; i++) {
-        const struct vxc_cluster_address *member = &life->spec.members[i];
+    for (uint32_t i = 0; rv == 0 && i < restore->spec.count; i++) {
+        const struct vxc_cluster_address *member = &restore->spec.members[i];
 
         rv = vxc_buffer_put_u64(&text, member->id);
         rv = rv != 0 ? rv : vxc_buffer_put_bytes(&text, vxc_slice_of_string(member->address));
@@ -148,89 +148,90 @@ static int begin_together(struct life *life, const struct vxc_snapshot_metadata 
 }
 
 /* Before state format 5, only the configuration records which sites voted. */
-static void find_former_voters(struct life *life, struct vxc_store *store)
+static void find_former_voters(struct restore *restore, struct vxc_store *store)
 {
     struct vxc_configuration former;
 
-    life->options.former_voters = life->former_voters;
+    restore->options.former_voters = restore->former_voters;
     if (vxc_configuration_decode(vxc_store_meta(store)->configuration, &former) != 0) {
         return;
     }
     for (uint32_t i = 0; i < former.count; i++) {
         if (former.members[i].role == VXC_MEMBER_VOTER) {
-            life->former_voters[life->options.former_voter_count++] = former.members[i].id;
+            restore->former_voters[restore->options.former_voter_count++] = former.members[i].id;
         }
     }
 }
 
-static int edit(void *data, struct vxc_store *store, const struct vxc_snapshot_metadata *info,
-                struct vxc_error *err)
+static int edit_state(void *data, struct vxc_store *store, const struct vxc_snapshot_metadata *info,
+                      struct vxc_error *err)
 {
-    struct life *life = data;
+    struct restore *restore = data;
     int rv = 0;
 
-    life->options.configuration = vxc_buffer_slice(&life->configuration);
-    life->options.reason = vxc_slice_of_string(REASON);
-    life->options.members = life->members;
-    life->options.member_count = life->spec.count;
-    find_former_voters(life, store);
-    if (life->spec.count <= 1) {
+    restore->options.configuration = vxc_buffer_slice(&restore->configuration);
+    restore->options.reason = vxc_slice_of_string(REASON);
+    restore->options.members = restore->members;
+    restore->options.member_count = restore->spec.count;
+    find_former_voters(restore, store);
+    if (restore->spec.count <= 1) {
         /* a single node needs no agreed id, so each restore gets a random one */
-        begin_alone(&life->options);
+        choose_random_cluster_id(&restore->options);
     } else {
-        rv = begin_together(life, info, err);
+        rv = derive_cluster_id(restore, info, err);
     }
-    life->stamp_ms = info->cluster_time_ms;
-    return rv != 0 ? rv : vxc_fsm_restore(store, &life->options, &life->report, err);
+    restore->stamp_ms = info->cluster_time_ms;
+    return rv != 0 ? rv : vxc_fsm_restore(store, &restore->options, &restore->report, err);
 }
 
 /* Encodes the bootstrap entry with a placeholder for the fencing token, which precedes the cluster
  * id. */
-static int encode_entry(struct life *life, uint64_t stamp_ms, struct vxc_error *err)
+static int encode_entry(struct restore *restore, uint64_t stamp_ms, struct vxc_error *err)
 {
     const struct vxc_command command = {
         .op = VXC_OP_BOOTSTRAP,
         .a = INT64_MAX,
-        .value = vxc_slice(life->options.cluster_id, sizeof life->options.cluster_id)};
-    const size_t behind = sizeof(uint32_t) + sizeof life->options.cluster_id;
-    int rv = vxc_entry_begin(&life->entry);
+        .value = vxc_slice(restore->options.cluster_id, sizeof restore->options.cluster_id)};
+    const size_t suffix_size = sizeof(uint32_t) + sizeof restore->options.cluster_id;
+    int rv = vxc_entry_begin(&restore->entry);
 
-    rv = rv != 0 ? rv : vxc_entry_add(&life->entry, &command);
+    rv = rv != 0 ? rv : vxc_entry_add(&restore->entry, &command);
     if (rv != 0) {
         return vxc_error_set(err, rv, "cannot create the first log entry: %s", vxc_strerror(rv));
     }
-    vxc_entry_finish(&life->entry, stamp_ms, 1);
-    life->beginning.entry = vxc_buffer_slice(&life->entry);
-    life->beginning.token_at = (uint32_t)(life->entry.size - behind - sizeof(uint64_t));
-    vxc_check(vxc_load_u64(life->entry.data + life->beginning.token_at) == INT64_MAX);
+    vxc_entry_finish(&restore->entry, stamp_ms, 1);
+    restore->restore_entry.entry = vxc_buffer_slice(&restore->entry);
+    restore->restore_entry.token_offset =
+        (uint32_t)(restore->entry.size - suffix_size - sizeof(uint64_t));
+    vxc_check(vxc_load_u64(restore->entry.data + restore->restore_entry.token_offset) == INT64_MAX);
     return 0;
 }
 
 /* Each node's entry gets a distinct term, in id order. The vote starts in the highest of these
  * terms, uncast. */
-static int begin(void *data, const struct vxc_log_base *base, struct vxc_restore_entry **beginning,
-                 struct vxc_error *err)
+static int make_restore_entry(void *data, const struct vxc_log_base *base,
+                              struct vxc_restore_entry **restore_entry, struct vxc_error *err)
 {
-    struct life *life = data;
-    const uint32_t count = life->spec.count;
-    uint32_t place = 0;
+    struct restore *restore = data;
+    const uint32_t count = restore->spec.count;
+    uint32_t rank = 0;
 
-    while (place < count && life->spec.members[place].id != life->node_id) {
-        place++;
+    while (rank < count && restore->spec.members[rank].id != restore->node_id) {
+        rank++;
     }
-    life->beginning.index = base->index + 1;
-    life->beginning.term = base->term + 1 + place;
-    life->beginning.vote_term = base->term + (count == 0 ? 1 : count);
-    life->beginning.known = life->report.next_token;
-    *beginning = &life->beginning;
-    return encode_entry(life, life->stamp_ms, err);
+    restore->restore_entry.index = base->index + 1;
+    restore->restore_entry.term = base->term + 1 + rank;
+    restore->restore_entry.vote_term = base->term + (count == 0 ? 1 : count);
+    restore->restore_entry.known_token = restore->report.next_token;
+    *restore_entry = &restore->restore_entry;
+    return encode_entry(restore, restore->stamp_ms, err);
 }
 
-static int identify(void *data, const char *folder, struct vxc_error *err)
+static int write_identity(void *data, const char *directory, struct vxc_error *err)
 {
-    const struct life *life = data;
+    const struct restore *restore = data;
     struct vxc_identity identity;
-    int rv = vxc_identity_open(folder, life->node_id, &identity, err);
+    int rv = vxc_identity_open(directory, restore->node_id, &identity, err);
 
     if (rv == 0) {
         vxc_identity_close(&identity, false); /* not clean: no node has run yet */
@@ -247,15 +248,15 @@ static bool on_progress(void *data, enum vxc_snapshot_step step, uint64_t done, 
     return options->on_progress(options->data_of_progress, (int)step, done, total);
 }
 
-static void describe(const struct life *life, struct vxc_restore_report *report)
+static void fill_report(const struct restore *restore, struct vxc_restore_report *report)
 {
-    const struct vxc_fsm_restore_report *r = &life->report;
+    const struct vxc_fsm_restore_report *r = &restore->report;
 
     *report = (struct vxc_restore_report){
         .from_index = r->index,
         .from_term = r->term,
         .index = r->restored_index,
-        .next_token = life->beginning.token,
+        .next_token = restore->restore_entry.token,
         .sessions = r->sessions,
         .locks_held = r->locks_held,
         .locks_waiting = r->locks_waiting,
@@ -263,7 +264,7 @@ static void describe(const struct life *life, struct vxc_restore_report *report)
         .registrations = r->registrations,
         .watches = r->watches,
     };
-    memcpy(report->cluster_id, life->options.cluster_id, sizeof report->cluster_id);
+    memcpy(report->cluster_id, restore->options.cluster_id, sizeof report->cluster_id);
     memcpy(report->from_cluster_id, r->cluster_id, sizeof report->from_cluster_id);
 }
 
@@ -271,13 +272,13 @@ int vxc_restore_preview(const struct vxc_restore_options *options,
                         const struct vxc_snapshot_metadata *info,
                         uint8_t cluster_id[VXC_SNAPSHOT_CLUSTER_ID_SIZE], struct vxc_error *err)
 {
-    struct life life = {.node_id = options->node_id};
-    int rv = read_spec(&life, options->initial_cluster, err);
+    struct restore restore = {.node_id = options->node_id};
+    int rv = read_spec(&restore, options->initial_cluster, err);
 
-    if (rv == 0 && life.spec.count > 1) {
-        rv = begin_together(&life, info, err);
+    if (rv == 0 && restore.spec.count > 1) {
+        rv = derive_cluster_id(&restore, info, err);
     }
-    memcpy(cluster_id, life.options.cluster_id, VXC_SNAPSHOT_CLUSTER_ID_SIZE);
+    memcpy(cluster_id, restore.options.cluster_id, VXC_SNAPSHOT_CLUSTER_ID_SIZE);
     return rv;
 }
 
@@ -286,8 +287,9 @@ int vxc_restore_run(const struct vxc_restore_options *options, struct vxc_snapsh
                     struct vxc_error *err)
 {
     struct vxc_restore_options o = vxc_restore_options();
-    struct life life = {.node_id = 0};
-    const struct vxc_snapshot_restore_hooks hooks = {&life, edit, identify, begin};
+    struct restore restore = {.node_id = 0};
+    const struct vxc_snapshot_restore_hooks hooks = {&restore, edit_state, write_identity,
+                                                     make_restore_entry};
     const struct vxc_snapshot_progress progress = {.data = &o, .on_progress = on_progress};
     struct vxc_snapshot_reader file = {.fd = -1};
     int rv;
@@ -297,15 +299,15 @@ int vxc_restore_run(const struct vxc_restore_options *options, struct vxc_snapsh
                              "the options are not initialized: call vxc_restore_options() first");
     }
     memcpy(&o, options, options->struct_size < sizeof o ? options->struct_size : sizeof o);
-    life.node_id = o.node_id;
+    restore.node_id = o.node_id;
     if (o.path == NULL || o.data == NULL || o.node_id == 0 || o.node_id > UINT32_MAX) {
         return vxc_error_set(err, VXC_EINVAL,
                              "a restore needs a file, a data directory and a node id from 1 to "
                              "%" PRIu32,
                              UINT32_MAX);
     }
-    rv = read_spec(&life, o.initial_cluster, err);
-    rv = rv != 0 ? rv : encode_configuration(&life, err);
+    rv = read_spec(&restore, o.initial_cluster, err);
+    rv = rv != 0 ? rv : encode_configuration(&restore, err);
     if (rv == 0 && reader == NULL) {
         reader = &file;
         rv = vxc_snapshot_reader_open(o.path, &file, err);
@@ -315,11 +317,11 @@ int vxc_restore_run(const struct vxc_restore_options *options, struct vxc_snapsh
                                         o.on_progress == NULL ? NULL : &progress, err);
     vxc_snapshot_reader_close(&file);
     if (rv == 0 && report != NULL) {
-        describe(&life, report);
+        fill_report(&restore, report);
     }
-    *state = (struct vxc_restored_state){life.report.format, life.report.has_users};
-    vxc_buffer_free(&life.configuration);
-    vxc_buffer_free(&life.entry);
+    *state = (struct vxc_restored_state){restore.report.format, restore.report.has_users};
+    vxc_buffer_free(&restore.configuration);
+    vxc_buffer_free(&restore.entry);
     return rv;
 }
 

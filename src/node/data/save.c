@@ -6,17 +6,17 @@
 #include <poll.h>
 #include <string.h>
 
-struct order {
+struct submit_save {
     struct vxc_node *node;
-    struct vxc_snapshot_request request;
+    struct vxc_snapshot_job_request request;
     struct vxc_error *err;
     int code;
 };
 
 /* Runs on the driver thread. */
-static void begin(void *data)
+static void begin_save(void *data)
 {
-    struct order *o = data;
+    struct submit_save *o = data;
     struct vxc_node *n = o->node;
     uint64_t id;
 
@@ -32,10 +32,10 @@ static void begin(void *data)
     vxc_loop_wake(n->loop);
 }
 
-static int order(struct vxc_node *n, const char *path, int compression, void *data,
-                 vxc_snapshot_jobs_done_cb on_done, struct vxc_error *err)
+static int submit_save(struct vxc_node *n, const char *path, int compression, void *data,
+                       vxc_snapshot_save_done_cb on_done, struct vxc_error *err)
 {
-    struct order o = {
+    struct submit_save o = {
         .node = n,
         .request = {.compression = (uint8_t)compression, .on_done = on_done, .data = data},
         .err = err};
@@ -46,47 +46,47 @@ static int order(struct vxc_node *n, const char *path, int compression, void *da
                              vxc_node_is_started(n) ? "a snapshot needs a path"
                                                     : "the node is not started");
     }
-    if (compression < 0 || compression >= VXC_SNAPSHOT_CODECS) {
+    if (compression < 0 || compression >= VXC_SNAPSHOT_CODEC_COUNT) {
         return vxc_error_set(err, VXC_EINVAL, "unknown compression type %d", compression);
     }
     o.request.path = absolute = vxc_path_absolute(path); /* the save outlasts this call */
     if (absolute == NULL) {
         return vxc_error_set(err, VXC_ENOMEM, "out of memory");
     }
-    vxc_mailbox_call(n->mailbox, begin, &o);
+    vxc_mailbox_call(n->mailbox, begin_save, &o);
     vxc_free(absolute);
     return o.code;
 }
 
-static void describe(const struct vxc_snapshot_metadata *image, struct vxc_snapshot_info *info)
+static void fill_info(const struct vxc_snapshot_metadata *metadata, struct vxc_snapshot_info *info)
 {
     *info = (struct vxc_snapshot_info){
-        .node_id = image->node_id,
-        .index = image->applied_index,
-        .term = image->applied_term,
-        .cluster_time_ms = image->cluster_time_ms,
-        .rows = vxc_snapshot_rows(image),
-        .file_bytes = image->file_bytes,
+        .node_id = metadata->node_id,
+        .index = metadata->applied_index,
+        .term = metadata->applied_term,
+        .cluster_time_ms = metadata->cluster_time_ms,
+        .rows = vxc_snapshot_row_count(metadata),
+        .file_bytes = metadata->file_bytes,
     };
-    memcpy(info->cluster_id, image->cluster_id, sizeof info->cluster_id);
-    memcpy(info->sha256, image->sha256, sizeof info->sha256);
+    memcpy(info->cluster_id, metadata->cluster_id, sizeof info->cluster_id);
+    memcpy(info->sha256, metadata->sha256, sizeof info->sha256);
 }
 
 /* ---- asynchronous save ---- */
 
-struct promise {
+struct save_callback {
     void *data;
     vxc_snapshot_cb on_done;
 };
 
-static void keep_promise(void *data, int code, const struct vxc_snapshot_metadata *image,
-                         const struct vxc_error *err)
+static void on_async_save_done(void *data, int code, const struct vxc_snapshot_metadata *metadata,
+                               const struct vxc_error *err)
 {
-    struct promise *p = data;
+    struct save_callback *p = data;
     struct vxc_snapshot_info info;
 
     if (code == 0) {
-        describe(image, &info);
+        fill_info(metadata, &info);
     }
     p->on_done(p->data, code, code == 0 ? &info : NULL, code == 0 ? "" : err->text);
     vxc_free(p);
@@ -95,14 +95,14 @@ static void keep_promise(void *data, int code, const struct vxc_snapshot_metadat
 int vxc_node_snapshot_begin(struct vxc_node *n, const char *path, int compression, void *data,
                             vxc_snapshot_cb on_done, struct vxc_error *err)
 {
-    struct promise *p = vxc_malloc(sizeof *p);
+    struct save_callback *p = vxc_malloc(sizeof *p);
     int rv;
 
     if (p == NULL) {
         return vxc_error_set(err, VXC_ENOMEM, "out of memory");
     }
-    *p = (struct promise){.data = data, .on_done = on_done};
-    rv = order(n, path, compression, p, keep_promise, err);
+    *p = (struct save_callback){.data = data, .on_done = on_done};
+    rv = submit_save(n, path, compression, p, on_async_save_done, err);
     if (rv != 0) {
         vxc_free(p);
     }
@@ -111,7 +111,7 @@ int vxc_node_snapshot_begin(struct vxc_node *n, const char *path, int compressio
 
 /* ---- blocking save ---- */
 
-struct wait {
+struct save_waiter {
     pthread_mutex_t lock;
     pthread_cond_t changed;
     bool done;
@@ -120,15 +120,16 @@ struct wait {
     struct vxc_error err;
 };
 
-static void end_wait(void *data, int code, const struct vxc_snapshot_metadata *image,
-                     const struct vxc_error *err)
+static void on_blocking_save_done(void *data, int code,
+                                  const struct vxc_snapshot_metadata *metadata,
+                                  const struct vxc_error *err)
 {
-    struct wait *w = data;
+    struct save_waiter *w = data;
 
     (void)pthread_mutex_lock(&w->lock);
     w->code = code;
     if (code == 0) {
-        describe(image, &w->info);
+        fill_info(metadata, &w->info);
     } else {
         w->err = *err;
     }
@@ -138,7 +139,7 @@ static void end_wait(void *data, int code, const struct vxc_snapshot_metadata *i
 }
 
 /* Used when another thread drives the node. */
-static void wait_for_driver(struct wait *w)
+static void wait_for_driver(struct save_waiter *w)
 {
     (void)pthread_mutex_lock(&w->lock);
     while (!w->done) {
@@ -149,7 +150,7 @@ static void wait_for_driver(struct wait *w)
 
 /* Used when no other thread drives the node. Stopping the node cancels the save, so the loop
  * terminates. */
-static void drive_meanwhile(struct vxc_node *n, struct wait *w)
+static void drive_until_done(struct vxc_node *n, struct save_waiter *w)
 {
     while (!w->done) {
         struct pollfd fd = {.fd = vxc_node_fd(n), .events = POLLIN};
@@ -162,8 +163,8 @@ static void drive_meanwhile(struct vxc_node *n, struct wait *w)
 int vxc_node_snapshot(struct vxc_node *n, const char *path, int compression,
                       struct vxc_snapshot_info *info, struct vxc_error *err)
 {
-    struct wait w = {.done = false};
-    bool driven = vxc_mailbox_is_run(n->mailbox);
+    struct save_waiter w = {.done = false};
+    bool driven = vxc_mailbox_has_driver(n->mailbox);
     int rv;
 
     if (n->dispatching || vxc_mailbox_is_driver(n->mailbox)) {
@@ -171,12 +172,12 @@ int vxc_node_snapshot(struct vxc_node *n, const char *path, int compression,
     }
     (void)pthread_mutex_init(&w.lock, NULL); /* cannot fail on Linux */
     (void)pthread_cond_init(&w.changed, NULL);
-    rv = order(n, path, compression, &w, end_wait, err);
+    rv = submit_save(n, path, compression, &w, on_blocking_save_done, err);
     if (rv == 0) {
         if (driven) {
             wait_for_driver(&w);
         } else {
-            drive_meanwhile(n, &w);
+            drive_until_done(n, &w);
         }
         rv = w.code;
         if (rv != 0 && err != NULL) {

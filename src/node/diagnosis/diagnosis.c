@@ -92,17 +92,17 @@ static void add_member(struct vxc_finding *f, const struct vxc_observation *node
     f->last_member = node->id;
 }
 
-static void add_trouble(char trouble[VXC_TROUBLE_SIZE], const char *words)
+static void add_problem(char problems[VXC_PROBLEM_SIZE], const char *words)
 {
-    const size_t used = strlen(trouble);
+    const size_t used = strlen(problems);
 
-    if (strstr(trouble, words) == NULL) {
-        (void)vxc_finding_format(trouble + used, VXC_TROUBLE_SIZE - used, "%s%s",
+    if (strstr(problems, words) == NULL) {
+        (void)vxc_finding_format(problems + used, VXC_PROBLEM_SIZE - used, "%s%s",
                                  used == 0 ? "" : "; ", words);
     }
 }
 
-static void apply(struct vxc_diagnosis *d, const struct vxc_rule *rule, struct vxc_subject s)
+static void apply_rule(struct vxc_diagnosis *d, const struct vxc_rule *rule, struct vxc_subject s)
 {
     struct vxc_finding f, *listed;
 
@@ -116,7 +116,7 @@ static void apply(struct vxc_diagnosis *d, const struct vxc_rule *rule, struct v
     }
     listed = insert(d, &f);
     if (s.node != NULL) {
-        add_trouble(d->troubles[s.node - d->nodes], f.trouble[0] != '\0' ? f.trouble : f.title);
+        add_problem(d->problems[s.node - d->nodes], f.problem[0] != '\0' ? f.problem : f.title);
     }
     if (s.node != NULL && listed != NULL) {
         add_member(listed, s.node);
@@ -217,11 +217,11 @@ static void gather_facts(struct vxc_diagnosis *d)
 
 /* ---- scopes ---- */
 
-static void apply_to_limits(struct vxc_diagnosis *d, const struct vxc_rule *rule,
-                            const struct vxc_status *status)
+static void apply_to_tenant_limits(struct vxc_diagnosis *d, const struct vxc_rule *rule,
+                                   const struct vxc_status *status)
 {
     for (size_t i = 0; i < status->limit_count; i++) {
-        apply(d, rule, (struct vxc_subject){.status = status, .usage = &status->limits[i]});
+        apply_rule(d, rule, (struct vxc_subject){.status = status, .usage = &status->limits[i]});
     }
 }
 
@@ -235,16 +235,16 @@ static void apply_to_node(struct vxc_diagnosis *d, const struct vxc_rule *rule,
         s.member = vxc_status_member(s.status, node->id);
     }
     if (s.member != NULL || (rule->scope == VXC_PER_NODE && s.status != NULL)) {
-        apply(d, rule, s);
+        apply_rule(d, rule, s);
     }
-    for (size_t i = 0; rule->scope == VXC_PER_BOUND && s.status != NULL && i < VXC_STATUS_BOUNDS;
-         i++) {
+    for (size_t i = 0;
+         rule->scope == VXC_PER_NODE_LIMIT && s.status != NULL && i < VXC_STATUS_BOUNDS; i++) {
         s.usage = &s.status->bounds[i];
-        apply(d, rule, s);
+        apply_rule(d, rule, s);
     }
-    if (rule->scope == VXC_PER_LIMIT && node->is_local && s.status != NULL) {
+    if (rule->scope == VXC_PER_TENANT_LIMIT && node->is_local && s.status != NULL) {
         /* first, because the local node knows the tenants' names */
-        apply_to_limits(d, rule, s.status);
+        apply_to_tenant_limits(d, rule, s.status);
     }
 }
 
@@ -258,23 +258,24 @@ void vxc_diagnose(struct vxc_diagnosis *d)
     const struct vxc_status *source = d->topology.source != NULL ? d->topology.source : &empty;
 
     d->count = 0;
-    memset(d->troubles, 0, sizeof d->troubles);
+    memset(d->problems, 0, sizeof d->problems);
     for (size_t r = 0; (rule = vxc_rule_at(r)) != NULL; r++) {
         for (size_t i = 0; i < d->node_count; i++) {
             apply_to_node(d, rule, &d->nodes[i]);
         }
         for (size_t i = 0; rule->scope == VXC_PER_SITE && i < d->topology.count; i++) {
-            apply(d, rule, (struct vxc_subject){.status = source, .site = &d->topology.sites[i]});
+            apply_rule(d, rule,
+                       (struct vxc_subject){.status = source, .site = &d->topology.sites[i]});
         }
         if (rule->scope == VXC_PER_CLUSTER) {
-            apply(d, rule, (struct vxc_subject){.status = source});
-        } else if (rule->scope == VXC_PER_LIMIT) {
-            apply_to_limits(d, rule, source);
+            apply_rule(d, rule, (struct vxc_subject){.status = source});
+        } else if (rule->scope == VXC_PER_TENANT_LIMIT) {
+            apply_to_tenant_limits(d, rule, source);
         }
     }
     for (size_t i = 0; i < d->node_count; i++) {
-        if (d->nodes[i].status == NULL && d->troubles[i][0] == '\0') {
-            add_trouble(d->troubles[i], "no answer"); /* an endpoint that is not a member */
+        if (d->nodes[i].status == NULL && d->problems[i][0] == '\0') {
+            add_problem(d->problems[i], "no answer"); /* an endpoint that is not a member */
         }
     }
 }

@@ -15,7 +15,7 @@ enum {
     VXC_DIAGNOSIS_NODES_MAX = 112,
     VXC_FINDINGS_MAX = 64,  /* beyond it, the least severe ones are dropped */
     VXC_CAUSE_SIZE = 640,   /* bytes with NUL; it may quote a server's message */
-    VXC_TROUBLE_SIZE = 256, /* bytes with NUL */
+    VXC_PROBLEM_SIZE = 256, /* bytes with NUL */
 };
 
 enum vxc_severity {
@@ -32,8 +32,8 @@ enum vxc_rule_scope {
     VXC_PER_NODE,   /* each node that responded */
     VXC_PER_MEMBER, /* each member in the most current member list */
     VXC_PER_SITE,
-    VXC_PER_BOUND, /* each resource limit of each node that responded */
-    VXC_PER_LIMIT,
+    VXC_PER_NODE_LIMIT, /* each resource limit of each node that responded */
+    VXC_PER_TENANT_LIMIT,
 };
 
 enum {
@@ -82,7 +82,7 @@ struct vxc_finding {
     const char *advice; /* static */
     char command[160];
     /* private */
-    char trouble[VXC_TROUBLE_SIZE / 2]; /* replaces the title in vxc_diagnosis.problems */
+    char problem[VXC_PROBLEM_SIZE / 2]; /* replaces the title in vxc_diagnosis.problems */
     uint64_t last_member;
 };
 
@@ -98,7 +98,7 @@ struct vxc_diagnosis {
     size_t lost, lost_voters; /* members that are unreachable for the cluster */
     /* For each node, its findings in a few words (the JSON field "trouble"). Released values must
      * not be reworded. */
-    char troubles[VXC_DIAGNOSIS_NODES_MAX][VXC_TROUBLE_SIZE];
+    char problems[VXC_DIAGNOSIS_NODES_MAX][VXC_PROBLEM_SIZE];
     struct vxc_finding findings[VXC_FINDINGS_MAX]; /* the most severe first */
     size_t count;
 };

@@ -141,7 +141,7 @@ static bool clock_drift(const struct vxc_subject *s, struct vxc_finding *f)
 static bool no_primary(const struct vxc_subject *s, struct vxc_finding *f)
 {
     const struct vxc_topology *t = &s->cluster->topology;
-    const struct vxc_site *survivor = vxc_topology_survivor(t);
+    const struct vxc_site *survivor = vxc_topology_failover_target(t);
 
     if (t->voters > 0 && 2 * s->cluster->lost_voters >= t->voters) {
         /* From a standby site, a broken link looks the same as the loss of the active site. */
@@ -169,9 +169,9 @@ static bool member_lost(const struct vxc_subject *s, struct vxc_finding *f)
                     "replace it if it is permanently lost";
     }
     if (s->member->is_silent && s->status->is_primary && s->member->silent_ms > 0) {
-        (void)SET(f->trouble, "silent for %" PRId64 " s", s->member->silent_ms / 1000);
+        (void)SET(f->problem, "silent for %" PRId64 " s", s->member->silent_ms / 1000);
     } else if (s->node->status == NULL) {
-        (void)SET(f->trouble, "no answer");
+        (void)SET(f->problem, "no answer");
     }
     return vxc_diagnosis_is_lost(s->cluster, s->member->id) && SET(f->cause, "unreachable");
 }
@@ -186,7 +186,7 @@ static bool member_not_polled(const struct vxc_subject *s, struct vxc_finding *f
         f->advice =
             "point the load balancer or port forward at it, or list an endpoint for every member";
     }
-    return vxc_diagnosis_is_not_polled(s->cluster, s->node) && SET(f->trouble, "no answer") &&
+    return vxc_diagnosis_is_not_polled(s->cluster, s->node) && SET(f->problem, "no answer") &&
            SET(f->cause, "unreachable from this host, but connected to the cluster%s",
                is_needed ? " as its primary, so requests from here fail" : "");
 }
@@ -202,7 +202,7 @@ static bool quorum_at_risk(const struct vxc_subject *s, struct vxc_finding *f)
 
 static bool member_behind(const struct vxc_subject *s, struct vxc_finding *f)
 {
-    const int64_t entries = vxc_status_behind(s->status, s->member->id);
+    const int64_t entries = vxc_status_entries_behind(s->status, s->member->id);
 
     return entries > 0 && !s->member->is_unreachable && !s->member->is_silent &&
            vxc_health_is_behind((uint64_t)entries, s->member->lag_ms, s->member->is_voter) &&
@@ -296,7 +296,7 @@ static bool voters_even(const struct vxc_subject *s, struct vxc_finding *f)
 }
 
 /* The --expect of a voter; 0 or less if it has none or is not a voter. */
-static int64_t expectation(const struct vxc_status *status)
+static int64_t expected_voters_of(const struct vxc_status *status)
 {
     const struct vxc_status_member *own = vxc_status_member(status, status->node_id);
 
@@ -306,7 +306,7 @@ static int64_t expectation(const struct vxc_status *status)
 static bool have_different_expect(const struct vxc_observation *a, const struct vxc_observation *b,
                                   struct vxc_finding *f)
 {
-    const int64_t x = expectation(a->status), y = expectation(b->status);
+    const int64_t x = expected_voters_of(a->status), y = expected_voters_of(b->status);
 
     return x > 0 && y > 0 && x != y &&
            SET(f->cause,

@@ -25,15 +25,15 @@ static bool apply_backlog(const struct vxc_subject *s, struct vxc_finding *f)
            SET(f->cause, "%" PRId64 " committed entries are not applied yet", entries);
 }
 
-static bool is_quota(const struct vxc_status_usage *bound)
+static bool is_quota(const struct vxc_status_usage *usage)
 {
-    return strcmp(bound->resource, "quota") == 0;
+    return strcmp(usage->resource, "quota") == 0;
 }
 
-static bool is_reached(const struct vxc_status_usage *bound)
+static bool is_reached(const struct vxc_status_usage *usage)
 {
-    return bound->limit > 0 &&
-           bound->used + (is_quota(bound) ? VXC_HEALTH_WRITE_BYTES : 1) > bound->limit;
+    return usage->limit > 0 &&
+           usage->used + (is_quota(usage) ? VXC_HEALTH_WRITE_BYTES : 1) > usage->limit;
 }
 
 /* The primary's own admission decision, unless a more specific rule reports its cause. */
@@ -81,66 +81,67 @@ static bool impaired(const struct vxc_subject *s, struct vxc_finding *f)
 
 /* ---- limits ---- */
 
-static bool describe_bound(const struct vxc_status_usage *bound, struct vxc_finding *f,
+static bool describe_limit(const struct vxc_status_usage *usage, struct vxc_finding *f,
                            const char *state)
 {
-    if (is_quota(bound)) {
+    if (is_quota(usage)) {
         f->advice = "delete data or raise --state-quota; find the largest namespaces with";
         (void)SET(f->command, "vxc namespace list");
-    } else if (strcmp(bound->resource, "connections") == 0) {
+    } else if (strcmp(usage->resource, "connections") == 0) {
         f->advice = "stop clients or raise --connections-max; those with a session are listed by";
     }
-    return SET(f->title, "%s limit %s", bound->resource, state) &&
+    return SET(f->title, "%s limit %s", usage->resource, state) &&
            SET(f->cause,
                "uses %" PRIu64 " of %" PRIu64 " %s: requests above the limit are rejected",
-               bound->used, bound->limit,
-               is_quota(bound) ? "bytes of the state quota" : bound->resource);
+               usage->used, usage->limit,
+               is_quota(usage) ? "bytes of the state quota" : usage->resource);
 }
 
 static bool bound_reached(const struct vxc_subject *s, struct vxc_finding *f)
 {
-    return is_reached(s->usage) && describe_bound(s->usage, f, "reached");
+    return is_reached(s->usage) && describe_limit(s->usage, f, "reached");
 }
 
 static bool bound_near(const struct vxc_subject *s, struct vxc_finding *f)
 {
     return vxc_health_exceeds(s->usage->used, s->usage->limit, VXC_HEALTH_BOUND_PERCENT) &&
-           !is_reached(s->usage) && describe_bound(s->usage, f, "nearly reached");
+           !is_reached(s->usage) && describe_limit(s->usage, f, "nearly reached");
 }
 
 static bool tenant_limit(const struct vxc_subject *s, struct vxc_finding *f)
 {
     const struct vxc_status_usage *u = s->usage;
     const char *kind = strncmp(u->resource, "user", strlen("user")) == 0 ? "user" : "namespace";
-    char who[sizeof u->tenant + 16];
+    char tenant[sizeof u->tenant + 16];
 
     if (!vxc_health_exceeds(u->used, u->limit, VXC_HEALTH_TENANT_PERCENT) ||
         (!u->has_tenant && vxc_diagnosis_find(s->cluster, f->rule->name) != NULL)) {
         return false;
     }
     if (u->tenant[0] != '\0') {
-        (void)SET(who, "%s \"%s\"", kind, u->tenant);
+        (void)SET(tenant, "%s \"%s\"", kind, u->tenant);
     } else {
-        (void)SET(who, "%s %s", u->has_tenant ? "the default" : "a", kind);
+        (void)SET(tenant, "%s %s", u->has_tenant ? "the default" : "a", kind);
     }
-    return SET(f->title, "%s %s its limit", who, u->used >= u->limit ? "has reached" : "is near") &&
+    return SET(f->title, "%s %s its limit", tenant,
+               u->used >= u->limit ? "has reached" : "is near") &&
            SET(f->cause,
                "%s uses %" PRIu64 " of %" PRIu64 " %s: its requests above the limit are rejected",
-               who, u->used, u->limit, u->resource);
+               tenant, u->used, u->limit, u->resource);
 }
 
 /* ---- storage ---- */
 
 /* Prefers the node's own summary, which covers all its disk problems, if that contains `words`. */
-static bool set_disk_trouble(const struct vxc_subject *s, struct vxc_finding *f, const char *words)
+static bool set_disk_problem(const struct vxc_subject *s, struct vxc_finding *f, const char *words)
 {
-    return SET(f->trouble, "%s",
+    return SET(f->problem, "%s",
                strstr(s->status->trouble, words) != NULL ? s->status->trouble : words);
 }
 
 static bool disk_full(const struct vxc_subject *s, struct vxc_finding *f)
 {
-    return s->status->no_space && set_disk_trouble(s, f, "no space") &&
+    return s->status->no_space && set_disk_problem(s, f, "no space") &&
            SET(f->cause, "the disk is full: %s",
                s->status->is_primary ? "writes that need disk space are rejected"
                                      : "this member cannot store new data");
@@ -150,7 +151,7 @@ static bool disk_full(const struct vxc_subject *s, struct vxc_finding *f)
 static bool disk_was_full(const struct vxc_subject *s, struct vxc_finding *f)
 {
     return !s->status->no_space && strstr(s->status->trouble, "no space") != NULL &&
-           set_disk_trouble(s, f, "no space") &&
+           set_disk_problem(s, f, "no space") &&
            SET(f->cause, "a write has just failed for lack of disk space");
 }
 
@@ -161,7 +162,7 @@ static bool disk_low(const struct vxc_subject *s, struct vxc_finding *f)
     return !s->status->no_space && strstr(s->status->trouble, "no space") == NULL &&
            free_bytes != VXC_UNKNOWN && total > 0 &&
            vxc_health_is_disk_low((uint64_t)free_bytes, (uint64_t)total) &&
-           set_disk_trouble(s, f, "little room") &&
+           set_disk_problem(s, f, "little room") &&
            SET(f->cause, "low disk space: %" PRId64 " MiB free of %" PRId64, free_bytes >> 20,
                total >> 20);
 }
@@ -194,14 +195,14 @@ static bool replacement_blocked(const struct vxc_subject *s, struct vxc_finding 
 
 static bool disk_slow(const struct vxc_subject *s, struct vxc_finding *f)
 {
-    const char *trouble = s->status->trouble;
+    const char *problem = s->status->trouble;
 
-    return s->status->flush_slow_ms > 0 && set_disk_trouble(s, f, "") &&
+    return s->status->flush_slow_ms > 0 && set_disk_problem(s, f, "") &&
            SET(f->cause,
                "the disk has been slow or unresponsive for %" PRId64
                " s, which delays writes%s%s%s",
-               s->status->flush_slow_ms / 1000, trouble[0] != '\0' ? " (" : "", trouble,
-               trouble[0] != '\0' ? ")" : "");
+               s->status->flush_slow_ms / 1000, problem[0] != '\0' ? " (" : "", problem,
+               problem[0] != '\0' ? ")" : "");
 }
 
 static bool state_pinned(const struct vxc_subject *s, struct vxc_finding *f)
@@ -232,7 +233,7 @@ static bool corruption(const struct vxc_subject *s, struct vxc_finding *f)
 
 static bool backup_failed(const struct vxc_subject *s, struct vxc_finding *f)
 {
-    return s->status->backup.trouble[0] != '\0' && SET(f->trouble, "no backups") &&
+    return s->status->backup.trouble[0] != '\0' && SET(f->problem, "no backups") &&
            SET(f->cause, "the last backup failed: %s", s->status->backup.trouble);
 }
 
@@ -319,13 +320,13 @@ static bool format_held(const struct vxc_subject *s, struct vxc_finding *f)
     const int64_t held = s->status->state_format_held, format = s->status->state_format;
 
     if (held > 0 && format > held) {
-        return SET(f->trouble, "cannot hold state format %" PRId64, held) &&
+        return SET(f->problem, "cannot hold state format %" PRId64, held) &&
                SET(f->cause,
                    "state-format is %" PRId64 ", but the cluster already has format %" PRId64
                    ": remove the option, or the next start fails",
                    held, format);
     }
-    return held > 0 && SET(f->trouble, "holds state format %" PRId64, held) &&
+    return held > 0 && SET(f->problem, "holds state format %" PRId64, held) &&
            SET(f->cause, "the state format is held at %" PRId64 " by the option state-format",
                held);
 }
@@ -356,11 +357,11 @@ const struct vxc_rule vxc_node_rules[] = {
     {"impaired", "members", "members", VXC_WARNING, VXC_PER_NODE, 0, impaired,
      "degraded or overloaded", "check its disk, memory, CPU and network, and the write load",
      "vxc top"},
-    {"bound_reached", "bounds", "bounds", VXC_CRITICAL, VXC_PER_BOUND, VXC_RULE_ON_PRIMARY,
+    {"bound_reached", "bounds", "bounds", VXC_CRITICAL, VXC_PER_NODE_LIMIT, VXC_RULE_ON_PRIMARY,
      bound_reached, "", "find out what uses them", "vxc session list"},
-    {"bound_near", "bounds", "bounds", VXC_WARNING, VXC_PER_BOUND, 0, bound_near, "",
+    {"bound_near", "bounds", "bounds", VXC_WARNING, VXC_PER_NODE_LIMIT, 0, bound_near, "",
      "find out what uses them", "vxc session list"},
-    {"tenant_limit", "limits", "limits", VXC_WARNING, VXC_PER_LIMIT, 0, tenant_limit, "",
+    {"tenant_limit", "limits", "limits", VXC_WARNING, VXC_PER_TENANT_LIMIT, 0, tenant_limit, "",
      "reduce the usage, or raise the limit with vxc limit set; see", "vxc limit list"},
     {"disk_full", "disk_room", "members", VXC_CRITICAL, VXC_PER_NODE, UNREADY | VXC_RULE_ON_HOST,
      disk_full, "out of disk space",

@@ -79,7 +79,7 @@ static bool failover_incomplete(const struct vxc_subject *s, struct vxc_finding 
 /* ---- sites ---- */
 
 /* Without a primary every lag grows, and older members have neither a site nor a lag. */
-static bool has_site_figures(const struct vxc_subject *s)
+static bool has_reliable_site_stats(const struct vxc_subject *s)
 {
     return s->cluster->topology.primary_id != 0 && !s->cluster->topology.is_upgrading;
 }
@@ -93,7 +93,7 @@ static bool site_lagging(const struct vxc_subject *s, struct vxc_finding *f)
 {
     const struct vxc_site *site = s->site;
 
-    if (!has_site_figures(s) || !vxc_site_is_lagging(site)) {
+    if (!has_reliable_site_stats(s) || !vxc_site_is_lagging(site)) {
         return false;
     }
     (void)SET(f->title, "standby site %s is lagging", site->name);
@@ -114,8 +114,8 @@ static bool site_members_unused(const struct vxc_subject *s, struct vxc_finding 
     const struct vxc_topology *t = &s->cluster->topology;
     const struct vxc_site *site = s->site;
 
-    return has_site_figures(s) && t->epoch > 1 && site->voters > 0 && site->voters == t->voters &&
-           site->voters < 3 && site->reachable >= 3 &&
+    return has_reliable_site_stats(s) && t->epoch > 1 && site->voters > 0 &&
+           site->voters == t->voters && site->voters < 3 && site->reachable >= 3 &&
            SET(f->command, "vxc site switchover %s", site->name) &&
            SET(f->cause,
                "only %zu of the %zu members of site %s vote, so the cluster tolerates no failure",

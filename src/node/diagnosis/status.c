@@ -231,7 +231,7 @@ const struct vxc_status_member *vxc_status_member(const struct vxc_status *statu
     return NULL;
 }
 
-int64_t vxc_status_behind(const struct vxc_status *status, uint64_t id)
+int64_t vxc_status_entries_behind(const struct vxc_status *status, uint64_t id)
 {
     const struct vxc_status_member *m = vxc_status_member(status, id);
 

@@ -114,6 +114,6 @@ const char *vxc_role_for_display(const char *role, bool is_terminal);
 const struct vxc_status_member *vxc_status_member(const struct vxc_status *status, uint64_t id);
 
 /* The number of entries that a member lacks; VXC_UNKNOWN unless the status is a primary's. */
-int64_t vxc_status_behind(const struct vxc_status *status, uint64_t id);
+int64_t vxc_status_entries_behind(const struct vxc_status *status, uint64_t id);
 
 #endif

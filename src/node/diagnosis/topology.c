@@ -76,8 +76,8 @@ static uint64_t majority_value(uint64_t *values, size_t count)
     return values[count / 2];
 }
 
-static void measure(const struct vxc_observation *nodes, size_t count,
-                    const struct vxc_observation *source, struct vxc_site *site)
+static void measure_site_lag(const struct vxc_observation *nodes, size_t count,
+                             const struct vxc_observation *source, struct vxc_site *site)
 {
     const struct vxc_status *s = source->status;
     uint64_t lags_ms[VXC_MEMBERS_MAX], entries[VXC_MEMBERS_MAX];
@@ -129,11 +129,11 @@ void vxc_topology_observe(const struct vxc_observation *nodes, size_t count, str
                          m->id, m->is_voter);
     }
     for (size_t i = 0; i < t->count; i++) {
-        measure(nodes, count, source, &t->sites[i]);
+        measure_site_lag(nodes, count, source, &t->sites[i]);
     }
 }
 
-const struct vxc_site *vxc_topology_survivor(const struct vxc_topology *topology)
+const struct vxc_site *vxc_topology_failover_target(const struct vxc_topology *topology)
 {
     const struct vxc_site *best = NULL;
 

@@ -47,6 +47,6 @@ void vxc_topology_observe(const struct vxc_observation *nodes, size_t count,
                           struct vxc_topology *topology);
 
 /* The least lagging standby site with a reachable majority, or NULL. */
-const struct vxc_site *vxc_topology_survivor(const struct vxc_topology *topology);
+const struct vxc_site *vxc_topology_failover_target(const struct vxc_topology *topology);
 
 #endif

@@ -6,28 +6,29 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-enum { BOUND_HYSTERESIS_PERCENT = 5 }; /* so that usage around the threshold is logged once */
+enum { LIMIT_HYSTERESIS_PERCENT = 5 }; /* so that usage around the threshold is logged once */
 
 /* Once reported, low space ends only 25 % above the threshold. */
-static bool is_low(const struct vxc_health *h, const struct vxc_health_sight *s)
+static bool is_disk_low(const struct vxc_health *h, const struct vxc_health_sample *s)
 {
-    return vxc_health_is_disk_low(h->low.told ? s->free_bytes / 5 * 4 : s->free_bytes,
+    return vxc_health_is_disk_low(h->low.reported ? s->free_bytes / 5 * 4 : s->free_bytes,
                                   s->volume_bytes);
 }
 
-static void judge_room(struct vxc_health *h, const struct vxc_health_sight *s, uint64_t now_ms)
+static void check_free_space(struct vxc_health *h, const struct vxc_health_sample *s,
+                             uint64_t now_ms)
 {
     if (s->volume_bytes == 0) {
         return; /* not known */
     }
-    switch (vxc_episode_follow(&h->low, is_low(h, s), now_ms, 0, VXC_HEALTH_QUIET_MS)) {
-    case VXC_NEWS_BEGINS:
+    switch (vxc_episode_update(&h->low, is_disk_low(h, s), now_ms, 0, VXC_HEALTH_QUIET_MS)) {
+    case VXC_EPISODE_BEGAN:
         vxc_logger_event(h->logger, VXC_LOGGED_DISK_LOW,
                          "data=\"%s\" free_bytes=%" PRIu64 " of_bytes=%" PRIu64
                          "; free disk space before writes are rejected",
                          s->data, s->free_bytes, s->volume_bytes);
         break;
-    case VXC_NEWS_ENDS:
+    case VXC_EPISODE_ENDED:
         vxc_logger_event(h->logger, VXC_LOGGED_DISK_ENOUGH,
                          "data=\"%s\" free_bytes=%" PRIu64 " low_ms=%" PRIu64, s->data,
                          s->free_bytes, vxc_episode_ms(&h->low, now_ms));
@@ -37,19 +38,20 @@ static void judge_room(struct vxc_health *h, const struct vxc_health_sight *s, u
     }
 }
 
-static void judge_bound(struct vxc_health *h, size_t i, const struct vxc_health_bound *b,
+static void check_limit(struct vxc_health *h, size_t i, const struct vxc_health_usage *b,
                         uint64_t now_ms)
 {
-    struct vxc_episode *e = &h->bounds[i];
-    const unsigned percent = VXC_HEALTH_BOUND_PERCENT - (e->told ? BOUND_HYSTERESIS_PERCENT : 0);
+    struct vxc_episode *e = &h->limits[i];
+    const unsigned percent =
+        VXC_HEALTH_BOUND_PERCENT - (e->reported ? LIMIT_HYSTERESIS_PERCENT : 0);
 
-    switch (vxc_episode_follow(e, vxc_health_exceeds(b->used, b->limit, percent), now_ms, 0,
+    switch (vxc_episode_update(e, vxc_health_exceeds(b->used, b->limit, percent), now_ms, 0,
                                VXC_HEALTH_QUIET_MS)) {
-    case VXC_NEWS_BEGINS:
+    case VXC_EPISODE_BEGAN:
         vxc_logger_event(h->logger, VXC_LOGGED_BOUND_NEAR,
                          "bound=%s used=%" PRIu64 " limit=%" PRIu64, b->name, b->used, b->limit);
         break;
-    case VXC_NEWS_ENDS:
+    case VXC_EPISODE_ENDED:
         vxc_logger_event(h->logger, VXC_LOGGED_BOUND_FAR,
                          "bound=%s used=%" PRIu64 " limit=%" PRIu64 " near_ms=%" PRIu64, b->name,
                          b->used, b->limit, vxc_episode_ms(e, now_ms));
@@ -61,24 +63,24 @@ static void judge_bound(struct vxc_health *h, size_t i, const struct vxc_health_
 
 /* Both clocks advance while the process is paused, so a pause is no jump. Suspending the machine
  * does count as one. */
-static void judge_clock(struct vxc_health *h, const struct vxc_health_sight *s)
+static void check_clock_jump(struct vxc_health *h, const struct vxc_health_sample *s)
 {
-    const int64_t by_ms = s->wall_ahead_ms - h->wall_ahead_ms;
+    const int64_t jump_ms = s->wall_offset_ms - h->wall_offset_ms;
 
-    if (h->looked && llabs(by_ms) >= VXC_HEALTH_CLOCK_MS) {
-        vxc_logger_event(h->logger, VXC_LOGGED_CLOCK_JUMPED, "by_ms=%" PRId64, by_ms);
+    if (h->has_sample && llabs(jump_ms) >= VXC_HEALTH_CLOCK_MS) {
+        vxc_logger_event(h->logger, VXC_LOGGED_CLOCK_JUMPED, "by_ms=%" PRId64, jump_ms);
     }
-    h->wall_ahead_ms = s->wall_ahead_ms;
+    h->wall_offset_ms = s->wall_offset_ms;
 }
 
-void vxc_health_judge_bounds(struct vxc_health *h, const struct vxc_health_sight *s,
-                             uint64_t now_ms)
+void vxc_health_check_capacity(struct vxc_health *h, const struct vxc_health_sample *s,
+                               uint64_t now_ms)
 {
-    judge_room(h, s, now_ms);
-    for (size_t i = 0; i < VXC_HEALTH_BOUNDS_MAX; i++) {
-        if (s->bounds[i].limit > 0) {
-            judge_bound(h, i, &s->bounds[i], now_ms);
+    check_free_space(h, s, now_ms);
+    for (size_t i = 0; i < VXC_HEALTH_LIMITS_MAX; i++) {
+        if (s->limits[i].limit > 0) {
+            check_limit(h, i, &s->limits[i], now_ms);
         }
     }
-    judge_clock(h, s);
+    check_clock_jump(h, s);
 }

@@ -14,7 +14,7 @@
  *                  prevents page reuse, so the state file grows
  *   clock_jumped   the machine's wall clock was set
  *
- * sample.c samples the node every VXC_HEALTH_LOOK_MS. The evaluation depends only on the samples
+ * sample.c samples the node every VXC_HEALTH_CHECK_MS. The evaluation depends only on the samples
  * and their times, and uses the thresholds of the health rules (node/diagnosis/thresholds.h).
  *
  * Private to src/node; loop thread only.
@@ -49,9 +49,9 @@ struct vxc_health_site {
     uint64_t lag_ms;  /* UINT64_MAX = unknown */
 };
 
-enum { VXC_HEALTH_BOUNDS_MAX = 4 };
+enum { VXC_HEALTH_LIMITS_MAX = 4 };
 
-struct vxc_health_bound {
+struct vxc_health_usage {
     const char *name;     /* as in the status */
     uint64_t used, limit; /* limit 0 = unknown */
 };
@@ -63,25 +63,26 @@ struct vxc_health_paging {
 };
 
 /* The measurements of one moment. */
-struct vxc_health_sight {
+struct vxc_health_sample {
     const char *data;       /* the data directory */
     bool no_space;          /* at this moment */
     bool is_limited_by_map; /* the state cannot use the free disk space */
-    uint64_t lacks_total;   /* failed attempts to allocate space, including those between samples */
-    uint64_t free_bytes;    /* of the volume, for this user */
-    uint64_t volume_bytes;  /* 0 = not known */
-    int lack;               /* VXC_ENOSPC, or VXC_ENOMEM if memory ran out */
-    uint64_t flush_us;      /* the longest recent flush, including one in progress */
+    uint64_t
+        no_space_total;    /* failed attempts to allocate space, including those between samples */
+    uint64_t free_bytes;   /* of the volume, for this user */
+    uint64_t volume_bytes; /* 0 = not known */
+    int no_space_code;     /* VXC_ENOSPC, or VXC_ENOMEM if memory ran out */
+    uint64_t flush_us;     /* the longest recent flush, including one in progress */
     uint64_t state_stalled_ms; /* how long the state file has been unresponsive; 0 = responsive */
     int reader_pid;            /* the process with the oldest read transaction; 0 = none */
-    uint64_t reader_state;     /* that transaction's id */
+    uint64_t reader_txnid;     /* that transaction's id */
     uint64_t pinned_bytes;   /* bytes that the reader pins; set only if vxc_health_wants_pinned() */
     int reader_process;      /* the reader's pid as seen from here; 0 = in another container */
     const char *reader_name; /* the reader's program; "" = unknown */
     struct vxc_health_paging paging;
-    struct vxc_health_bound bounds[VXC_HEALTH_BOUNDS_MAX];
-    struct vxc_health_bound fullest_limit; /* of a tenant */
-    int64_t wall_ahead_ms;                 /* wall clock minus monotonic clock */
+    struct vxc_health_usage limits[VXC_HEALTH_LIMITS_MAX];
+    struct vxc_health_usage fullest_limit; /* of a tenant */
+    int64_t wall_offset_ms;                /* wall clock minus monotonic clock */
     bool leaderless;                       /* the node has peers, but knows no primary */
     uint64_t primary_id;
     uint64_t commit_index; /* 0 except on the primary */
@@ -98,10 +99,10 @@ void vxc_health_free(struct vxc_health *health);                       /* accept
 
 /* Whether the reader has held one transaction long enough to be worth counting the bytes that it
  * pins. */
-bool vxc_health_wants_pinned(const struct vxc_health *health, int pid, uint64_t state,
+bool vxc_health_wants_pinned(const struct vxc_health *health, int pid, uint64_t txnid,
                              uint64_t now_ms);
-void vxc_health_judge(struct vxc_health *health, const struct vxc_health_sight *sight,
-                      uint64_t now_ms);
+void vxc_health_evaluate(struct vxc_health *health, const struct vxc_health_sample *sample,
+                         uint64_t now_ms);
 
 /* ---- for the status ---- */
 
@@ -114,16 +115,16 @@ uint64_t vxc_health_write_delay_ms(const struct vxc_health *health, uint64_t now
 /* How long the working set has exceeded memory. */
 uint64_t vxc_health_paging_ms(const struct vxc_health *health, uint64_t now_ms);
 /* The tenant limit with the highest usage; known only on the primary. */
-const struct vxc_health_bound *vxc_health_fullest_limit(const struct vxc_health *health);
+const struct vxc_health_usage *vxc_health_fullest_limit(const struct vxc_health *health);
 bool vxc_health_is_silent(const struct vxc_health *health, uint64_t member_id);
 /* Summarizes the disk's problems in a few words; "" = none. */
 void vxc_health_describe(const struct vxc_health *health, char *text, size_t size);
 
 /* ---- sampling ---- */
 
-/* Starts sampling the node every VXC_HEALTH_LOOK_MS. */
-int vxc_health_begin(struct vxc_node *node, struct vxc_error *err);
-void vxc_health_end(struct vxc_node *node); /* safe if never started */
+/* Starts sampling the node every VXC_HEALTH_CHECK_MS. */
+int vxc_health_start(struct vxc_node *node, struct vxc_error *err);
+void vxc_health_stop(struct vxc_node *node); /* safe if never started */
 
 struct vxc_health_volume {
     uint64_t free_bytes, total_bytes; /* for this user; 0 = not known */

@@ -10,19 +10,19 @@
 struct vxc_health {
     const struct vxc_logger *logger;
     bool is_disk_local; /* free space can be queried without waiting for a network */
-    bool looked;
-    uint64_t lacks_total;
+    bool has_sample;
+    uint64_t no_space_total;
     uint64_t flush_us;         /* from the last sample */
     uint64_t state_stalled_ms; /* from the last sample */
     struct vxc_episode full, slow, low;
     struct vxc_episode leaderless;
-    struct vxc_episode bounds[VXC_HEALTH_BOUNDS_MAX];
-    struct vxc_health_bound fullest_limit; /* from the last sample */
-    int64_t wall_ahead_ms;                 /* wall clock minus monotonic clock */
+    struct vxc_episode limits[VXC_HEALTH_LIMITS_MAX];
+    struct vxc_health_usage fullest_limit; /* from the last sample */
+    int64_t wall_offset_ms;                /* wall clock minus monotonic clock */
     struct {
         struct vxc_episode episode;
         int pid;
-        uint64_t state;
+        uint64_t txnid;
         int process;
     } reader;
     struct {
@@ -46,18 +46,18 @@ struct vxc_health {
 };
 
 /* members.c */
-void vxc_health_judge_members(struct vxc_health *health, const struct vxc_health_sight *sight,
+void vxc_health_check_members(struct vxc_health *health, const struct vxc_health_sample *sample,
                               uint64_t now_ms);
 /* sites.c */
-void vxc_health_judge_sites(struct vxc_health *health, const struct vxc_health_sight *sight,
+void vxc_health_check_sites(struct vxc_health *health, const struct vxc_health_sample *sample,
                             uint64_t now_ms);
 /* True from site_behind until site_caught_up. `site` may be NULL. */
 bool vxc_health_site_is_behind(const struct vxc_health *health, const char *site);
 /* paging.c */
-void vxc_health_judge_paging(struct vxc_health *health, const struct vxc_health_paging *now,
+void vxc_health_check_paging(struct vxc_health *health, const struct vxc_health_paging *now,
                              uint64_t now_ms);
 /* capacity.c */
-void vxc_health_judge_bounds(struct vxc_health *health, const struct vxc_health_sight *sight,
-                             uint64_t now_ms);
+void vxc_health_check_capacity(struct vxc_health *health, const struct vxc_health_sample *sample,
+                               uint64_t now_ms);
 
 #endif

@@ -7,7 +7,7 @@
 #include <string.h>
 
 /* Reorders the episodes to match the sample. Removed members are dropped without an event. */
-static void follow_membership(struct vxc_health *h, const struct vxc_health_sight *s)
+static void sync_membership(struct vxc_health *h, const struct vxc_health_sample *s)
 {
     struct vxc_health_peer peers[VXC_CONFIGURATION_MEMBERS_MAX] = {0};
 
@@ -21,15 +21,15 @@ static void follow_membership(struct vxc_health *h, const struct vxc_health_sigh
     h->member_count = s->member_count;
 }
 
-static void judge_silence(struct vxc_health *h, const struct vxc_health_member *m,
+static void check_silence(struct vxc_health *h, const struct vxc_health_member *m,
                           struct vxc_episode *e, uint64_t now_ms)
 {
-    switch (vxc_episode_follow(e, m->absent, now_ms, VXC_HEALTH_SILENCE_MS, 0)) {
-    case VXC_NEWS_BEGINS:
+    switch (vxc_episode_update(e, m->absent, now_ms, VXC_HEALTH_SILENCE_MS, 0)) {
+    case VXC_EPISODE_BEGAN:
         vxc_logger_event(h->logger, VXC_LOGGED_MEMBER_SILENT,
                          "member=%" PRIu64 " silent_ms=%" PRIu64, m->id, vxc_episode_ms(e, now_ms));
         break;
-    case VXC_NEWS_ENDS:
+    case VXC_EPISODE_ENDED:
         vxc_logger_event(h->logger, VXC_LOGGED_MEMBER_HEARD,
                          "member=%" PRIu64 " silent_ms=%" PRIu64, m->id, vxc_episode_ms(e, now_ms));
         break;
@@ -39,7 +39,7 @@ static void judge_silence(struct vxc_health *h, const struct vxc_health_member *
 }
 
 /* Only the primary knows the members' progress. */
-static void judge_lag(struct vxc_health *h, const struct vxc_health_sight *s,
+static void check_lag(struct vxc_health *h, const struct vxc_health_sample *s,
                       const struct vxc_health_member *m, struct vxc_episode *e, uint64_t now_ms)
 {
     const uint64_t entries =
@@ -52,18 +52,18 @@ static void judge_lag(struct vxc_health *h, const struct vxc_health_sight *s,
     if (m->absent) {
         return; /* reported as silent; its lag is meaningless */
     }
-    if (!e->told && vxc_health_site_is_behind(h, m->site)) {
+    if (!e->reported && vxc_health_site_is_behind(h, m->site)) {
         *e = (struct vxc_episode){0}; /* site_behind covers the site's members */
         return;
     }
-    switch (vxc_episode_follow(e, vxc_health_is_behind(entries, m->lag_ms, m->is_voter), now_ms,
+    switch (vxc_episode_update(e, vxc_health_is_behind(entries, m->lag_ms, m->is_voter), now_ms,
                                VXC_HEALTH_BEHIND_MS, 0)) {
-    case VXC_NEWS_BEGINS:
+    case VXC_EPISODE_BEGAN:
         vxc_logger_event(h->logger, VXC_LOGGED_MEMBER_BEHIND,
                          "member=%" PRIu64 " entries=%" PRIu64 " behind_ms=%" PRIu64, m->id,
                          entries, vxc_episode_ms(e, now_ms));
         break;
-    case VXC_NEWS_ENDS:
+    case VXC_EPISODE_ENDED:
         vxc_logger_event(h->logger, VXC_LOGGED_MEMBER_CAUGHT_UP,
                          "member=%" PRIu64 " behind_ms=%" PRIu64, m->id, vxc_episode_ms(e, now_ms));
         break;
@@ -72,18 +72,18 @@ static void judge_lag(struct vxc_health *h, const struct vxc_health_sight *s,
     }
 }
 
-static void judge_primary(struct vxc_health *h, const struct vxc_health_sight *s, uint64_t now_ms)
+static void check_primary(struct vxc_health *h, const struct vxc_health_sample *s, uint64_t now_ms)
 {
     struct vxc_episode *e = &h->leaderless;
 
-    switch (vxc_episode_follow(e, s->leaderless, now_ms, VXC_HEALTH_SILENCE_MS, 0)) {
-    case VXC_NEWS_BEGINS:
+    switch (vxc_episode_update(e, s->leaderless, now_ms, VXC_HEALTH_SILENCE_MS, 0)) {
+    case VXC_EPISODE_BEGAN:
         vxc_logger_event(h->logger, VXC_LOGGED_NO_PRIMARY,
                          "without_ms=%" PRIu64
                          "; writes are rejected until a majority of the voters can communicate",
                          vxc_episode_ms(e, now_ms));
         break;
-    case VXC_NEWS_ENDS:
+    case VXC_EPISODE_ENDED:
         vxc_logger_event(h->logger, VXC_LOGGED_PRIMARY_FOUND,
                          "primary=%" PRIu64 " without_ms=%" PRIu64, s->primary_id,
                          vxc_episode_ms(e, now_ms));
@@ -93,17 +93,17 @@ static void judge_primary(struct vxc_health *h, const struct vxc_health_sight *s
     }
 }
 
-void vxc_health_judge_members(struct vxc_health *h, const struct vxc_health_sight *s,
+void vxc_health_check_members(struct vxc_health *h, const struct vxc_health_sample *s,
                               uint64_t now_ms)
 {
-    follow_membership(h, s);
+    sync_membership(h, s);
     for (uint32_t i = 0; i < s->member_count; i++) {
-        judge_silence(h, &s->members[i], &h->members[i].silence, now_ms);
-        judge_lag(h, s, &s->members[i], &h->members[i].lag, now_ms);
+        check_silence(h, &s->members[i], &h->members[i].silence, now_ms);
+        check_lag(h, s, &s->members[i], &h->members[i].lag, now_ms);
     }
-    (void)vxc_episode_follow(
+    (void)vxc_episode_update(
         &h->write_delay,
         s->writes_wait || (s->has_uncommitted && s->commit_index == h->commit_index), now_ms, 0, 0);
     h->commit_index = s->commit_index;
-    judge_primary(h, s, now_ms);
+    check_primary(h, s, now_ms);
 }

@@ -10,7 +10,7 @@
 
 enum {
     READ_MS = 10,         /* extension per read, so that 100 per second sustain an episode */
-    STALL_TIMES = 10,     /* stalling for a tenth of the loop's time also sustains an episode */
+    STALL_FACTOR = 10,    /* stalling for a tenth of the loop's time also sustains an episode */
     AHEAD_MS_MAX = 10000, /* spans the pause between two commits */
     GROWTH_BYTES = 2048,  /* per read while the cache warms up: half of the smallest page */
 };
@@ -21,7 +21,7 @@ static uint64_t increase(uint64_t before, uint64_t after)
     return after - vxc_min_u64(before, after);
 }
 
-void vxc_health_judge_paging(struct vxc_health *h, const struct vxc_health_paging *now,
+void vxc_health_check_paging(struct vxc_health *h, const struct vxc_health_paging *now,
                              uint64_t now_ms)
 {
     const struct vxc_health_paging *before = &h->paging.sample;
@@ -29,13 +29,13 @@ void vxc_health_judge_paging(struct vxc_health *h, const struct vxc_health_pagin
     const uint64_t stalled_ms = increase(before->stalled_us_total, now->stalled_us_total) / 1000;
     const uint64_t growth = increase(before->resident_bytes, now->resident_bytes);
 
-    if (h->looked && now->resident_bytes != 0 && growth < reads * GROWTH_BYTES) {
+    if (h->has_sample && now->resident_bytes != 0 && growth < reads * GROWTH_BYTES) {
         const uint64_t from_ms = vxc_max_u64(h->paging.until_ms, h->paging.sampled_ms);
-        const uint64_t added_ms = vxc_max_u64(reads * READ_MS, stalled_ms * STALL_TIMES);
+        const uint64_t added_ms = vxc_max_u64(reads * READ_MS, stalled_ms * STALL_FACTOR);
 
         h->paging.until_ms = vxc_min_u64(from_ms + added_ms, now_ms + AHEAD_MS_MAX);
     }
-    (void)vxc_episode_follow(&h->paging.episode, h->paging.until_ms > now_ms, now_ms, 0, 0);
+    (void)vxc_episode_update(&h->paging.episode, h->paging.until_ms > now_ms, now_ms, 0, 0);
     h->paging.sample = *now;
     h->paging.sampled_ms = now_ms;
 }

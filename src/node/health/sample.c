@@ -28,7 +28,7 @@ struct vxc_health_volume vxc_health_volume(const struct vxc_node *n)
         .total_bytes = (uint64_t)fs.f_blocks * fs.f_frsize};
 }
 
-void vxc_health_end(struct vxc_node *n)
+void vxc_health_stop(struct vxc_node *n)
 {
     vxc_health_free(n->health);
     n->health = NULL;
@@ -36,15 +36,15 @@ void vxc_health_end(struct vxc_node *n)
 
 /* ---- sampling ---- */
 
-static void look_at_log(const struct vxc_node *n, struct vxc_health_sight *s)
+static void sample_log(const struct vxc_node *n, struct vxc_health_sample *s)
 {
     struct vxc_log_stats log;
 
     vxc_log_stats(n->log, &log);
     s->flush_us = log.flush_us_recent;
     s->no_space = log.no_space;
-    s->lacks_total = log.lacks_total;
-    s->lack = log.lack != 0 ? log.lack : VXC_ENOSPC;
+    s->no_space_total = log.shortages_total;
+    s->no_space_code = log.shortage != 0 ? log.shortage : VXC_ENOSPC;
 }
 
 /* Snapshots and verification run on other threads, so their reads do not count. */
@@ -60,20 +60,20 @@ static struct vxc_health_paging sample_paging(const struct vxc_node *n, int stor
     };
 }
 
-static void look_at_state(const struct vxc_node *n, const struct vxc_health *health,
-                          uint64_t now_ms, struct vxc_health_sight *s)
+static void sample_state(const struct vxc_node *n, const struct vxc_health *health, uint64_t now_ms,
+                         struct vxc_health_sample *s)
 {
-    struct vxc_store_condition store;
+    struct vxc_store_health store;
 
-    vxc_store_condition(n->store, &store);
+    vxc_store_health(n->store, &store);
     s->no_space = s->no_space || store.no_space;
-    s->lacks_total += store.lacks_total;
+    s->no_space_total += store.no_space_total;
     if (n->table != NULL) {
         s->paging = sample_paging(n, store.thread_id);
     }
     s->reader_pid = store.reader.pid;
-    s->reader_state = store.reader.txnid;
-    if (vxc_health_wants_pinned(health, s->reader_pid, s->reader_state, now_ms)) {
+    s->reader_txnid = store.reader.txnid;
+    if (vxc_health_wants_pinned(health, s->reader_pid, s->reader_txnid, now_ms)) {
         struct vxc_store_stats stats;
 
         vxc_store_stats(n->store, &stats);
@@ -83,33 +83,33 @@ static void look_at_state(const struct vxc_node *n, const struct vxc_health *hea
 
 /* Samples only the limits at which requests are rejected. The others merely make work wait, so they
  * are routinely reached. */
-static void look_at_bounds(const struct vxc_node *n, const struct vxc_replica_status *replica,
-                           struct vxc_health_sight *s)
+static void sample_limits(const struct vxc_node *n, const struct vxc_replica_status *replica,
+                          struct vxc_health_sample *s)
 {
     struct vxc_fsm_stats state;
 
     vxc_fsm_stats(n->fsm, &state);
-    s->bounds[0] = (struct vxc_health_bound){"connections", vxc_listener_count(n->listener),
+    s->limits[0] = (struct vxc_health_usage){"connections", vxc_listener_count(n->listener),
                                              n->options.connections_max};
-    s->bounds[1] = (struct vxc_health_bound){"sessions", state.sessions, VXC_SESSIONS_MAX};
-    s->bounds[2] = (struct vxc_health_bound){"quota", state.quota_bytes_used,
+    s->limits[1] = (struct vxc_health_usage){"sessions", state.sessions, VXC_SESSIONS_MAX};
+    s->limits[2] = (struct vxc_health_usage){"quota", state.quota_bytes_used,
                                              n->options.state_quota_mib * VXC_MIB};
-    s->bounds[3] =
-        (struct vxc_health_bound){"unsynced_log", replica->unsynced_log_bytes, n->budget.log};
+    s->limits[3] =
+        (struct vxc_health_usage){"unsynced_log", replica->unsynced_log_bytes, n->budget.log};
 }
 
 static void keep_fullest(void *data, const struct vxc_limit_view *view)
 {
-    struct vxc_health_bound *b = data;
+    struct vxc_health_usage *b = data;
 
     if ((double)view->used * (double)b->limit >= (double)b->used * (double)view->limit) {
-        *b = (struct vxc_health_bound){vxc_resource_name(view->resource), view->used, view->limit};
+        *b = (struct vxc_health_usage){vxc_resource_name(view->resource), view->used, view->limit};
     }
 }
 
 /* Primary only. */
-static void look_at_writes(const struct vxc_node *n, const struct vxc_replica_status *replica,
-                           struct vxc_health_sight *s)
+static void sample_writes(const struct vxc_node *n, const struct vxc_replica_status *replica,
+                          struct vxc_health_sample *s)
 {
     s->commit_index = replica->commit_index;
     s->has_uncommitted = replica->last_index > replica->commit_index;
@@ -119,8 +119,8 @@ static void look_at_writes(const struct vxc_node *n, const struct vxc_replica_st
     vxc_gateway_each_limit(n->gateway, keep_fullest, &s->fullest_limit);
 }
 
-static void look_at_sites(const struct vxc_node *n, const struct vxc_replica_member *members,
-                          uint32_t member_count, struct vxc_health_sight *s)
+static void sample_sites(const struct vxc_node *n, const struct vxc_replica_member *members,
+                         uint32_t member_count, struct vxc_health_sample *s)
 {
     struct vxc_site_summary sites[VXC_CONFIGURATION_MEMBERS_MAX];
     const uint32_t count = vxc_node_sites(n, members, member_count, sites);
@@ -133,7 +133,7 @@ static void look_at_sites(const struct vxc_node *n, const struct vxc_replica_mem
 }
 
 /* Every member responds to the primary. Other nodes can tell only whether a peer is connected. */
-static void look_at_members(const struct vxc_node *n, struct vxc_health_sight *s)
+static void sample_members(const struct vxc_node *n, struct vxc_health_sample *s)
 {
     struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
     const uint32_t count = vxc_replica_members(n->replica, members);
@@ -147,17 +147,18 @@ static void look_at_members(const struct vxc_node *n, struct vxc_health_sight *s
                 .lag_ms = members[i].lag_ms,
                 .is_voter = members[i].role == VXC_MEMBER_VOTER,
                 .site = vxc_cluster_site(n->cluster, members[i].id),
-                .absent = !vxc_cluster_is_connected(n->cluster, members[i].id) ||
-                          (primary && members[i].heard_ms > n->options.election_timeout_ms)};
+                .absent =
+                    !vxc_cluster_is_connected(n->cluster, members[i].id) ||
+                    (primary && members[i].since_contact_ms > n->options.election_timeout_ms)};
         }
     }
     if (primary) {
-        look_at_sites(n, members, count, s);
+        sample_sites(n, members, count, s);
     }
 }
 
 /* Reads a process's program name; pid 0 means another container. */
-static void name_program(int pid, char *name, int size)
+static void read_program_name(int pid, char *name, int size)
 {
     char path[64];
     FILE *file;
@@ -173,11 +174,11 @@ static void name_program(int pid, char *name, int size)
     }
 }
 
-static void look(void *data)
+static void take_sample(void *data)
 {
     struct vxc_node *n = data;
     struct vxc_health *health = n->health;
-    struct vxc_health_sight sight = {.data = n->options.data, .reader_name = ""};
+    struct vxc_health_sample sample = {.data = n->options.data, .reader_name = ""};
     const uint64_t now_ms = vxc_clock_ms(n->clock);
     char program[32];
 
@@ -190,70 +191,70 @@ static void look(void *data)
         vxc_loop_wake(n->loop);
         return;
     }
-    look_at_log(n, &sight);
+    sample_log(n, &sample);
     if (n->store != NULL) {
-        look_at_state(n, health, now_ms, &sight);
+        sample_state(n, health, now_ms, &sample);
     }
     if (vxc_node_has_replica(n)) {
         struct vxc_replica_status replica;
 
         vxc_replica_status(n->replica, &replica);
-        look_at_members(n, &sight);
-        look_at_bounds(n, &replica, &sight);
-        sight.no_space = sight.no_space || replica.no_space;
-        sight.is_limited_by_map = replica.is_limited_by_map;
-        sight.lacks_total += replica.lacks_total;
-        sight.state_stalled_ms = replica.state_stalled_ms;
-        sight.primary_id = replica.primary_id;
-        sight.leaderless = sight.member_count > 0 && replica.primary_id == 0;
+        sample_members(n, &sample);
+        sample_limits(n, &replica, &sample);
+        sample.no_space = sample.no_space || replica.no_space;
+        sample.is_limited_by_map = replica.is_limited_by_map;
+        sample.no_space_total += replica.no_space_total;
+        sample.state_stalled_ms = replica.state_stalled_ms;
+        sample.primary_id = replica.primary_id;
+        sample.leaderless = sample.member_count > 0 && replica.primary_id == 0;
         if (vxc_replica_is_primary(n->replica)) {
-            look_at_writes(n, &replica, &sight);
+            sample_writes(n, &replica, &sample);
         }
     }
-    sight.wall_ahead_ms = (int64_t)(n->clock->wall_us(n->clock->data) / 1000 - now_ms);
-    if (sight.pinned_bytes > 0) {
-        sight.reader_process = vxc_store_reader_process(n->store, sight.reader_pid);
-        name_program(sight.reader_process, program, sizeof program);
-        sight.reader_name = program;
+    sample.wall_offset_ms = (int64_t)(n->clock->wall_us(n->clock->data) / 1000 - now_ms);
+    if (sample.pinned_bytes > 0) {
+        sample.reader_process = vxc_store_reader_process(n->store, sample.reader_pid);
+        read_program_name(sample.reader_process, program, sizeof program);
+        sample.reader_name = program;
     }
-    if (health->is_disk_local || sight.no_space || vxc_health_full_ms(health, now_ms) > 0) {
+    if (health->is_disk_local || sample.no_space || vxc_health_full_ms(health, now_ms) > 0) {
         const struct vxc_health_volume volume = vxc_health_volume(n);
 
-        sight.free_bytes = volume.free_bytes;
-        sight.volume_bytes = health->is_disk_local ? volume.total_bytes : 0;
+        sample.free_bytes = volume.free_bytes;
+        sample.volume_bytes = health->is_disk_local ? volume.total_bytes : 0;
     }
-    vxc_health_judge(health, &sight, now_ms);
+    vxc_health_evaluate(health, &sample, now_ms);
 }
 
 /* Returns whether the data directory is on a local disk, and warns if not. Checked once per run. */
-static bool judge_volume(const struct vxc_node *n)
+static bool check_disk_is_local(const struct vxc_node *n)
 {
     char type[VXC_VOLUME_TYPE_SIZE];
-    const int folder = open(n->identity.path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    const int directory = open(n->identity.path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     bool is_local;
 
-    if (folder < 0) {
+    if (directory < 0) {
         return false;
     }
-    is_local = vxc_volume_of(folder, type) == VXC_VOLUME_LOCAL;
+    is_local = vxc_volume_of(directory, type) == VXC_VOLUME_LOCAL;
     if (!is_local) {
         vxc_logger_event(&n->logger, VXC_LOGGED_DISK_NOT_LOCAL,
                          "data=\"%s\" type=%s; this type of file system can lose writes or hang: "
                          "use a local disk",
                          n->options.data, type);
     }
-    (void)close(folder); /* read-only */
+    (void)close(directory); /* read-only */
     return is_local;
 }
 
-int vxc_health_begin(struct vxc_node *n, struct vxc_error *err)
+int vxc_health_start(struct vxc_node *n, struct vxc_error *err)
 {
     int rv = VXC_ENOMEM;
 
     n->health = vxc_health_create(&n->logger);
     if (n->health != NULL) {
-        n->health->is_disk_local = judge_volume(n);
-        rv = vxc_loop_every(n->loop, VXC_HEALTH_LOOK_MS, look, n);
+        n->health->is_disk_local = check_disk_is_local(n);
+        rv = vxc_loop_every(n->loop, VXC_HEALTH_CHECK_MS, take_sample, n);
     }
     return rv == 0 ? 0
                    : vxc_error_set(err, rv, "cannot start the disk monitor: %s", vxc_strerror(rv));

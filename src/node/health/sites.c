@@ -21,26 +21,26 @@ bool vxc_health_site_is_behind(const struct vxc_health *h, const char *site)
 {
     const struct vxc_episode *e = episode_of(h, site);
 
-    return e != NULL && e->told;
+    return e != NULL && e->reported;
 }
 
 /* Every lag is briefly unknown after a leader election, so an unknown lag counts only if it
  * persists. */
-static void judge_site(const struct vxc_health *h, const struct vxc_health_site *site,
+static void check_site(const struct vxc_health *h, const struct vxc_health_site *site,
                        struct vxc_episode *e, uint64_t now_ms)
 {
     const bool is_known = site->lag_ms != UINT64_MAX;
     const bool is_high = site->lag_ms > VXC_HEALTH_SITE_LAG_MS;
 
-    switch (vxc_episode_follow(e, is_high, now_ms, is_known ? 0 : VXC_HEALTH_SITE_LAG_MS,
-                               e->told ? VXC_HEALTH_QUIET_MS : 0)) {
-    case VXC_NEWS_BEGINS:
+    switch (vxc_episode_update(e, is_high, now_ms, is_known ? 0 : VXC_HEALTH_SITE_LAG_MS,
+                               e->reported ? VXC_HEALTH_QUIET_MS : 0)) {
+    case VXC_EPISODE_BEGAN:
         vxc_logger_event(h->logger, VXC_LOGGED_SITE_BEHIND,
                          is_known ? "site=\"%s\" lag_ms=%" PRIu64 ADVICE
                                   : "site=\"%s\" lag_unknown_for_ms=%" PRIu64 ADVICE,
                          site->name, is_known ? site->lag_ms : vxc_episode_ms(e, now_ms));
         break;
-    case VXC_NEWS_ENDS:
+    case VXC_EPISODE_ENDED:
         vxc_logger_event(h->logger, VXC_LOGGED_SITE_CAUGHT_UP,
                          "site=\"%s\" lag_ms=%" PRIu64 " behind_ms=%" PRIu64, site->name,
                          site->lag_ms, e->last_ms - e->since_ms);
@@ -52,7 +52,8 @@ static void judge_site(const struct vxc_health *h, const struct vxc_health_site 
 
 /* A site that is missing from the sample is dropped without an event: it was removed, it has voters
  * now, or another node is the primary and reports it. */
-void vxc_health_judge_sites(struct vxc_health *h, const struct vxc_health_sight *s, uint64_t now_ms)
+void vxc_health_check_sites(struct vxc_health *h, const struct vxc_health_sample *s,
+                            uint64_t now_ms)
 {
     struct vxc_episode episodes[VXC_CONFIGURATION_MEMBERS_MAX];
 
@@ -65,6 +66,6 @@ void vxc_health_judge_sites(struct vxc_health *h, const struct vxc_health_sight 
     for (uint32_t i = 0; i < s->site_count; i++) {
         vxc_site_copy(h->sites[i].name, vxc_slice_of_string(s->sites[i].name));
         h->sites[i].lag = episodes[i];
-        judge_site(h, &s->sites[i], &h->sites[i].lag, now_ms);
+        check_site(h, &s->sites[i], &h->sites[i].lag, now_ms);
     }
 }

@@ -55,7 +55,7 @@ int vxc_node_await_addresses(struct vxc_node *n, uint64_t *wait_ms, struct vxc_e
                              "correct --%s, or use --address-wait if it is assigned later",
                              host, option);
     }
-    if (atomic_load(&n->stops_asked) != 0) {
+    if (atomic_load(&n->stops_requested) != 0) {
         return vxc_error_set(err, VXC_ECANCELED, "the node was stopped while it waited for %s",
                              host);
     }

@@ -32,8 +32,8 @@ struct vxc_candidate {
 /* ---- DATA/discovery ---- */
 
 /* Leaves *record zeroed if the file does not exist. */
-static int load(const struct vxc_node *n, struct vxc_formation_record *record,
-                struct vxc_error *err)
+static int load_record(const struct vxc_node *n, struct vxc_formation_record *record,
+                       struct vxc_error *err)
 {
     uint8_t bytes[RECORD_SIZE_MAX];
     size_t size = sizeof bytes;
@@ -52,7 +52,7 @@ static int load(const struct vxc_node *n, struct vxc_formation_record *record,
                                                       : "is corrupt");
 }
 
-static int save(const struct vxc_candidate *c, struct vxc_error *err)
+static int save_record(const struct vxc_candidate *c, struct vxc_error *err)
 {
     struct vxc_buffer bytes = {0};
     const int rv = vxc_formation_record_encode(&c->formation.record, &bytes) != 0
@@ -98,7 +98,7 @@ static void on_frame(void *data, struct vxc_conn *conn, const struct vxc_frame *
     /* Clients retry the same endpoint after VXC_EBUSY, and the next one after VXC_ENOTPRIMARY. */
     vxc_peer_send_error(conn, frame->request_id,
                         frame->kind < VXC_KIND_PEER_HELLO ? VXC_ENOTPRIMARY : VXC_EBUSY, text);
-    vxc_conn_cut(conn, VXC_EBUSY, text, true);
+    vxc_conn_disconnect(conn, VXC_EBUSY, text, true);
 }
 
 static void on_close(void *data, struct vxc_conn *conn, int code, const char *reason)
@@ -106,21 +106,21 @@ static void on_close(void *data, struct vxc_conn *conn, int code, const char *re
     (void)data, (void)conn, (void)code, (void)reason;
 }
 
-static void request(void *data, struct vxc_discovery_request *out)
+static void fill_request(void *data, struct vxc_discovery_request *out)
 {
     vxc_formation_request(&((const struct vxc_candidate *)data)->formation, out);
 }
 
-static void respond(void *data, const struct vxc_discovery_request *asked,
+static void respond(void *data, const struct vxc_discovery_request *request,
                     struct vxc_discovery_response *out)
 {
     struct vxc_candidate *c = data;
 
-    vxc_formation_hear(&c->formation, asked);
+    vxc_formation_on_request(&c->formation, request);
     vxc_formation_respond(&c->formation, out);
 }
 
-static void also_ask(void *data, struct vxc_cluster_spec *extra)
+static void add_extra_addresses(void *data, struct vxc_cluster_spec *extra)
 {
     const struct vxc_candidate *c = data;
 
@@ -139,14 +139,15 @@ static void find_own_address(struct vxc_candidate *c, const struct vxc_discovery
     for (size_t i = 0; i < count; i++) {
         spans_machines = spans_machines || !vxc_address_is_loopback(answers[i].address);
     }
-    for (size_t i = count; c->node->reached_is_guess && i > 0; i--) {
-        if (answers[i - 1].error.code == 0 && answers[i - 1].response.life == c->formation.life &&
+    for (size_t i = count; c->node->advertised_is_guess && i > 0; i--) {
+        if (answers[i - 1].error.code == 0 &&
+            answers[i - 1].response.run_id == c->formation.run_id &&
             !(spans_machines && vxc_address_is_loopback(answers[i - 1].name))) {
             memcpy(c->formation.address, answers[i - 1].name, sizeof c->formation.address);
         }
     }
     if (c->formation.address[0] == '\0') {
-        memcpy(c->formation.address, c->node->reached, sizeof c->formation.address);
+        memcpy(c->formation.address, c->node->advertised, sizeof c->formation.address);
     }
 }
 
@@ -178,7 +179,7 @@ static uint64_t on_round(void *data, const struct vxc_discovery_answer *answers,
         vxc_probe_set_wait(&c->node->probe, "discovery: ", c->formation.reason);
         log_reason(c, vxc_clock_ms(c->node->clock));
     } else {
-        (void)save(c, &c->failure); /* vxc_node_discover() checks c->failure */
+        (void)save_record(c, &c->failure); /* vxc_node_discover() checks c->failure */
     }
     c->pause_ms = strcmp(before, c->formation.reason) != 0
                       ? VXC_DISCOVERY_PAUSE_MS_MIN
@@ -196,9 +197,9 @@ static int begin_rounds(struct vxc_candidate *c, struct vxc_error *err)
                                               .on_close = on_close,
                                               .frame_size_max = VXC_PEER_HANDSHAKE_FRAME_SIZE_MAX};
     const struct vxc_discovery_options hooks = {.data = c,
-                                                .request = request,
+                                                .request = fill_request,
                                                 .respond = respond,
-                                                .also_ask = also_ask,
+                                                .add_addresses = add_extra_addresses,
                                                 .on_round = on_round};
     int rv = 0;
 
@@ -207,19 +208,19 @@ static int begin_rounds(struct vxc_candidate *c, struct vxc_error *err)
     vxc_site_copy(f->site, vxc_slice_of_string(n->options.site));
     c->began_ms = c->logged_ms = vxc_clock_ms(n->clock);
     c->listen_ms = n->secret.size > 0 ? VXC_DISCOVERY_LISTEN_MS : 0;
-    while (f->life == 0) {
-        n->clock->random(n->clock->data, &f->life, sizeof f->life);
+    while (f->run_id == 0) {
+        n->clock->random(n->clock->data, &f->run_id, sizeof f->run_id);
     }
     if (f->record.incarnation == 0) {
         f->record.incarnation = vxc_identity_new_incarnation();
-        rv = save(c, err);
+        rv = save_record(c, err);
     }
     rv = rv != 0 ? rv : vxc_node_listen(n, &conn_hooks, err);
     rv = rv != 0 ? rv : vxc_node_open_discovery(n, &hooks, err);
     if (rv != 0) {
         return rv;
     }
-    if (!n->reached_is_guess) { /* a guess is the last resort, after the first round */
+    if (!n->advertised_is_guess) { /* a guess is the last resort, after the first round */
         find_own_address(c, NULL, 0);
     }
     vxc_node_enter(n, VXC_STATE_DISCOVERING);
@@ -239,7 +240,7 @@ void vxc_node_close_candidate(struct vxc_node *n)
         n->listener = NULL;
     }
     n->address[0] = '\0';
-    n->reached_is_guess = false;
+    n->advertised_is_guess = false;
     vxc_free(n->candidate);
     n->candidate = NULL;
 }
@@ -287,7 +288,7 @@ int vxc_node_identify(struct vxc_node *n, struct vxc_error *err)
 
         n->options.port = recorded != 0 ? recorded : VXC_DISCOVERY_PORT;
     }
-    rv = load(n, &c->formation.record, err);
+    rv = load_record(n, &c->formation.record, err);
     rv = rv != 0 ? rv : vxc_config_discover(&n->options, &n->discover_names, err);
     if (rv != 0) {
         return rv;
@@ -310,7 +311,7 @@ int vxc_node_discover(struct vxc_node *n, uint64_t *wait_ms, struct vxc_error *e
         return vxc_error_set(err, c->failure.code, "%s", c->failure.text);
     }
     if (record->node_id == 0) {
-        return atomic_load(&n->stops_asked) == 0
+        return atomic_load(&n->stops_requested) == 0
                    ? 0
                    : vxc_error_set(err, VXC_ECANCELED,
                                    "the node was stopped before it found a cluster");

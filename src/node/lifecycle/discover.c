@@ -50,7 +50,7 @@ static bool copy_cluster_id(const struct vxc_node *n, uint8_t out[VXC_CLUSTER_ID
     return id != NULL;
 }
 
-static void request(void *data, struct vxc_discovery_request *out)
+static void fill_request(void *data, struct vxc_discovery_request *out)
 {
     const struct vxc_node *n = data;
 
@@ -65,9 +65,9 @@ static void request(void *data, struct vxc_discovery_request *out)
 
 /* An idle connection stays open for a while after the other machine fails. The primary notices that
  * within an election timeout, so a follower trusts its connections only while it has a primary. */
-static void note_primary(struct vxc_node *n)
+static void track_primary(struct vxc_node *n)
 {
-    struct vxc_known_answers *known = &n->known_answers;
+    struct vxc_discovery_reuse *reuse = &n->discovery_reuse;
     struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
     const uint32_t count = vxc_cluster_members(n->cluster, members);
     const uint64_t id = vxc_cluster_primary(n->cluster);
@@ -75,14 +75,15 @@ static void note_primary(struct vxc_node *n)
 
     for (uint32_t i = 0; i < count; i++) {
         if (members[i].id == id &&
-            (id == n->options.node_id || members[i].heard_ms <= n->options.election_timeout_ms)) {
+            (id == n->options.node_id ||
+             members[i].since_contact_ms <= n->options.election_timeout_ms)) {
             live_id = id;
         }
     }
-    if (live_id == 0 || live_id != known->primary_id) {
-        known->since_ms = vxc_clock_ms(n->clock);
+    if (live_id == 0 || live_id != reuse->primary_id) {
+        reuse->since_ms = vxc_clock_ms(n->clock);
     }
-    known->primary_id = live_id;
+    reuse->primary_id = live_id;
 }
 
 /* Whether this node is a standby that the primary may promote. Only the primary knows the intended
@@ -91,7 +92,7 @@ static bool may_fill_vacancy(const struct vxc_node *n)
 {
     struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
     const uint32_t count = vxc_cluster_members(n->cluster, members);
-    const uint32_t intended = vxc_replica_intended(n->replica)->voters;
+    const uint32_t intended = vxc_replica_intended_topology(n->replica)->voters;
     uint32_t voters = 0;
 
     for (uint32_t i = 0; i < count; i++) {
@@ -127,18 +128,18 @@ static uint64_t member_of(const struct vxc_node *n, const struct vxc_discovery_a
 static bool is_current(void *data, const struct vxc_discovery_answer *answer)
 {
     const struct vxc_node *n = data;
-    const struct vxc_known_answers *known = &n->known_answers;
+    const struct vxc_discovery_reuse *reuse = &n->discovery_reuse;
     const uint64_t id = member_of(n, answer);
 
-    if (id == 0 || !vxc_node_has_replica(n) || answer->asked_ms < known->since_ms ||
-        known->primary_id == 0 || strcmp(answer->address, known->recheck_address) == 0) {
+    if (id == 0 || !vxc_node_has_replica(n) || answer->queried_ms < reuse->since_ms ||
+        reuse->primary_id == 0 || strcmp(answer->address, reuse->recheck_address) == 0) {
         return false;
     }
     if (id == n->options.node_id) {
-        return answer->response.life == n->life;
+        return answer->response.run_id == n->run_id;
     }
-    return vxc_cluster_connected_ms(n->cluster, id) < answer->asked_ms &&
-           !(id == known->primary_id && may_fill_vacancy(n));
+    return vxc_cluster_connected_ms(n->cluster, id) < answer->queried_ms &&
+           !(id == reuse->primary_id && may_fill_vacancy(n));
 }
 
 /* A member's second address, such as a proxy's, can move to another node unnoticed. So the
@@ -146,33 +147,33 @@ static bool is_current(void *data, const struct vxc_discovery_answer *answer)
 static void schedule_recheck(struct vxc_node *n, const struct vxc_discovery_answer *answers,
                              size_t count, uint64_t members)
 {
-    struct vxc_known_answers *known = &n->known_answers;
+    struct vxc_discovery_reuse *reuse = &n->discovery_reuse;
     const uint64_t now_ms = vxc_clock_ms(n->clock);
 
-    known->recheck_address[0] = '\0';
-    if (now_ms < known->recheck_ms || count == 0) {
+    reuse->recheck_address[0] = '\0';
+    if (now_ms < reuse->recheck_ms || count == 0) {
         return;
     }
-    if (known->recheck_ms != 0) {
-        memcpy(known->recheck_address,
-               answers[(n->options.node_id + known->rechecks++) % count].address,
+    if (reuse->recheck_ms != 0) {
+        memcpy(reuse->recheck_address,
+               answers[(n->options.node_id + reuse->rechecks++) % count].address,
                VXC_ADDRESS_TEXT_MAX);
     }
-    known->recheck_ms = now_ms + members * VXC_DISCOVERY_RECHECK_MS;
+    reuse->recheck_ms = now_ms + members * VXC_DISCOVERY_RECHECK_MS;
 }
 
 /* ---- rounds ---- */
 
 /* --discover may lack members. A standby needs the primary for its promotion, and an empty node at
  * the address of a member has to learn that this cluster exists. */
-static void also_ask(void *data, struct vxc_cluster_spec *extra)
+static void add_extra_addresses(void *data, struct vxc_cluster_spec *extra)
 {
     struct vxc_node *n = data;
     struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
     const uint32_t count = vxc_cluster_members(n->cluster, members);
     const uint64_t primary_id = is_standby(n) ? vxc_cluster_primary(n->cluster) : 0;
 
-    note_primary(n);
+    track_primary(n);
     for (uint32_t i = 0; i < count; i++) {
         const uint64_t id = members[i].id;
 
@@ -184,7 +185,7 @@ static void also_ask(void *data, struct vxc_cluster_spec *extra)
     }
 }
 
-static void respond(void *data, const struct vxc_discovery_request *asked,
+static void respond(void *data, const struct vxc_discovery_request *request,
                     struct vxc_discovery_response *out)
 {
     struct vxc_node *n = data;
@@ -194,16 +195,16 @@ static void respond(void *data, const struct vxc_discovery_request *asked,
         .logger = &n->logger,
         .node_id = n->options.node_id,
         .expect = (uint32_t)n->options.expect,
-        .silence_ms = VXC_PEER_PATIENCE_TIMES * (uint32_t)n->options.election_timeout_ms,
+        .silence_ms = VXC_PEER_ACK_TIMEOUT_FACTOR * (uint32_t)n->options.election_timeout_ms,
         .data = n,
         .address_of = vxc_node_address_of,
     };
 
     out->incarnation = n->identity.incarnation;
-    out->life = n->life;
+    out->run_id = n->run_id;
     out->node_id = n->options.node_id;
     out->has_cluster_id = copy_cluster_id(n, out->cluster_id);
-    vxc_enroll(&enrollment, asked, out);
+    vxc_enroll(&enrollment, request, out);
 }
 
 static uint64_t on_round(void *data, const struct vxc_discovery_answer *answers, size_t count)
@@ -212,14 +213,14 @@ static uint64_t on_round(void *data, const struct vxc_discovery_answer *answers,
     uint64_t members;
     uint64_t connected;
     /* such addresses may soon have empty nodes, which must not found a cluster */
-    bool lists_others = false;
+    bool lists_non_members = false;
 
     n->discover_misses_cluster = true;
     for (size_t i = 0; i < count; i++) {
         const struct vxc_discovery_response *r = &answers[i].response;
 
         if (answers[i].error.code != 0 || !r->has_cluster_id) {
-            lists_others = true;
+            lists_non_members = true;
         } else if (!answers[i].is_referral || r->is_primary) {
             vxc_cluster_discovered(n->cluster, r->node_id, r->cluster_id, answers[i].address);
             n->discover_misses_cluster = n->discover_misses_cluster && answers[i].is_referral;
@@ -227,16 +228,17 @@ static uint64_t on_round(void *data, const struct vxc_discovery_answer *answers,
     }
     vxc_cluster_count(n->cluster, &members, &connected);
     schedule_recheck(n, answers, count, members);
-    return lists_others || is_standby(n) || connected + 1 < members ? VXC_DISCOVERY_PAUSE_MS_MAX
-                                                                    : VXC_DISCOVERY_IDLE_MS;
+    return lists_non_members || is_standby(n) || connected + 1 < members
+               ? VXC_DISCOVERY_PAUSE_MS_MAX
+               : VXC_DISCOVERY_IDLE_MS;
 }
 
 int vxc_node_open_member_discovery(struct vxc_node *n, struct vxc_error *err)
 {
     const struct vxc_discovery_options hooks = {.data = n,
-                                                .request = request,
+                                                .request = fill_request,
                                                 .respond = respond,
-                                                .also_ask = also_ask,
+                                                .add_addresses = add_extra_addresses,
                                                 .is_current = is_current,
                                                 .on_round = on_round};
 

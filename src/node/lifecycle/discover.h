@@ -17,7 +17,7 @@
 struct vxc_node;
 
 /* Determines whether a member reuses discovery responses from earlier rounds. */
-struct vxc_known_answers {
+struct vxc_discovery_reuse {
     uint64_t primary_id; /* at the start of the round; 0 = none, or silent */
     uint64_t since_ms;   /* earlier responses are outdated */
     uint64_t recheck_ms; /* when to poll one address unconditionally; 0 = not scheduled */

@@ -47,7 +47,7 @@ static bool has_failed(struct vxc_node *n)
         return false; /* retried in the next turn */
     }
     if (err.code != 0) {
-        n->ended = err;
+        n->failure = err;
         vxc_logger_event(&n->logger, VXC_LOGGED_NODE_ENDS, "code=%s reason=\"%s\"",
                          vxc_error_name(err.code), err.text);
     }
@@ -61,7 +61,7 @@ static uint64_t turn_replica(struct vxc_node *n)
 
     wait_ms = vxc_snapshot_jobs_turn(n->snapshots, 0);
     wait_ms = vxc_min_u64(wait_ms, vxc_replica_turn(n->replica));
-    vxc_node_warn_of_access(n);
+    vxc_node_warn_about_auth(n);
     vxc_node_log_failover(n);
     vxc_node_log_format(n);
     return vxc_min_u64(wait_ms, vxc_node_turn_memory(n));
@@ -72,7 +72,7 @@ static uint64_t turn_started(struct vxc_node *n)
 {
     uint64_t wait_ms;
 
-    vxc_mailbox_open(n->mailbox);
+    vxc_mailbox_dispatch(n->mailbox);
     wait_ms = vxc_gateway_turn(n->gateway);
     if (vxc_node_has_replica(n)) {
         wait_ms = vxc_min_u64(wait_ms, turn_replica(n));
@@ -81,7 +81,8 @@ static uint64_t turn_started(struct vxc_node *n)
     wait_ms = vxc_min_u64(wait_ms, vxc_node_turn_transfers(n));
     wait_ms = vxc_min_u64(wait_ms, vxc_discovery_turn(n->discovery));
     wait_ms = vxc_min_u64(wait_ms, vxc_cluster_turn(n->cluster));
-    vxc_listener_admit(n->listener, vxc_node_takes_requests(n) && !vxc_gateway_full(n->gateway));
+    vxc_listener_set_reading(n->listener,
+                             vxc_node_accepts_requests(n) && !vxc_gateway_is_full(n->gateway));
     wait_ms = vxc_min_u64(wait_ms, vxc_gateway_end_turn(n->gateway));
     vxc_listener_flush(n->listener);
     vxc_node_turn_tls(n);
@@ -142,12 +143,12 @@ static void drive(struct vxc_node *n)
     struct vxc_pipe_guard guard;
 
     vxc_pipe_guard_begin(&guard);
-    vxc_mailbox_drive(n->mailbox);
+    vxc_mailbox_set_driver(n->mailbox);
     vxc_probe_set_driver(&n->probe);
     if (n->state != VXC_STATE_STOPPED) {
         vxc_loop_run(n->loop);
     }
-    vxc_snapshot_jobs_cancel(
+    vxc_snapshot_jobs_cancel_save(
         n->snapshots); /* release snapshot waiters now, not when the node is freed */
     vxc_mailbox_end_run(n->mailbox);
     vxc_pipe_guard_end(&guard);
@@ -163,7 +164,7 @@ int vxc_node_run(struct vxc_node *n)
     return 0;
 }
 
-static void *run(void *data)
+static void *thread_main(void *data)
 {
     struct vxc_node *n = data;
 
@@ -186,7 +187,7 @@ int vxc_node_spawn(struct vxc_node *n, struct vxc_error *err)
                              vxc_node_is_started(n) ? "the node is already driven by a thread"
                                                     : "the node is not started");
     }
-    rv = vxc_thread_create(&n->thread, run, n);
+    rv = vxc_thread_create(&n->thread, thread_main, n);
     if (rv != 0) {
         vxc_mailbox_end_run(n->mailbox);
         return vxc_error_set(err, vxc_error_from_errno(rv), "cannot start a thread for the node");
@@ -233,7 +234,7 @@ bool vxc_node_dispatch(struct vxc_node *n)
     vxc_pipe_guard_end(&guard);
     n->dispatching = false;
     if (n->state == VXC_STATE_STOPPED) {
-        vxc_snapshot_jobs_cancel(n->snapshots);
+        vxc_snapshot_jobs_cancel_save(n->snapshots);
         return false;
     }
     return true;
@@ -247,9 +248,9 @@ void vxc_node_stop(struct vxc_node *n)
 
     if (atomic_load(&n->has_path)) { /* a start on another thread may not have set it yet */
         vxc_identity_path(&n->identity, "state", path);
-        vxc_store_wait_no_more(path);
+        vxc_store_cancel_space_waits(path);
     }
-    atomic_fetch_add(&n->stops_asked, 1);
+    atomic_fetch_add(&n->stops_requested, 1);
     vxc_loop_wake(n->loop);
 }
 
@@ -267,41 +268,41 @@ int vxc_node_handle_signals(struct vxc_node *n)
 
 /* ---- timeouts ---- */
 
-struct judgement {
+struct timeout_sweep {
     struct vxc_node *node;
-    uint64_t cleaned;
+    uint64_t expired;
 };
 
-static void judge(void *data)
+static void sweep_timeouts(void *data)
 {
-    struct judgement *j = data;
-    struct vxc_node *n = j->node;
+    struct timeout_sweep *sweep = data;
+    struct vxc_node *n = sweep->node;
     struct vxc_gateway_stats stats;
     uint64_t silent;
 
     if (n->state != VXC_STATE_STOPPED) {
         /* a stopped node receives nothing, so every client would seem silent */
         vxc_listener_sweep(n->listener);
-        vxc_gateway_judge(n->gateway);
+        vxc_gateway_check_leases(n->gateway);
         vxc_loop_wake(n->loop); /* the next turn sends the proposals */
     }
     vxc_gateway_stats(n->gateway, &stats);
     silent = vxc_listener_silent_total(n->listener) + stats.sessions_silent_total;
-    j->cleaned = silent - n->silent_told;
-    n->silent_told = silent;
+    sweep->expired = silent - n->timeouts_reported;
+    n->timeouts_reported = silent;
 }
 
 uint64_t vxc_node_process_timeouts(struct vxc_node *n)
 {
-    struct judgement j = {.node = n};
+    struct timeout_sweep sweep = {.node = n};
 
     if (!vxc_node_is_started(n)) {
         return 0;
     }
     /* Read the sockets first. A running loop has just done so; an application's loop has not. */
-    if (!vxc_mailbox_is_run(n->mailbox)) {
+    if (!vxc_mailbox_has_driver(n->mailbox)) {
         (void)vxc_node_dispatch(n);
     }
-    vxc_mailbox_call(n->mailbox, judge, &j);
-    return j.cleaned;
+    vxc_mailbox_call(n->mailbox, sweep_timeouts, &sweep);
+    return sweep.expired;
 }

@@ -36,7 +36,7 @@ static bool is_pinned(const struct vxc_founding *f)
     return f->options->cluster_id[0] != '\0';
 }
 
-static bool names_peers(const struct vxc_founding *f)
+static bool options_name_peers(const struct vxc_founding *f)
 {
     const bool lists_only_itself =
         f->spec.count == 1 && f->spec.members[0].id == f->options->node_id;
@@ -104,7 +104,7 @@ static int check_pin_without_id(const struct vxc_founding *f, struct vxc_error *
 
 bool vxc_founding_has_gained_peers(const struct vxc_founding *f)
 {
-    return f->founded_s != 0 && f->restored_index == 0 && !f->knows_peers && names_peers(f);
+    return f->founded_s != 0 && f->restored_index == 0 && !f->knows_peers && options_name_peers(f);
 }
 
 bool vxc_founding_must_discard(const struct vxc_founding *f)
@@ -210,17 +210,17 @@ static void plan_probation(const struct vxc_founding *f, uint64_t now_s,
 {
     const struct vxc_config *o = f->options;
 
-    plan->founded_s = f->stored.members.count > 1             ? 0
-                      : f->stored.is_empty && !names_peers(f) ? now_s
-                                                              : f->founded_s;
+    plan->founded_s = f->stored.members.count > 1                    ? 0
+                      : f->stored.is_empty && !options_name_peers(f) ? now_s
+                                                                     : f->founded_s;
     /* A clock that was set back does not end the probation. */
     const uint64_t age_s = now_s > plan->founded_s ? now_s - plan->founded_s : 0;
 
-    if (plan->founded_s == 0 || age_s >= VXC_ALONE_S || names_peers(f) || f->knows_peers ||
-        o->host == NULL) {
+    if (plan->founded_s == 0 || age_s >= VXC_PROBATION_S || options_name_peers(f) ||
+        f->knows_peers || o->host == NULL) {
         return;
     }
-    plan->probation_s = VXC_ALONE_S - age_s;
+    plan->probation_s = VXC_PROBATION_S - age_s;
     /* A node with entries but no cluster id could not distinguish its own cluster from another. */
     plan->awaits_peers = o->secret_file[0] != '\0' && o->port != 0 &&
                          (f->stored.is_empty || f->stored.has_cluster_id);

@@ -7,9 +7,9 @@
  * members keep dialing its address, and the node exits if one of them proves that it has the
  * secret. So the node
  *
- *   - listens for VXC_ALONE_WAIT_MS before it serves, at each start during probation, if it has a
- *     secret and a fixed port;
- *   - exits on such a contact until it is VXC_ALONE_S old or has another member.
+ *   - listens for VXC_PROBATION_WAIT_MS before it serves, at each start during probation, if it has
+ *     a secret and a fixed port;
+ *   - exits on such a contact until it is VXC_PROBATION_S old or has another member.
  *
  * After that, a peer that remembers another cluster cannot stop it.
  */

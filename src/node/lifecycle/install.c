@@ -33,8 +33,8 @@ void vxc_node_on_snapshot_wanted(void *data, uint64_t peer)
 {
     struct vxc_node *n = data;
 
-    if (n->supply != NULL) { /* vxc_node_free() frees the sender before the replica */
-        vxc_snapshot_sender_on_wanted(n->supply, peer);
+    if (n->snapshot_sender != NULL) { /* vxc_node_free() frees the sender before the replica */
+        vxc_snapshot_sender_on_wanted(n->snapshot_sender, peer);
     }
     vxc_loop_wake(n->loop);
 }
@@ -51,7 +51,7 @@ void vxc_node_on_corrupt_state(void *data, uint64_t index, uint64_t ours, uint64
 {
     struct vxc_node *n = data;
 
-    (void)vxc_error_set(&n->damage.divergence, VXC_ECORRUPT,
+    (void)vxc_error_set(&n->corruption_report.divergence, VXC_ECORRUPT,
                         "%s/state: the digest at entry %" PRIu64 " is %016" PRIx64
                         ", but the majority has %016" PRIx64,
                         n->options.data, index, ours, theirs);
@@ -71,7 +71,7 @@ static bool is_catching_up(const struct vxc_node *n, uint64_t index)
 /* Handles a peer's request for a snapshot at `index` when both are in one site and this node is
  * behind too. Returns true if the peer was asked to wait or try elsewhere
  * (cluster/snapshot/source.h). */
-static bool answer_neighbor(struct vxc_node *n, uint64_t peer, uint64_t index)
+static bool defer_same_site_request(struct vxc_node *n, uint64_t peer, uint64_t index)
 {
     struct vxc_message m = {.kind = VXC_KIND_PEER_IMAGE_BYTES};
 
@@ -84,7 +84,7 @@ static bool answer_neighbor(struct vxc_node *n, uint64_t peer, uint64_t index)
         }
         m.peer_image_bytes.offset = vxc_fetch_activity(n->fetch);
         m.peer_image_bytes.code = n->installer.phase == VXC_INSTALLER_FETCHING &&
-                                          vxc_source_on_request(&n->installer.source, peer)
+                                          vxc_fetch_source_on_request(&n->installer.source, peer)
                                       ? VXC_EBUSY
                                       : VXC_ENOTFOUND;
     } else if (is_catching_up(n, index)) {
@@ -102,8 +102,8 @@ void vxc_node_on_snapshot_message(void *data, uint64_t peer, const struct vxc_me
     struct vxc_node *n = data;
 
     if (message->kind != VXC_KIND_PEER_IMAGE_WANT ||
-        !answer_neighbor(n, peer, message->peer_image_want.index)) {
-        vxc_snapshot_sender_on_message(n->supply, peer, message);
+        !defer_same_site_request(n, peer, message->peer_image_want.index)) {
+        vxc_snapshot_sender_on_message(n->snapshot_sender, peer, message);
     }
     vxc_fetch_on_message(n->fetch, peer, message);
     vxc_loop_wake(n->loop); /* the response is sent in the next turn */
@@ -114,7 +114,7 @@ void vxc_node_on_snapshot_message(void *data, uint64_t peer, const struct vxc_me
 int vxc_node_open_transfers(struct vxc_node *n, struct vxc_error *err)
 {
     char path[1200];
-    struct vxc_snapshot_sender_options supply = {.folder = path,
+    struct vxc_snapshot_sender_options sender = {.directory = path,
                                                  .clock = n->clock,
                                                  .logger = &n->logger,
                                                  .node_id = n->options.node_id,
@@ -123,7 +123,7 @@ int vxc_node_open_transfers(struct vxc_node *n, struct vxc_error *err)
                                                  .data = n,
                                                  .send = send_to_peer,
                                                  .is_full = is_full};
-    struct vxc_fetch_options fetch = {.folder = path,
+    struct vxc_fetch_options fetch = {.directory = path,
                                       .clock = n->clock,
                                       .logger = &n->logger,
                                       .data = n,
@@ -133,16 +133,16 @@ int vxc_node_open_transfers(struct vxc_node *n, struct vxc_error *err)
     int rv;
 
     vxc_identity_path(&n->identity, "outgoing", path);
-    rv = vxc_snapshot_sender_create(&supply, &n->supply, err);
+    rv = vxc_snapshot_sender_create(&sender, &n->snapshot_sender, err);
     vxc_identity_path(&n->identity, "incoming", path);
     return rv != 0 ? rv : vxc_fetch_create(&fetch, &n->fetch, err);
 }
 
 void vxc_node_close_transfers(struct vxc_node *n)
 {
-    vxc_snapshot_sender_free(n->supply);
+    vxc_snapshot_sender_free(n->snapshot_sender);
     vxc_fetch_free(n->fetch);
-    n->supply = NULL;
+    n->snapshot_sender = NULL;
     n->fetch = NULL;
 }
 
@@ -151,7 +151,7 @@ void vxc_node_close_transfers(struct vxc_node *n)
 static void close_replica_and_storage(struct vxc_node *n)
 {
     if (vxc_node_has_replica(n)) {
-        vxc_snapshot_sender_set_replica(n->supply, NULL, NULL, NULL, NULL);
+        vxc_snapshot_sender_set_replica(n->snapshot_sender, NULL, NULL, NULL, NULL);
         vxc_snapshot_jobs_attach(n->snapshots, NULL, NULL, NULL);
         vxc_node_stop_replica(n);
         vxc_gateway_set_replica(n->gateway, NULL, NULL);
@@ -184,10 +184,10 @@ static void restart_replica(struct vxc_node *n)
                          "index=%" PRIu64 " log_last_index=%" PRIu64,
                          vxc_store_meta(n->store)->applied_index, vxc_log_last_index(n->log));
     }
-    if (n->state == VXC_STATE_REPAIRING && n->damage.moved_to[0] != '\0') {
+    if (n->state == VXC_STATE_REPAIRING && n->corruption_report.moved_to[0] != '\0') {
         vxc_logger_event(&n->logger, VXC_LOGGED_STATE_REPAIRED,
                          "index=%" PRIu64 " damaged_state=%s",
-                         vxc_store_meta(n->store)->applied_index, n->damage.moved_to);
+                         vxc_store_meta(n->store)->applied_index, n->corruption_report.moved_to);
     }
 }
 
@@ -214,26 +214,26 @@ int vxc_node_begin_repair(struct vxc_node *n, struct vxc_error *err)
     vxc_logger_event(&n->logger, VXC_LOGGED_STATE_DAMAGED,
                      "why=\"%s\" do=\"fetch a snapshot from another member\" index=%" PRIu64,
                      err->text, n->installer.index);
-    return vxc_node_move_state_aside(n, err);
+    return vxc_node_quarantine_state(n, err);
 }
 
 /* A stopping node also quarantines the state, so that its next start repairs it. */
 static void repair_divergence(struct vxc_node *n)
 {
-    struct vxc_error err = n->damage.divergence;
+    struct vxc_error err = n->corruption_report.divergence;
 
-    n->damage = (struct vxc_corruption_report){0};
+    n->corruption_report = (struct vxc_corruption_report){0};
     vxc_fetch_end(n->fetch);
     close_replica_and_storage(n);
     if (vxc_node_begin_repair(n, &err) != 0) {
         vxc_fatal_corruption("%s", err.text);
     }
-    vxc_cluster_set_stand_in(n->cluster, vxc_log_last_index(n->log), &n->founding.stored.members);
+    vxc_cluster_clear_replica(n->cluster, vxc_log_last_index(n->log), &n->founding.stored.members);
 }
 
 /* ---- disk space ---- */
 
-static bool blocks_snapshot(struct vxc_node *n)
+static bool old_state_blocks_snapshot(struct vxc_node *n)
 {
     struct vxc_installer_space space = {
         .is_remote = vxc_cluster_is_remote(n->cluster, n->installer.source.primary),
@@ -258,20 +258,20 @@ static bool free_space(struct vxc_node *n)
     struct vxc_error err = {0};
 
     if (vxc_node_discard_corrupt(n)) {
-        (void)snprintf(n->damage.moved_to, sizeof n->damage.moved_to, "none");
+        (void)snprintf(n->corruption_report.moved_to, sizeof n->corruption_report.moved_to, "none");
         vxc_logger_event(&n->logger, VXC_LOGGED_STATE_DISCARDED, "why=%s", "corrupt");
         return true;
     }
-    if (n->state != VXC_STATE_INSTALLING || !blocks_snapshot(n)) {
+    if (n->state != VXC_STATE_INSTALLING || !old_state_blocks_snapshot(n)) {
         return false;
     }
-    n->damage = (struct vxc_corruption_report){0};
+    n->corruption_report = (struct vxc_corruption_report){0};
     close_replica_and_storage(n);
     if (vxc_node_discard_state(n, &err) != 0 || !start_repair(n)) {
         vxc_fatal("cannot replace the outdated state: %s", err.text);
     }
     vxc_logger_event(&n->logger, VXC_LOGGED_STATE_DISCARDED, "why=%s", "outdated");
-    vxc_cluster_set_stand_in(n->cluster, vxc_log_last_index(n->log), &n->founding.stored.members);
+    vxc_cluster_clear_replica(n->cluster, vxc_log_last_index(n->log), &n->founding.stored.members);
     return true;
 }
 
@@ -279,21 +279,21 @@ static bool free_space(struct vxc_node *n)
 
 static int write_plan(struct vxc_node *n, struct vxc_error *err)
 {
-    const struct vxc_snapshot_metadata *image = vxc_fetch_info(n->fetch);
+    const struct vxc_snapshot_metadata *snapshot = vxc_fetch_metadata(n->fetch);
     const bool has_diverged =
         n->state == VXC_STATE_INSTALLING && vxc_replica_has_diverged(n->replica);
     struct vxc_install install = {
-        .base = {.index = image->applied_index,
-                 .term = image->applied_term,
-                 .configuration_index = image->configuration_index,
-                 .configuration = vxc_slice(image->configuration, image->configuration_size)},
+        .base = {.index = snapshot->applied_index,
+                 .term = snapshot->applied_term,
+                 .configuration_index = snapshot->configuration_index,
+                 .configuration = vxc_slice(snapshot->configuration, snapshot->configuration_size)},
     };
     int rv = vxc_installer_keeps_log(n->log, has_diverged, &install.base, &install.keep_log, err);
 
     if (rv == 0 && !install.keep_log) {
-        rv = vxc_node_save_lost_writes(n, image->applied_term, err);
+        rv = vxc_node_save_lost_writes(n, snapshot->applied_term, err);
     }
-    memcpy(install.cluster_id, image->cluster_id, sizeof install.cluster_id);
+    memcpy(install.cluster_id, snapshot->cluster_id, sizeof install.cluster_id);
     return rv != 0 ? rv : vxc_install_plan(n->identity.path, &install, NULL, err);
 }
 
@@ -311,7 +311,7 @@ static void install(struct vxc_node *n)
     vxc_fetch_end(n->fetch);
     if (n->state == VXC_STATE_INSTALLING) {
         restart_replica(n);
-        vxc_replica_lack_snapshot(n->replica, vxc_is_lack(rv) ? rv : 0);
+        vxc_replica_set_snapshot_shortage(n->replica, vxc_is_resource_error(rv) ? rv : 0);
     }
 }
 
@@ -367,8 +367,8 @@ static uint64_t turn_installer(struct vxc_node *n)
     }
     switch (vxc_installer_next(&n->installer, &view)) {
     case VXC_INSTALLER_WAIT:
-        if (n->state == VXC_STATE_INSTALLING && view.fetch == VXC_FETCH_FETCHING) {
-            vxc_replica_lack_snapshot(n->replica, 0);
+        if (n->state == VXC_STATE_INSTALLING && view.fetch == VXC_FETCH_RECEIVING) {
+            vxc_replica_set_snapshot_shortage(n->replica, 0);
         }
         return VXC_INSTALLER_RETRY_MS / 4;
     case VXC_INSTALLER_FETCH:
@@ -379,7 +379,7 @@ static uint64_t turn_installer(struct vxc_node *n)
         break;
     case VXC_INSTALLER_DEFER:
         vxc_fetch_end(n->fetch);
-        vxc_replica_lack_snapshot(n->replica, view.fetch_error);
+        vxc_replica_set_snapshot_shortage(n->replica, view.fetch_error);
         break;
     case VXC_INSTALLER_RESTART:
         vxc_fetch_end(n->fetch);
@@ -392,7 +392,7 @@ static uint64_t turn_installer(struct vxc_node *n)
     return 0;
 }
 
-static void follow_installer(struct vxc_node *n)
+static void sync_state_with_installer(struct vxc_node *n)
 {
     if (n->state != vxc_installer_state(&n->installer)) {
         vxc_node_enter(n, vxc_installer_state(&n->installer));
@@ -401,19 +401,19 @@ static void follow_installer(struct vxc_node *n)
 
 uint64_t vxc_node_turn_transfers(struct vxc_node *n)
 {
-    uint64_t wait_ms = vxc_snapshot_sender_turn(n->supply);
+    uint64_t wait_ms = vxc_snapshot_sender_turn(n->snapshot_sender);
 
-    if (n->damage.divergence.code != 0) {
+    if (n->corruption_report.divergence.code != 0) {
         repair_divergence(n);
     }
     if (n->state == VXC_STATE_STOPPING) {
         return wait_ms;
     }
-    follow_installer(n);
+    sync_state_with_installer(n);
     wait_ms = vxc_min_u64(wait_ms, vxc_fetch_turn(n->fetch));
     if (n->state != VXC_STATE_SERVING) {
         wait_ms = vxc_min_u64(wait_ms, turn_installer(n));
-        follow_installer(n);
+        sync_state_with_installer(n);
     }
     return wait_ms;
 }

@@ -64,7 +64,7 @@ void vxc_installer_offer(struct vxc_installer *i, uint64_t self, uint64_t primar
 {
     *i = (struct vxc_installer){
         .phase = VXC_INSTALLER_PENDING, .index = base->index, .term = base->term};
-    vxc_source_init(&i->source, self, primary);
+    vxc_fetch_source_init(&i->source, self, primary);
 }
 
 static enum vxc_installer_action continue_fetch(struct vxc_installer *i,
@@ -74,14 +74,15 @@ static enum vxc_installer_action continue_fetch(struct vxc_installer *i,
 
     switch (v->fetch) {
     case VXC_FETCH_NONE:
-        return vxc_source_next(&i->source, v->peers, v->peer_count,
-                               !v->expects_peers || elapsed_ms >= VXC_SITE_CONNECT_WAIT_MS) != 0
+        return vxc_fetch_source_next(&i->source, v->peers, v->peer_count,
+                                     !v->expects_peers || elapsed_ms >= VXC_SITE_CONNECT_WAIT_MS) !=
+                       0
                    ? VXC_INSTALLER_FETCH
                    : VXC_INSTALLER_WAIT;
     case VXC_FETCH_READY:
         return VXC_INSTALLER_INSTALL;
     case VXC_FETCH_FAILED:
-        if (!vxc_is_lack(v->fetch_error)) {
+        if (!vxc_is_resource_error(v->fetch_error)) {
             return i->source.current == i->source.primary ? VXC_INSTALLER_RESTART
                                                           : VXC_INSTALLER_CANCEL;
         }
@@ -115,7 +116,7 @@ enum vxc_installer_action vxc_installer_next(struct vxc_installer *i,
     }
     i->phase = VXC_INSTALLER_FETCHING;
     i->begun_ms = v->now_ms;
-    vxc_source_init(&i->source, i->source.self, i->source.primary);
+    vxc_fetch_source_init(&i->source, i->source.self, i->source.primary);
     return continue_fetch(i, v);
 }
 

@@ -31,10 +31,10 @@ enum vxc_installer_phase {
 /* A zeroed installer is idle. */
 struct vxc_installer {
     enum vxc_installer_phase phase;
-    uint64_t index, term;     /* the snapshot must reach at least this entry; term 0 in a repair */
-    struct vxc_source source; /* in a repair, only `current` is used */
-    uint64_t begun_ms;        /* start of the current attempt */
-    uint64_t due_ms;          /* start of the next attempt */
+    uint64_t index, term; /* the snapshot must reach at least this entry; term 0 in a repair */
+    struct vxc_fetch_source source; /* in a repair, only `current` is used */
+    uint64_t begun_ms;              /* start of the current attempt */
+    uint64_t due_ms;                /* start of the next attempt */
 };
 
 /* The node's current observations. */

@@ -23,7 +23,7 @@ enum {
 
 static bool is_stop_requested(const struct vxc_node *n)
 {
-    return atomic_load(&n->stops_asked) != 0;
+    return atomic_load(&n->stops_requested) != 0;
 }
 
 /* ---- replaying and serving ---- */
@@ -76,10 +76,10 @@ static int replay(struct vxc_node *n, uint64_t *wait_ms, struct vxc_error *err)
         n->start.work = vxc_fsm_work(n->fsm);
         n->start.deadline_ms = vxc_clock_now_ms() + REPLAY_FULL_MS;
     } else if (vxc_clock_now_ms() >= n->start.deadline_ms) {
-        return vxc_error_set(err, log.lack,
+        return vxc_error_set(err, log.shortage,
                              "%s/log: %s while writing the first entries at startup; free disk "
                              "space and restart the node",
-                             n->options.data, vxc_strerror(log.lack));
+                             n->options.data, vxc_strerror(log.shortage));
     }
     return 0;
 }
@@ -115,7 +115,7 @@ static int listen_for_peers(struct vxc_node *n, struct vxc_error *err)
     if (rv == 0) {
         vxc_gateway_set_replica(n->gateway, NULL, NULL);
         vxc_cluster_set_alone(n->cluster, UINT64_MAX);
-        n->start.deadline_ms = vxc_clock_ms(n->clock) + VXC_ALONE_WAIT_MS;
+        n->start.deadline_ms = vxc_clock_ms(n->clock) + VXC_PROBATION_WAIT_MS;
         vxc_node_enter(n, VXC_STATE_AWAITING_PEERS);
     }
     return rv;
@@ -134,7 +134,7 @@ static int await_peers(struct vxc_node *n, uint64_t *wait_ms, struct vxc_error *
         return vxc_error_set(err, refused->code, "%s: %s", n->options.data, refused->text);
     }
     if (now_ms >= n->start.deadline_ms || is_stop_requested(n)) {
-        vxc_listener_admit(n->listener, false); /* requests wait until the node is driven */
+        vxc_listener_set_reading(n->listener, false); /* requests wait until the node is driven */
         return start_replica(n, err);
     }
     *wait_ms = vxc_min_u64(vxc_min_u64(gateway_ms, cluster_ms), n->start.deadline_ms - now_ms + 1);
@@ -143,16 +143,16 @@ static int await_peers(struct vxc_node *n, uint64_t *wait_ms, struct vxc_error *
 
 /* ---- recovering ---- */
 
-static void read_history(struct vxc_node *n)
+static void read_founding_files(struct vxc_node *n)
 {
     uint8_t bytes[VXC_RESTORE_ENTRY_SIZE_MAX];
     size_t size = sizeof bytes;
-    struct vxc_restore_entry beginning;
+    struct vxc_restore_entry restore_entry;
     char peers[16];
 
     if (vxc_identity_read_file(&n->identity, VXC_RESTORE_ENTRY_FILE, bytes, &size, NULL) == 0 &&
-        size > 0 && vxc_restore_entry_decode(vxc_slice(bytes, size), &beginning) == 0) {
-        n->founding.restored_index = beginning.index;
+        size > 0 && vxc_restore_entry_decode(vxc_slice(bytes, size), &restore_entry) == 0) {
+        n->founding.restored_index = restore_entry.index;
     }
     vxc_identity_read_peers(&n->identity, peers, sizeof peers);
     n->founding.knows_peers = peers[0] != '\0';
@@ -165,7 +165,7 @@ static int decide_founding(struct vxc_node *n, struct vxc_error *err)
     struct vxc_founding_plan *plan = &n->start.plan;
     int rv = 0;
 
-    read_history(n);
+    read_founding_files(n);
     n->founding.is_repairing = n->installer.phase == VXC_INSTALLER_REPAIRING;
     if (vxc_founding_must_discard(f)) {
         rv = vxc_node_discard_storage(n, err);
@@ -197,7 +197,7 @@ static int open_storage(struct vxc_node *n, struct vxc_error *err)
         vxc_logger_event(&n->logger, VXC_LOGGED_IMAGE_INSTALLED, "after=\"an unclean stop\"");
     }
     rv = rv != 0 ? rv : vxc_node_open_storage(n, true, err);
-    if (rv != 0 && n->damage.is_in_state) {
+    if (rv != 0 && n->corruption_report.is_in_state) {
         rv = vxc_node_begin_repair(n, err);
     }
     vxc_node_record_log_repairs(n);
@@ -211,13 +211,13 @@ static int recover(struct vxc_node *n, struct vxc_error *err)
 
     vxc_node_load_corruption(n);
     n->clock->random(n->clock->data, &random, sizeof random);
-    n->life = n->identity.life << 32 | random;
+    n->run_id = n->identity.life << 32 | random;
     rv = rv != 0 ? rv : open_storage(n, err);
     rv = rv != 0 ? rv : decide_founding(n, err);
     rv = rv != 0 ? rv : vxc_node_check_format(n, err);
     rv = rv != 0 ? rv : vxc_node_open_snapshots(n, err);
     rv = rv != 0 ? rv : vxc_node_open_transfers(n, err);
-    rv = rv != 0 ? rv : vxc_health_begin(n, err);
+    rv = rv != 0 ? rv : vxc_health_start(n, err);
     rv = rv != 0 ? rv : vxc_backups_start(n, err);
     rv = rv != 0 ? rv : vxc_node_create_gateway(n, err);
     if (rv != 0) {
@@ -237,7 +237,7 @@ static int recover(struct vxc_node *n, struct vxc_error *err)
 
 static int discard_if_unused(struct vxc_node *n, struct vxc_error *err)
 {
-    read_history(n);
+    read_founding_files(n);
     return vxc_founding_has_gained_peers(&n->founding) && vxc_node_is_unused(n)
                ? vxc_node_discard_cluster(n, err)
                : 0;
@@ -323,7 +323,7 @@ uint64_t vxc_node_turn_starting(struct vxc_node *n)
 
     n->start.code = run_state(n, &wait_ms, n->start.err);
     if (n->start.code == VXC_ECORRUPT && n->identity.lock_descriptor >= 0 &&
-        !n->damage.is_in_state) {
+        !n->corruption_report.is_in_state) {
         explain_corruption(n, n->start.err);
     }
     if (n->start.code != 0) {
@@ -338,21 +338,21 @@ uint64_t vxc_node_turn_starting(struct vxc_node *n)
 
 int vxc_node_start(struct vxc_node *n, struct vxc_error *err)
 {
-    struct vxc_error unwanted;
+    struct vxc_error ignored;
     struct vxc_pipe_guard guard;
 
     if (n->state != VXC_STATE_CREATED) {
         return vxc_error_set(err, VXC_EEXISTS, "a node can be started only once; create a new one");
     }
     n->pid = getpid();
-    vxc_node_share_memory(n);
+    vxc_node_init_budget(n);
     n->started_ns = n->clock->monotonic_ns(n->clock->data);
     n->start.code = prepare(n, err);
     if (n->start.code != 0) {
         vxc_node_enter(n, VXC_STATE_START_FAILED);
         return n->start.code;
     }
-    n->start.err = err != NULL ? err : &unwanted;
+    n->start.err = err != NULL ? err : &ignored;
     n->start.deadline_ms = vxc_clock_now_ms() + n->options.address_wait_ms;
     vxc_node_enter(n, VXC_STATE_AWAITING_ADDRESS);
     vxc_loop_on_turn(n->loop, vxc_node_on_turn, n);

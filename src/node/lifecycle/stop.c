@@ -11,25 +11,25 @@
 
 enum {
     STOP_MS = 5000, /* limit for the whole shutdown */
-    HAND_OVER_MS = 1000,
-    REFUSE_MS = 1000,
+    HANDOVER_MS = 1000,
+    REJECT_MS = 1000,
     /* the last step ends after this long without requests; allows for clients on a busy machine */
     QUIET_MS = 250,
-    LOOKS_MIN = 2, /* turns until every socket has been read */
-    TURN_MS = 10,  /* longest wait between turns during shutdown */
+    READ_TURNS_MIN = 2, /* turns until every socket has been read */
+    TURN_MS = 10,       /* longest wait between turns during shutdown */
 };
 
-static void step_to(struct vxc_node *n, enum vxc_stop_step step)
+static void enter_step(struct vxc_node *n, enum vxc_stop_step step)
 {
     n->stop.step = step;
     n->stop.since_ms = vxc_clock_ms(n->clock);
     n->stop.turns = 0;
 }
 
-static void begin(struct vxc_node *n)
+static void begin_stop(struct vxc_node *n)
 {
     vxc_node_enter(n, VXC_STATE_STOPPING);
-    step_to(n, VXC_STOP_ANSWERS);
+    enter_step(n, VXC_STOP_DRAINING);
     n->stop.deadline_ms = n->stop.since_ms + STOP_MS;
     vxc_listener_stop(n->listener);
     vxc_gateway_announce_stop(n->gateway);
@@ -50,63 +50,64 @@ static bool has_handed_over(const struct vxc_node *n)
 
 static void hand_over(struct vxc_node *n)
 {
-    const bool other = vxc_node_has_replica(n) && vxc_replica_is_primary(n->replica) &&
-                       vxc_replica_transfer(n->replica, 0, NULL) == 0;
+    const bool is_transferring = vxc_node_has_replica(n) && vxc_replica_is_primary(n->replica) &&
+                                 vxc_replica_transfer(n->replica, 0, NULL) == 0;
 
     vxc_gateway_close(n->gateway);
-    step_to(n, other ? VXC_STOP_HANDS_OVER : VXC_STOP_REFUSES);
+    enter_step(n, is_transferring ? VXC_STOP_HANDOVER : VXC_STOP_REJECTING);
 }
 
 /* Advances the current step. Returns true when the last one is complete. */
-static bool go_on(struct vxc_node *n, uint64_t now_ms)
+static bool advance_step(struct vxc_node *n, uint64_t now_ms)
 {
     struct vxc_gateway_work work;
 
     vxc_gateway_work(n->gateway, &work);
     switch (n->stop.step) {
-    case VXC_STOP_NOT:
+    case VXC_STOP_NONE:
         return false;
-    case VXC_STOP_ANSWERS:
-        if (work.proposed == 0 || now_ms >= n->stop.deadline_ms - HAND_OVER_MS - REFUSE_MS) {
+    case VXC_STOP_DRAINING:
+        if (work.proposed == 0 || now_ms >= n->stop.deadline_ms - HANDOVER_MS - REJECT_MS) {
             hand_over(n);
         }
         return false;
-    case VXC_STOP_HANDS_OVER:
-        if (has_handed_over(n) || now_ms >= n->stop.since_ms + HAND_OVER_MS) {
-            step_to(n, VXC_STOP_REFUSES);
+    case VXC_STOP_HANDOVER:
+        if (has_handed_over(n) || now_ms >= n->stop.since_ms + HANDOVER_MS) {
+            enter_step(n, VXC_STOP_REJECTING);
         }
         return false;
-    case VXC_STOP_REFUSES:
-        return now_ms >= n->stop.since_ms + REFUSE_MS || work.sockets == 0 ||
-               (work.requests == 0 && n->stop.turns > LOOKS_MIN &&
-                now_ms >= work.heard_ms + QUIET_MS);
+    case VXC_STOP_REJECTING:
+        return now_ms >= n->stop.since_ms + REJECT_MS || work.sockets == 0 ||
+               (work.requests == 0 && n->stop.turns > READ_TURNS_MIN &&
+                now_ms >= work.last_request_ms + QUIET_MS);
     }
     return true;
 }
 
 bool vxc_node_stop_turn(struct vxc_node *n, uint64_t *wait_ms)
 {
-    const unsigned asked = atomic_load(&n->stops_asked);
-    const unsigned more = asked - n->stops_seen;
-    const uint64_t now_ms = more > 0 || n->stop.step != VXC_STOP_NOT ? vxc_clock_ms(n->clock) : 0;
-    const bool again = more > (n->stop.step == VXC_STOP_NOT);
+    const unsigned requested = atomic_load(&n->stops_requested);
+    const unsigned new_requests = requested - n->stops_seen;
+    const uint64_t now_ms =
+        new_requests > 0 || n->stop.step != VXC_STOP_NONE ? vxc_clock_ms(n->clock) : 0;
+    const bool is_repeated = new_requests > (n->stop.step == VXC_STOP_NONE);
 
-    n->stops_seen = asked;
-    if (more > 0 && n->stop.step == VXC_STOP_NOT) {
-        begin(n);
+    n->stops_seen = requested;
+    if (new_requests > 0 && n->stop.step == VXC_STOP_NONE) {
+        begin_stop(n);
     }
-    if (n->stop.step == VXC_STOP_NOT) {
+    if (n->stop.step == VXC_STOP_NONE) {
         return false;
     }
     n->stop.turns++;
-    if (again || go_on(n, now_ms) || now_ms >= n->stop.deadline_ms) {
+    if (is_repeated || advance_step(n, now_ms) || now_ms >= n->stop.deadline_ms) {
         return true;
     }
-    *wait_ms = n->stop.turns <= LOOKS_MIN ? 0 : *wait_ms < TURN_MS ? *wait_ms : TURN_MS;
+    *wait_ms = n->stop.turns <= READ_TURNS_MIN ? 0 : *wait_ms < TURN_MS ? *wait_ms : TURN_MS;
     return false;
 }
 
-bool vxc_node_takes_requests(const struct vxc_node *n)
+bool vxc_node_accepts_requests(const struct vxc_node *n)
 {
-    return n->stop.step == VXC_STOP_NOT || n->stop.step == VXC_STOP_REFUSES;
+    return n->stop.step == VXC_STOP_NONE || n->stop.step == VXC_STOP_REJECTING;
 }

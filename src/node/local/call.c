@@ -7,7 +7,7 @@
 #include <limits.h>
 #include <poll.h>
 
-static int check(struct vxc_node *n, const struct vxc_request *request, struct vxc_error *err)
+static int check_call(struct vxc_node *n, const struct vxc_request *request, struct vxc_error *err)
 {
     if (n == NULL || request == NULL) {
         return vxc_error_set(err, VXC_EINVAL, "the %s is NULL", n == NULL ? "node" : "request");
@@ -18,7 +18,7 @@ static int check(struct vxc_node *n, const struct vxc_request *request, struct v
     if (n->dispatching || vxc_mailbox_is_driver(n->mailbox)) {
         return vxc_error_set(err, VXC_EINVAL, "cannot wait for a response inside a callback");
     }
-    if (vxc_message_has((uint16_t)request->operation, VXC_TRAIT_STATEFUL)) {
+    if (vxc_message_has_trait((uint16_t)request->operation, VXC_TRAIT_STATEFUL)) {
         return vxc_error_set(
             err, VXC_EINVAL,
             "operation %d requires a session or a connection: use a client, or vxc_node_connect()",
@@ -32,7 +32,7 @@ static bool wait_or_drive(struct vxc_node *n, struct vxc_local_client *client, u
 {
     bool is_running = true;
 
-    if (vxc_mailbox_is_run(n->mailbox)) {
+    if (vxc_mailbox_has_driver(n->mailbox)) {
         return vxc_local_client_wait(client, deadline_ms);
     }
     while (!vxc_local_client_wait(client, 0)) {
@@ -54,23 +54,25 @@ static bool wait_or_drive(struct vxc_node *n, struct vxc_local_client *client, u
 }
 
 /* Sets *reply to the response or the connection's error. A returned error overrides *reply. */
-static int call(struct vxc_node *n, struct vxc_local_client *client,
-                const struct vxc_request *request, uint32_t max_staleness_ms,
-                struct vxc_reply *reply, struct vxc_error *err)
+static int send_and_wait(struct vxc_node *n, struct vxc_local_client *client,
+                         const struct vxc_request *request, uint32_t max_staleness_ms,
+                         struct vxc_reply *reply, struct vxc_error *err)
 {
     const int64_t timeout_ms = request->timeout_ms == 0 ? VXC_NODE_CALL_MS : request->timeout_ms;
     const bool is_write = !vxc_operation_is_read(request->operation);
-    const int limit = is_write || max_staleness_ms == 0
-                          ? -1
-                          : vxc_local_client_limit_staleness(client, max_staleness_ms);
+    const int limit_request = is_write || max_staleness_ms == 0
+                                  ? -1
+                                  : vxc_local_client_limit_staleness(client, max_staleness_ms);
     const int number = vxc_local_client_add(client, request);
     const bool is_sent = vxc_local_client_send(client);
     const bool is_done = wait_or_drive(
         n, client, timeout_ms < 0 ? UINT64_MAX : vxc_clock_now_ms() + (uint64_t)timeout_ms);
 
-    if (vxc_local_client_take(client, number, reply)) {
+    if (vxc_local_client_take_reply(client, number, reply)) {
         /* A read is valid only if the node accepted its staleness limit. */
-        return limit < 0 || reply->code != 0 ? 0 : vxc_local_client_await(client, limit, NULL, err);
+        return limit_request < 0 || reply->code != 0
+                   ? 0
+                   : vxc_local_client_await(client, limit_request, NULL, err);
     }
     if (!is_done && n->state == VXC_STATE_STOPPED) {
         return vxc_error_set(err, VXC_ECLOSED, "the node has been stopped");
@@ -94,27 +96,27 @@ int vxc_node_call(struct vxc_node *n, const struct vxc_request *request, struct 
 int vxc_node_call_within(struct vxc_node *n, const struct vxc_request *request,
                          uint32_t max_staleness_ms, struct vxc_reply *reply)
 {
-    const struct vxc_connection_who program = {0};
+    const struct vxc_connection_principal program = {0};
     struct vxc_local_client *client = NULL;
-    struct vxc_reply own = {.message = ""};
+    struct vxc_reply result = {.message = ""};
     struct vxc_error err = {0};
-    int rv = check(n, request, &err);
+    int rv = check_call(n, request, &err);
 
     if (rv == 0 && (client = vxc_local_client_open(n, &program, NULL)) == NULL) {
         rv = vxc_error_set(&err, VXC_ENOMEM, "%s", vxc_strerror(VXC_ENOMEM));
     }
-    rv = rv != 0 ? rv : call(n, client, request, max_staleness_ms, &own, &err);
+    rv = rv != 0 ? rv : send_and_wait(n, client, request, max_staleness_ms, &result, &err);
     vxc_local_client_close(client);
     if (rv != 0) {
-        vxc_reply_fail(&own, rv, err.text);
-    } else if (own.code != 0 && own.message[0] == '\0') {
-        own.message = vxc_strerror(own.code);
+        vxc_reply_fail(&result, rv, err.text);
+    } else if (result.code != 0 && result.message[0] == '\0') {
+        result.message = vxc_strerror(result.code);
     }
-    rv = own.code;
+    rv = result.code;
     if (reply == NULL) {
-        vxc_reply_free(&own);
+        vxc_reply_free(&result);
     } else {
-        *reply = own;
+        *reply = result;
     }
     return rv;
 }

@@ -19,25 +19,25 @@
 enum { VXC_CONNECTION_ADDRESS_SIZE = 64 }; /* bytes of "[IPv6]:port" */
 
 /* On whose behalf a connection acts; all zeros = this program, with all permissions. Copied. */
-struct vxc_connection_who {
+struct vxc_connection_principal {
     const char *user; /* acts with this user's permissions */
     /* Alternatively, a remote client's certificate, which the gateway authenticates as usual. */
-    const struct vxc_certificate_shown *shown;
-    const char *address; /* of the remote client; NULL = none */
-    const char *source;  /* component name for the audit log; static; may be NULL */
-    bool takes_no_place; /* exempt from the connection limit */
+    const struct vxc_client_certificate *certificate;
+    const char *address;       /* of the remote client; NULL = none */
+    const char *source;        /* component name for the audit log; static; may be NULL */
+    bool is_exempt_from_limit; /* exempt from the connection limit */
 };
 
 /* Opens an embedded connection, from any thread. Only the driver accesses the listener, until the
  * connection closes. VXC_EINVAL, VXC_ENOMEM, VXC_ECLOSED: the mailbox is closed. */
 int vxc_connection_open(struct vxc_mailbox *mailbox, struct vxc_listener *listener,
                         const struct vxc_connection_options *options,
-                        const struct vxc_connection_who *who, struct vxc_connection **connection,
-                        struct vxc_error *err);
+                        const struct vxc_connection_principal *principal,
+                        struct vxc_connection **connection, struct vxc_error *err);
 
 /* Like vxc_node_connect(), but on behalf of `principal`. */
 int vxc_node_connect_for(struct vxc_node *node, const struct vxc_connection_options *options,
-                         const struct vxc_connection_who *who, struct vxc_connection **connection,
-                         struct vxc_error *err);
+                         const struct vxc_connection_principal *principal,
+                         struct vxc_connection **connection, struct vxc_error *err);
 
 #endif

@@ -128,7 +128,7 @@ static void on_close(void *data, int code, const char *reason)
 /* ---- on the owner's thread ---- */
 
 struct vxc_local_client *vxc_local_client_open(struct vxc_node *node,
-                                               const struct vxc_connection_who *who,
+                                               const struct vxc_connection_principal *principal,
                                                const atomic_bool *canceled)
 {
     struct vxc_connection_options options = vxc_connection_options();
@@ -146,7 +146,7 @@ struct vxc_local_client *vxc_local_client_open(struct vxc_node *node,
     options.data = c;
     options.on_frame = on_frame;
     options.on_close = on_close;
-    if (vxc_node_connect_for(node, &options, who, &c->connection, &err) != 0) {
+    if (vxc_node_connect_for(node, &options, principal, &c->connection, &err) != 0) {
         c->references--; /* on_close is not called */
         set_closed(c, err.code, err.text);
     }
@@ -289,9 +289,9 @@ const struct vxc_reply *vxc_local_client_reply(struct vxc_local_client *c, int n
 {
     static const struct vxc_reply stopped = {.code = VXC_ECLOSED,
                                              .message = "the node is stopping"};
-    static const struct vxc_reply silent = {.code = VXC_ETIMEOUT,
-                                            .message = "the node does not respond"};
-    const struct vxc_reply *reply = is_canceled(c) ? &stopped : &silent;
+    static const struct vxc_reply timed_out = {.code = VXC_ETIMEOUT,
+                                               .message = "the node does not respond"};
+    const struct vxc_reply *reply = is_canceled(c) ? &stopped : &timed_out;
 
     (void)pthread_mutex_lock(&c->lock); /* a late response may be arriving */
     if (number >= 0 && c->slots[number].has_reply) {
@@ -303,7 +303,7 @@ const struct vxc_reply *vxc_local_client_reply(struct vxc_local_client *c, int n
     return reply;
 }
 
-bool vxc_local_client_take(struct vxc_local_client *c, int number, struct vxc_reply *reply)
+bool vxc_local_client_take_reply(struct vxc_local_client *c, int number, struct vxc_reply *reply)
 {
     const struct vxc_reply *own = vxc_local_client_reply(c, number);
 

@@ -21,7 +21,7 @@ struct vxc_local_client;
 /* Waits end early once `canceled` (borrowed; may be NULL) is true. Returns NULL if out of memory;
  * any other failure is reported in the replies. */
 struct vxc_local_client *vxc_local_client_open(struct vxc_node *node,
-                                               const struct vxc_connection_who *who,
+                                               const struct vxc_connection_principal *principal,
                                                const atomic_bool *canceled);
 /* Closes the connection and frees the client. Accepts NULL, and a client whose node was freed. */
 void vxc_local_client_close(struct vxc_local_client *client);
@@ -51,7 +51,8 @@ bool vxc_local_client_wait(struct vxc_local_client *client, uint64_t deadline_ms
 const struct vxc_reply *vxc_local_client_reply(struct vxc_local_client *client, int number);
 /* Moves the reply to *reply, which the caller then owns. Returns whether it is a response from the
  * node. */
-bool vxc_local_client_take(struct vxc_local_client *client, int number, struct vxc_reply *reply);
+bool vxc_local_client_take_reply(struct vxc_local_client *client, int number,
+                                 struct vxc_reply *reply);
 
 /* For one request at a time: waits as long as a cluster needs to elect a primary, and returns the
  * reply's code. The next request starts a new batch and frees the reply. `reply` may be NULL. */

@@ -9,16 +9,16 @@
 #include <stdatomic.h>
 
 struct vxc_mailbox {
-    atomic_uint owners;
-    atomic_bool full; /* checked without the lock once per turn */
+    atomic_uint references;
+    atomic_bool has_messages; /* checked without the lock once per turn */
     pthread_mutex_t lock;
     pthread_cond_t done;
-    pthread_mutex_t direct; /* serializes inline calls while no thread runs the node */
+    pthread_mutex_t inline_lock; /* serializes inline calls while no thread runs the node */
     /* Protected by the lock: */
     struct vxc_loop *loop; /* NULL once closed */
-    struct vxc_letter *head, *tail;
+    struct vxc_mailbox_message *head, *tail;
     bool running;
-    bool known; /* `driver` is valid */
+    bool is_driver_known; /* `driver` is valid */
     pthread_t driver;
 };
 
@@ -28,81 +28,81 @@ struct vxc_mailbox *vxc_mailbox_create(struct vxc_loop *loop)
 
     if (m != NULL) {
         m->loop = loop;
-        atomic_init(&m->owners, 1);
+        atomic_init(&m->references, 1);
         (void)pthread_mutex_init(&m->lock, NULL); /* none of these can fail on Linux */
-        (void)pthread_mutex_init(&m->direct, NULL);
+        (void)pthread_mutex_init(&m->inline_lock, NULL);
         (void)pthread_cond_init(&m->done, NULL);
     }
     return m;
 }
 
-struct vxc_mailbox *vxc_mailbox_keep(struct vxc_mailbox *m)
+struct vxc_mailbox *vxc_mailbox_retain(struct vxc_mailbox *m)
 {
-    atomic_fetch_add(&m->owners, 1);
+    atomic_fetch_add(&m->references, 1);
     return m;
 }
 
 void vxc_mailbox_release(struct vxc_mailbox *m)
 {
-    if (m != NULL && atomic_fetch_sub(&m->owners, 1) == 1) {
+    if (m != NULL && atomic_fetch_sub(&m->references, 1) == 1) {
         (void)pthread_cond_destroy(&m->done); /* no references remain */
-        (void)pthread_mutex_destroy(&m->direct);
+        (void)pthread_mutex_destroy(&m->inline_lock);
         (void)pthread_mutex_destroy(&m->lock);
         vxc_free(m);
     }
 }
 
-static bool post_locked(struct vxc_mailbox *m, struct vxc_letter *letter)
+static bool post_locked(struct vxc_mailbox *m, struct vxc_mailbox_message *message)
 {
     if (m->loop == NULL) {
         return false;
     }
-    if (!letter->posted) {
-        letter->posted = true;
-        letter->next = NULL;
+    if (!message->posted) {
+        message->posted = true;
+        message->next = NULL;
         if (m->tail != NULL) {
-            m->tail->next = letter;
+            m->tail->next = message;
         } else {
-            m->head = letter;
+            m->head = message;
         }
-        m->tail = letter;
-        atomic_store(&m->full, true);
+        m->tail = message;
+        atomic_store(&m->has_messages, true);
         vxc_loop_wake(m->loop);
     }
     return true;
 }
 
-bool vxc_mailbox_post(struct vxc_mailbox *m, struct vxc_letter *letter)
+bool vxc_mailbox_post(struct vxc_mailbox *m, struct vxc_mailbox_message *message)
 {
     bool posted;
 
     (void)pthread_mutex_lock(&m->lock);
-    posted = post_locked(m, letter);
+    posted = post_locked(m, message);
     (void)pthread_mutex_unlock(&m->lock);
     return posted;
 }
 
 /* Messages posted during the dispatch wait for the next turn, so that a turn is bounded. */
-void vxc_mailbox_open(struct vxc_mailbox *m)
+void vxc_mailbox_dispatch(struct vxc_mailbox *m)
 {
-    struct vxc_letter *list;
+    struct vxc_mailbox_message *list;
 
-    if (!atomic_load(&m->full)) {
+    if (!atomic_load(&m->has_messages)) {
         return;
     }
     (void)pthread_mutex_lock(&m->lock);
     list = m->head;
     m->head = m->tail = NULL;
-    atomic_store(&m->full, false);
+    atomic_store(&m->has_messages, false);
     (void)pthread_mutex_unlock(&m->lock);
     while (list != NULL) {
-        struct vxc_letter *letter = list;
+        struct vxc_mailbox_message *message = list;
 
         (void)pthread_mutex_lock(&m->lock);
-        list = letter->next;
-        letter->posted = false; /* the message may now be posted again */
+        list = message->next;
+        message->posted = false; /* the message may now be posted again */
         (void)pthread_mutex_unlock(&m->lock);
-        letter->open(letter);
+        message->handler(message);
     }
 }
 
@@ -111,14 +111,14 @@ void vxc_mailbox_close(struct vxc_mailbox *m)
     (void)pthread_mutex_lock(&m->lock);
     m->loop = NULL;
     (void)pthread_mutex_unlock(&m->lock);
-    vxc_mailbox_open(m);
+    vxc_mailbox_dispatch(m);
 }
 
 /* ---- calls ---- */
 
-static void open_call(struct vxc_letter *letter)
+static void handle_call(struct vxc_mailbox_message *message)
 {
-    struct vxc_mailbox_call *call = (struct vxc_mailbox_call *)(void *)letter;
+    struct vxc_mailbox_call *call = (struct vxc_mailbox_call *)(void *)message;
     struct vxc_mailbox *m = call->mailbox;
 
     call->work(call->data);
@@ -134,10 +134,10 @@ static int await_locked(struct vxc_mailbox *m, struct vxc_mailbox_call *call, ui
     uint64_t awaited, posted_ms, deadline_ms;
 
     if (call->done_total == call->posted_total) {
-        call->letter.open = open_call;
+        call->message.handler = handle_call;
         call->mailbox = m;
         call->posted_us = vxc_clock_now_us();
-        if (call->is_canceled || !post_locked(m, &call->letter)) {
+        if (call->is_canceled || !post_locked(m, &call->message)) {
             return vxc_error_set(err, VXC_ECLOSED, "the node has been stopped");
         }
         call->posted_total++;
@@ -180,7 +180,7 @@ void vxc_mailbox_cancel(struct vxc_mailbox *m, struct vxc_mailbox_call *call)
 
 static bool is_driver(const struct vxc_mailbox *m)
 {
-    return m->running && m->known && pthread_equal(m->driver, pthread_self());
+    return m->running && m->is_driver_known && pthread_equal(m->driver, pthread_self());
 }
 
 void vxc_mailbox_call(struct vxc_mailbox *m, void (*work)(void *data), void *data)
@@ -200,9 +200,9 @@ void vxc_mailbox_call(struct vxc_mailbox *m, void (*work)(void *data), void *dat
         work(data);
         return;
     }
-    (void)pthread_mutex_lock(&m->direct);
+    (void)pthread_mutex_lock(&m->inline_lock);
     work(data);
-    (void)pthread_mutex_unlock(&m->direct);
+    (void)pthread_mutex_unlock(&m->inline_lock);
 }
 
 /* ---- tracking the driver thread ---- */
@@ -218,11 +218,11 @@ bool vxc_mailbox_begin_run(struct vxc_mailbox *m)
     return begun;
 }
 
-void vxc_mailbox_drive(struct vxc_mailbox *m)
+void vxc_mailbox_set_driver(struct vxc_mailbox *m)
 {
     (void)pthread_mutex_lock(&m->lock);
     m->driver = pthread_self();
-    m->known = true;
+    m->is_driver_known = true;
     (void)pthread_mutex_unlock(&m->lock);
 }
 
@@ -230,30 +230,30 @@ void vxc_mailbox_drive(struct vxc_mailbox *m)
 void vxc_mailbox_end_run(struct vxc_mailbox *m)
 {
     for (bool running = true; running;) {
-        vxc_mailbox_open(m);
+        vxc_mailbox_dispatch(m);
         (void)pthread_mutex_lock(&m->lock);
         running = m->running = m->head != NULL;
-        m->known = m->known && running;
+        m->is_driver_known = m->is_driver_known && running;
         (void)pthread_mutex_unlock(&m->lock);
     }
 }
 
-bool vxc_mailbox_is_run(struct vxc_mailbox *m)
+bool vxc_mailbox_has_driver(struct vxc_mailbox *m)
 {
-    bool is;
+    bool result;
 
     (void)pthread_mutex_lock(&m->lock);
-    is = m->running;
+    result = m->running;
     (void)pthread_mutex_unlock(&m->lock);
-    return is;
+    return result;
 }
 
 bool vxc_mailbox_is_driver(struct vxc_mailbox *m)
 {
-    bool is;
+    bool result;
 
     (void)pthread_mutex_lock(&m->lock);
-    is = is_driver(m);
+    result = is_driver(m);
     (void)pthread_mutex_unlock(&m->lock);
-    return is;
+    return result;
 }

@@ -18,9 +18,9 @@
 
 struct vxc_mailbox;
 
-struct vxc_letter {
-    void (*open)(struct vxc_letter *letter); /* runs on the driver thread */
-    struct vxc_letter *next;
+struct vxc_mailbox_message {
+    void (*handler)(struct vxc_mailbox_message *message); /* runs on the driver thread */
+    struct vxc_mailbox_message *next;
     bool posted;
 };
 
@@ -28,7 +28,7 @@ struct vxc_letter {
  * can still be pending when its callers have given up, so it must stay valid until the mailbox is
  * closed. */
 struct vxc_mailbox_call {
-    struct vxc_letter letter; /* must be first; private */
+    struct vxc_mailbox_message message; /* must be first; private */
     void (*work)(void *data);
     void *data;
     uint64_t posted_us; /* from vxc_clock_now_us(); `work` may read it */
@@ -40,12 +40,12 @@ struct vxc_mailbox_call {
 
 /* Returns NULL if out of memory. `loop` is borrowed until vxc_mailbox_close(). */
 struct vxc_mailbox *vxc_mailbox_create(struct vxc_loop *loop);
-struct vxc_mailbox *vxc_mailbox_keep(struct vxc_mailbox *mailbox);
+struct vxc_mailbox *vxc_mailbox_retain(struct vxc_mailbox *mailbox);
 void vxc_mailbox_release(struct vxc_mailbox *mailbox); /* accepts NULL */
 
 /* Posts a message from any thread. One that is already queued keeps its position. False: the
  * mailbox is closed. */
-bool vxc_mailbox_post(struct vxc_mailbox *mailbox, struct vxc_letter *letter);
+bool vxc_mailbox_post(struct vxc_mailbox *mailbox, struct vxc_mailbox_message *message);
 
 /* From any thread, runs `work` on the driver and waits for it. Runs it inline if the caller is the
  * driver, or if no thread runs the node. */
@@ -64,15 +64,15 @@ void vxc_mailbox_cancel(struct vxc_mailbox *mailbox, struct vxc_mailbox_call *ca
  * another thread already runs it. */
 bool vxc_mailbox_begin_run(struct vxc_mailbox *mailbox);
 /* Records the calling thread as the driver. */
-void vxc_mailbox_drive(struct vxc_mailbox *mailbox);
+void vxc_mailbox_set_driver(struct vxc_mailbox *mailbox);
 void vxc_mailbox_end_run(struct vxc_mailbox *mailbox);
 /* Whether any thread runs the node, including the caller. */
-bool vxc_mailbox_is_run(struct vxc_mailbox *mailbox);
+bool vxc_mailbox_has_driver(struct vxc_mailbox *mailbox);
 /* Whether the calling thread is the driver. */
 bool vxc_mailbox_is_driver(struct vxc_mailbox *mailbox);
 
 /* Handles the queued messages. Called in each turn. */
-void vxc_mailbox_open(struct vxc_mailbox *mailbox);
+void vxc_mailbox_dispatch(struct vxc_mailbox *mailbox);
 /* Handles the queued messages and rejects further ones. The loop is not accessed again. */
 void vxc_mailbox_close(struct vxc_mailbox *mailbox);
 

@@ -12,18 +12,18 @@
 int vxc_visitor_authenticate(struct vxc_node *node, const struct vxc_visitor *visitor,
                              struct vxc_visitor_identity *identity, struct vxc_error *err)
 {
-    const struct vxc_connection_who who = {.shown = visitor->shown,
-                                           .address = visitor->address,
-                                           .source = VXC_SOURCE_ADMIN_PORT,
-                                           .takes_no_place = true};
+    const struct vxc_connection_principal principal = {.certificate = visitor->certificate,
+                                                       .address = visitor->address,
+                                                       .source = VXC_SOURCE_ADMIN_PORT,
+                                                       .is_exempt_from_limit = true};
     struct vxc_local_client *client;
     const struct vxc_reply *reply;
     int number;
     int rv;
 
     /* Without credentials, the connection would act as this program, with all permissions. */
-    vxc_check(visitor->shown != NULL || visitor->token[0] != '\0');
-    client = vxc_local_client_open(node, &who, NULL);
+    vxc_check(visitor->certificate != NULL || visitor->token[0] != '\0');
+    client = vxc_local_client_open(node, &principal, NULL);
     if (client == NULL) {
         return vxc_error_set(err, VXC_ENOMEM, "out of memory");
     }
@@ -50,8 +50,8 @@ void vxc_visitor_on_tls_reload(struct vxc_node *node, void *data, void (*on_relo
 
 enum { TEXT_SIZE = 256 }; /* bytes of a path or cause: more than the log shows */
 
-struct denial_letter {
-    struct vxc_letter letter; /* must be first */
+struct denial_message {
+    struct vxc_mailbox_message message; /* must be first */
     struct vxc_node *node;
     char user[VXC_USER_NAME_SIZE_MAX + 1]; /* "" = not authenticated */
     char address[VXC_CONNECTION_ADDRESS_SIZE];
@@ -59,9 +59,9 @@ struct denial_letter {
     char cause[TEXT_SIZE];
 };
 
-static void open_denial(struct vxc_letter *letter)
+static void handle_denial(struct vxc_mailbox_message *message)
 {
-    struct denial_letter *d = (struct denial_letter *)(void *)letter;
+    struct denial_message *d = (struct denial_message *)(void *)message;
     const struct vxc_http_denial denial = {.user = d->user[0] != '\0' ? d->user : NULL,
                                            .address = d->address,
                                            .path = d->path,
@@ -73,18 +73,18 @@ static void open_denial(struct vxc_letter *letter)
 
 void vxc_visitor_audit(struct vxc_node *node, const struct vxc_http_denial *denial)
 {
-    struct denial_letter *d = vxc_calloc(1, sizeof *d);
+    struct denial_message *d = vxc_calloc(1, sizeof *d);
 
     if (d == NULL) {
         return; /* the request is still denied */
     }
-    d->letter.open = open_denial;
+    d->message.handler = handle_denial;
     d->node = node;
     (void)snprintf(d->user, sizeof d->user, "%s", denial->user != NULL ? denial->user : "");
     (void)snprintf(d->address, sizeof d->address, "%s", denial->address);
     (void)snprintf(d->path, sizeof d->path, "%s", denial->path);
     (void)snprintf(d->cause, sizeof d->cause, "%s", denial->cause);
-    if (!vxc_mailbox_post(node->mailbox, &d->letter)) {
+    if (!vxc_mailbox_post(node->mailbox, &d->message)) {
         vxc_free(d);
     }
 }

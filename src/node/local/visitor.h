@@ -9,9 +9,9 @@
 #include "vxc/node.h"
 
 struct vxc_visitor {
-    const char *address;                       /* "HOST:PORT" */
-    const struct vxc_certificate_shown *shown; /* NULL = no certificate */
-    const char *token;                         /* "" = no token */
+    const char *address;                              /* "HOST:PORT" */
+    const struct vxc_client_certificate *certificate; /* NULL = no certificate */
+    const char *token;                                /* "" = no token */
 };
 
 struct vxc_visitor_identity {

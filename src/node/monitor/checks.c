@@ -7,7 +7,7 @@
 #include <string.h>
 #include <time.h>
 
-const struct check vxc_checks[] = {
+const struct health_check vxc_checks[] = {
     {"primary", "a primary is known", true},
     {"caught_up", "committed entries are applied", true},
     {"disk_room", "there is enough free disk space", true},
@@ -80,10 +80,10 @@ bool vxc_checks_ready(struct vxc_slice status, enum vxc_readiness_format format,
     bool is_first = true;
 
     vxc_status_parse(status, &parsed);
-    for (const struct check *c = vxc_checks; c->name != NULL; c++) {
+    for (const struct health_check *c = vxc_checks; c->name != NULL; c++) {
         char why[CHECK_WHY_SIZE] = "";
 
-        if (!c->is_of_readiness || (selection.excluded >> (c - vxc_checks) & 1) != 0) {
+        if (!c->has_readiness_rules || (selection.excluded >> (c - vxc_checks) & 1) != 0) {
             continue;
         }
         const bool is_strict = selection.needs_sync && strcmp(c->name, "caught_up") == 0;

@@ -7,13 +7,13 @@
 
 enum { CHECK_WHY_SIZE = VXC_CAUSE_SIZE };
 
-struct check {
+struct health_check {
     const char *name;
     const char *help;
-    bool is_of_readiness;
+    bool has_readiness_rules;
 };
 
-extern const struct check vxc_checks[]; /* ends with name NULL */
+extern const struct health_check vxc_checks[]; /* ends with name NULL */
 
 struct check_selection {
     uint32_t excluded; /* one bit for each row of vxc_checks to skip */

@@ -15,7 +15,7 @@
 struct metric {
     const char *name, *type, *help;
     const char *object, *member;
-    double unit; /* converts the status value to the metric's unit */
+    double scale; /* converts the status value to the metric's unit */
 };
 
 static const struct metric metrics[] = {
@@ -114,9 +114,9 @@ static void put_metrics(struct vxc_buffer *out, const struct metric *list, size_
         const struct vxc_slice from =
             m->object == NULL ? status : vxc_json_member(status, m->object);
 
-        vxc_metrics_head(out, m->name, m->type, m->help);
+        vxc_metrics_header(out, m->name, m->type, m->help);
         vxc_buffer_format(out, "vxc_%s %.15g\n", m->name,
-                          (double)vxc_json_get_integer(from, m->member) * m->unit);
+                          (double)vxc_json_get_integer(from, m->member) * m->scale);
     }
 }
 
@@ -124,20 +124,20 @@ static void put_metrics(struct vxc_buffer *out, const struct metric *list, size_
 
 static void put_node(struct vxc_buffer *out, const struct vxc_status *s)
 {
-    vxc_metrics_head(out, "build_info", "gauge", "Always 1; the label is the version.");
+    vxc_metrics_header(out, "build_info", "gauge", "Always 1; the label is the version.");
     vxc_buffer_format(out, "vxc_build_info{version=\"%s\"} 1\n", s->version);
-    vxc_metrics_head(out, "is_primary", "gauge", "1 on the primary.");
+    vxc_metrics_header(out, "is_primary", "gauge", "1 on the primary.");
     vxc_buffer_format(out, "vxc_is_primary %d\n", s->is_primary);
-    vxc_metrics_head(out, "has_primary", "gauge", "1 if this node knows the primary.");
+    vxc_metrics_header(out, "has_primary", "gauge", "1 if this node knows the primary.");
     vxc_buffer_format(out, "vxc_has_primary %d\n", s->primary_id != 0);
-    vxc_metrics_head(out, "cluster_info", "gauge",
-                     "Always 1; the label is the cluster id. Absent until the node has one.");
+    vxc_metrics_header(out, "cluster_info", "gauge",
+                       "Always 1; the label is the cluster id. Absent until the node has one.");
     if (s->cluster_id[0] != '\0') {
         vxc_buffer_format(out, "vxc_cluster_info{cluster_id=\"%s\"} 1\n", s->cluster_id);
     }
     if (s->certificate.until_s != VXC_UNKNOWN) {
-        vxc_metrics_head(out, "certificate_expiry_timestamp_seconds", "gauge",
-                         "Unix time of the earliest expiry in the certificate chain.");
+        vxc_metrics_header(out, "certificate_expiry_timestamp_seconds", "gauge",
+                           "Unix time of the earliest expiry in the certificate chain.");
         vxc_buffer_format(out, "vxc_certificate_expiry_timestamp_seconds %" PRId64 "\n",
                           s->certificate.until_s);
     }
@@ -155,12 +155,12 @@ static void put_members(struct vxc_buffer *out, const struct vxc_status *s)
     };
 
     for (size_t f = 0; f < sizeof families / sizeof families[0]; f++) {
-        vxc_metrics_head(out, families[f][0], "gauge", families[f][1]);
+        vxc_metrics_header(out, families[f][0], "gauge", families[f][1]);
         for (size_t i = 0; i < s->member_count; i++) {
             const struct vxc_status_member *m = &s->members[i];
             /* In the order of the families; negative = not known. */
             const double values[] = {!m->is_unreachable, (double)m->silent_ms * 1e-3,
-                                     (double)vxc_status_behind(s, m->id),
+                                     (double)vxc_status_entries_behind(s, m->id),
                                      s->is_primary ? vxc_metrics_lag_seconds(m->lag_ms) : -1,
                                      s->is_primary ? m->is_voter : -1};
 
@@ -180,14 +180,14 @@ static void put_voters(struct vxc_buffer *out, const struct vxc_status *s)
         voters += s->members[i].is_voter;
         reachable += s->members[i].is_voter && !s->members[i].is_unreachable;
     }
-    vxc_metrics_head(out, "voters_to_lose", "gauge",
-                     "Voters that can still fail without quorum loss (primary only).");
+    vxc_metrics_header(out, "voters_to_lose", "gauge",
+                       "Voters that can still fail without quorum loss (primary only).");
     if (s->is_primary) {
         vxc_buffer_format(out, "vxc_voters_to_lose %d\n", reachable - (voters / 2 + 1));
     }
 }
 
-static void put_bounds(struct vxc_buffer *out, struct vxc_slice status)
+static void put_node_limits(struct vxc_buffer *out, struct vxc_slice status)
 {
     static const char *const kinds[][3] = {
         {"bound_used", "used", "Usage of a node limit, in its own unit."},
@@ -199,7 +199,7 @@ static void put_bounds(struct vxc_buffer *out, struct vxc_slice status)
         struct vxc_slice name;
         struct vxc_slice bound;
 
-        vxc_metrics_head(out, kinds[i][0], "gauge", kinds[i][2]);
+        vxc_metrics_header(out, kinds[i][0], "gauge", kinds[i][2]);
         while (vxc_json_next(&bounds, &name, &bound)) {
             vxc_buffer_format(out, "vxc_%s{bound=\"%.*s\"} %" PRId64 "\n", kinds[i][0],
                               (int)name.size, (const char *)name.data,
@@ -216,7 +216,7 @@ static void put_reasons(struct vxc_buffer *out, struct vxc_slice status, const c
     struct vxc_slice reason;
     struct vxc_slice count;
 
-    vxc_metrics_head(out, name, "counter", help);
+    vxc_metrics_header(out, name, "counter", help);
     while (vxc_json_next(&counts, &reason, &count)) {
         vxc_buffer_format(out, "vxc_%s{reason=\"%.*s\"} %" PRId64 "\n", name, (int)reason.size,
                           (const char *)reason.data, vxc_json_integer(count));
@@ -236,7 +236,7 @@ static void put_latency(struct vxc_buffer *out, struct vxc_slice latency, const 
     struct vxc_slice step;
     struct vxc_slice key;
 
-    vxc_metrics_head(out, name, "histogram", help);
+    vxc_metrics_header(out, name, "histogram", help);
     while (vxc_json_next(&counts, &key, &count)) {
         sum += vxc_json_integer(count);
         if (vxc_json_next(&steps, &key, &step)) {
@@ -266,15 +266,15 @@ static void put_all(struct vxc_slice status, double delay_s, struct vxc_buffer *
 {
     struct vxc_status parsed;
 
-    vxc_metrics_head(out, "up", "gauge",
-                     "1 if the event loop responds; if 0, most other metrics are absent.");
+    vxc_metrics_header(out, "up", "gauge",
+                       "1 if the event loop responds; if 0, most other metrics are absent.");
     vxc_buffer_format(out, "vxc_up %d\n", status.size > 0);
     vxc_metrics_put_process(out);
     if (status.size == 0) {
         return;
     }
-    vxc_metrics_head(out, "loop_delay_seconds", "gauge",
-                     "Time the event loop took to respond to this scrape.");
+    vxc_metrics_header(out, "loop_delay_seconds", "gauge",
+                       "Time the event loop took to respond to this scrape.");
     vxc_buffer_format(out, "vxc_loop_delay_seconds %.6f\n", delay_s);
     vxc_status_parse(status, &parsed);
     put_node(out, &parsed);
@@ -285,7 +285,7 @@ static void put_all(struct vxc_slice status, double delay_s, struct vxc_buffer *
     put_members(out, &parsed);
     put_voters(out, &parsed);
     vxc_metrics_put_sites(out, status, &parsed);
-    put_bounds(out, status);
+    put_node_limits(out, status);
     put_reasons(out, status, "write_stalls_total", "Times that the primary began to delay writes.");
     put_reasons(out, status, "write_rejections_total",
                 "Writes rejected for lack of disk space, quota or memory.");
@@ -296,12 +296,12 @@ static void put_all(struct vxc_slice status, double delay_s, struct vxc_buffer *
 void vxc_metrics_write(struct vxc_slice status, double delay_s, struct vxc_buffer *out)
 {
     /* The locale of a host program may have a decimal comma. glibc allocates nothing for "C". */
-    const locale_t plain = newlocale(LC_ALL_MASK, "C", (locale_t)0);
-    const locale_t before = uselocale(plain);
+    const locale_t c_locale = newlocale(LC_ALL_MASK, "C", (locale_t)0);
+    const locale_t before = uselocale(c_locale);
 
     put_all(status, delay_s, out);
     (void)uselocale(before);
-    if (plain != (locale_t)0) {
-        freelocale(plain);
+    if (c_locale != (locale_t)0) {
+        freelocale(c_locale);
     }
 }

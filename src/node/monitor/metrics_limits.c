@@ -116,11 +116,11 @@ void vxc_metrics_gather_limits(struct vxc_gateway *gateway, struct vxc_buffer *s
 static void put_gauges(struct vxc_buffer *out, struct vxc_slice resources, const char *metric,
                        const char *member, const char *help)
 {
-    struct vxc_slice resource, of_resource, name, limit;
+    struct vxc_slice resource, resource_limits, name, limit;
 
-    vxc_metrics_head(out, metric, "gauge", help);
-    while (vxc_json_next(&resources, &resource, &of_resource)) {
-        struct vxc_slice fullest = vxc_json_member(of_resource, "fullest");
+    vxc_metrics_header(out, metric, "gauge", help);
+    while (vxc_json_next(&resources, &resource, &resource_limits)) {
+        struct vxc_slice fullest = vxc_json_member(resource_limits, "fullest");
 
         while (vxc_json_next(&fullest, &name, &limit)) {
             vxc_buffer_format(out, "vxc_%s{resource=\"%.*s\",name=\"%.*s\"} %" PRId64 "\n", metric,
@@ -133,16 +133,16 @@ static void put_gauges(struct vxc_buffer *out, struct vxc_slice resources, const
 void vxc_metrics_put_limits(struct vxc_buffer *out, struct vxc_slice status)
 {
     struct vxc_slice resources = vxc_json_member(status, "limits");
-    struct vxc_slice resource, of_resource;
+    struct vxc_slice resource, resource_limits;
 
     put_gauges(out, resources, "limit", "limit",
                "Value of a tenant limit; only the 100 fullest per resource are reported.");
     put_gauges(out, resources, "limit_used", "used", "Usage of a tenant limit.");
-    vxc_metrics_head(out, "limit_rejections_total", "counter",
-                     "Requests that this node rejected because of a tenant limit.");
-    while (vxc_json_next(&resources, &resource, &of_resource)) {
+    vxc_metrics_header(out, "limit_rejections_total", "counter",
+                       "Requests that this node rejected because of a tenant limit.");
+    while (vxc_json_next(&resources, &resource, &resource_limits)) {
         vxc_buffer_format(out, "vxc_limit_rejections_total{resource=\"%.*s\"} %" PRId64 "\n",
                           (int)resource.size, (const char *)resource.data,
-                          vxc_json_get_integer(of_resource, "rejections_total"));
+                          vxc_json_get_integer(resource_limits, "rejections_total"));
     }
 }

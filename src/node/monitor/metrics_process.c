@@ -20,7 +20,7 @@ static void put(struct vxc_buffer *out, const char *name, const char *type, cons
 
 /* Parses field `index` (from 0) of a /proc file, counting from the last `after` character if there
  * is one. */
-static double read_word(const char *path, char after, int place)
+static double read_proc_field(const char *path, char after, int index)
 {
     FILE *file = fopen(path, "re");
     char text[1024];
@@ -34,7 +34,7 @@ static double read_word(const char *path, char after, int place)
     text[size] = '\0';
     at = strrchr(text, after);
     at = at == NULL ? text : at + 2;
-    while (place-- > 0 && at != NULL) {
+    while (index-- > 0 && at != NULL) {
         at = strchr(at + 1, ' ');
     }
     return at == NULL ? 0 : strtod(at, NULL);
@@ -43,22 +43,22 @@ static double read_word(const char *path, char after, int place)
 static void put_memory(struct vxc_buffer *out)
 {
     put(out, "resident_memory_bytes", "gauge", "Resident memory size in bytes.",
-        read_word("/proc/self/statm", ')', 1) * (double)sysconf(_SC_PAGESIZE));
+        read_proc_field("/proc/self/statm", ')', 1) * (double)sysconf(_SC_PAGESIZE));
 }
 
 static void put_descriptors(struct vxc_buffer *out)
 {
-    DIR *folder = opendir("/proc/self/fd");
+    DIR *directory = opendir("/proc/self/fd");
     struct rlimit limit;
     int count = -3; /* excludes ".", ".." and the directory's own descriptor */
 
-    if (folder == NULL) {
+    if (directory == NULL) {
         return;
     }
-    while (readdir(folder) != NULL) {
+    while (readdir(directory) != NULL) {
         count++;
     }
-    (void)closedir(folder); /* read-only */
+    (void)closedir(directory); /* read-only */
     put(out, "open_fds", "gauge", "Number of open file descriptors.", count);
     (void)getrlimit(RLIMIT_NOFILE, &limit); /* cannot fail for this limit */
     put(out, "max_fds", "gauge", "Maximum number of open file descriptors.",
@@ -79,10 +79,10 @@ static void find_boot_time(void)
 }
 
 /* /proc has the start time in ticks since boot. The process name before it may contain spaces. */
-static void put_start(struct vxc_buffer *out)
+static void put_start_time(struct vxc_buffer *out)
 {
-    enum { STARTED_BEHIND_NAME = 19 };
-    const double ticks = read_word("/proc/self/stat", ')', STARTED_BEHIND_NAME);
+    enum { START_TIME_FIELD = 19 };
+    const double ticks = read_proc_field("/proc/self/stat", ')', START_TIME_FIELD);
     static pthread_once_t once = PTHREAD_ONCE_INIT;
 
     (void)pthread_once(&once, find_boot_time);
@@ -100,5 +100,5 @@ void vxc_metrics_put_process(struct vxc_buffer *out)
         (double)cpu.tv_sec + (double)cpu.tv_nsec * 1e-9);
     put_memory(out);
     put_descriptors(out);
-    put_start(out);
+    put_start_time(out);
 }

@@ -14,7 +14,7 @@ double vxc_metrics_lag_seconds(uint64_t lag_ms)
 }
 
 /* One series for each site. Valid site names need no escaping. */
-static void put_each(struct vxc_buffer *out, struct vxc_slice status, bool is_primary)
+static void put_site_series(struct vxc_buffer *out, struct vxc_slice status, bool is_primary)
 {
     static const char *const families[][2] = {
         {"site_members", "Members in the site."},
@@ -27,7 +27,7 @@ static void put_each(struct vxc_buffer *out, struct vxc_slice status, bool is_pr
         struct vxc_slice sites = vxc_json_member(status, "sites"), key, site;
         char name[VXC_SITE_TEXT_SIZE];
 
-        vxc_metrics_head(out, families[f][0], "gauge", families[f][1]);
+        vxc_metrics_header(out, families[f][0], "gauge", families[f][1]);
         while (vxc_json_next(&sites, &key, &site)) {
             /* In the order of the families; negative = not known. */
             const double values[] = {(double)vxc_json_get_integer(site, "members"),
@@ -50,19 +50,20 @@ static void put_elections(struct vxc_buffer *out, uint64_t term)
 {
     const uint64_t mask = (UINT64_C(1) << VXC_EPOCH_TAG_SHIFT) - 1;
 
-    vxc_metrics_head(out, "elections_total", "counter",
-                     "Raft terms in the current epoch; each leader election increments it.");
+    vxc_metrics_header(out, "elections_total", "counter",
+                       "Raft terms in the current epoch; each leader election increments it.");
     vxc_buffer_format(out, "vxc_elections_total %" PRIu64 "\n",
                       vxc_term_epoch(term) == 1 ? term : term & mask);
 }
 
 static void put_topology(struct vxc_buffer *out, struct vxc_slice topology)
 {
-    vxc_metrics_head(out, "voters_intended", "gauge", "Voters that the cluster should have.");
+    vxc_metrics_header(out, "voters_intended", "gauge", "Voters that the cluster should have.");
     vxc_buffer_format(out, "vxc_voters_intended %" PRId64 "\n",
                       vxc_json_get_integer(topology, "voters"));
-    vxc_metrics_head(out, "voters_missing", "gauge",
-                     "Intended voters that the membership lacks; unreachable voters do not count.");
+    vxc_metrics_header(
+        out, "voters_missing", "gauge",
+        "Intended voters that the membership lacks; unreachable voters do not count.");
     vxc_buffer_format(out, "vxc_voters_missing %" PRId64 "\n",
                       vxc_json_get_integer(topology, "missing_voters"));
 }
@@ -72,11 +73,11 @@ void vxc_metrics_put_sites(struct vxc_buffer *out, struct vxc_slice status,
 {
     put_elections(out, (uint64_t)vxc_json_get_integer(status, "term"));
     put_topology(out, vxc_json_member(status, "topology"));
-    vxc_metrics_head(out, "site_info", "gauge", "Always 1; the label is this node's site.");
+    vxc_metrics_header(out, "site_info", "gauge", "Always 1; the label is this node's site.");
     vxc_buffer_format(out, "vxc_site_info{site_name=\"%s\"} 1\n", parsed->site);
-    vxc_metrics_head(out, "replication_lag_seconds", "gauge",
-                     "Upper bound of this node's replication lag.");
+    vxc_metrics_header(out, "replication_lag_seconds", "gauge",
+                       "Upper bound of this node's replication lag.");
     vxc_buffer_format(out, "vxc_replication_lag_seconds");
     vxc_metrics_value(out, vxc_metrics_lag_seconds(parsed->lag_ms));
-    put_each(out, status, parsed->is_primary);
+    put_site_series(out, status, parsed->is_primary);
 }

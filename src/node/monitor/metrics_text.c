@@ -2,7 +2,8 @@
 
 #include <math.h>
 
-void vxc_metrics_head(struct vxc_buffer *out, const char *name, const char *type, const char *help)
+void vxc_metrics_header(struct vxc_buffer *out, const char *name, const char *type,
+                        const char *help)
 {
     vxc_buffer_format(out, "# HELP vxc_%s %s\n# TYPE vxc_%s %s\n", name, help, name, type);
 }

@@ -5,7 +5,8 @@
 #include "base/bytes.h"
 
 /* Writes the HELP and TYPE lines of vxc_NAME; `type` is gauge, counter or histogram. */
-void vxc_metrics_head(struct vxc_buffer *out, const char *name, const char *type, const char *help);
+void vxc_metrics_header(struct vxc_buffer *out, const char *name, const char *type,
+                        const char *help);
 /* Ends the line of a series with its value, which may be positive infinity. */
 void vxc_metrics_value(struct vxc_buffer *out, double value);
 

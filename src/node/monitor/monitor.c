@@ -19,7 +19,7 @@ static int reserve(struct vxc_buffer *out, size_t size, struct vxc_error *err)
 }
 
 /* Transfers the buffer to the caller as a string. */
-static int hand_over(struct vxc_buffer *out, char **text, struct vxc_error *err)
+static int detach_string(struct vxc_buffer *out, char **text, struct vxc_error *err)
 {
     if (vxc_buffer_put_u8(out, '\0') != 0) {
         return vxc_error_set(err, VXC_ENOMEM, "out of memory");
@@ -41,10 +41,10 @@ static int parse_excluded(const char *list, uint32_t *excluded, struct vxc_error
 {
     for (const char *at = list; at != NULL && *at != '\0'; at += *at == ',') {
         const size_t size = strcspn(at, ",");
-        const struct check *c = vxc_checks;
+        const struct health_check *c = vxc_checks;
 
-        while (c->name != NULL &&
-               (!c->is_of_readiness || strlen(c->name) != size || memcmp(c->name, at, size) != 0)) {
+        while (c->name != NULL && (!c->has_readiness_rules || strlen(c->name) != size ||
+                                   memcmp(c->name, at, size) != 0)) {
             c++;
         }
         if (c->name == NULL) {
@@ -67,7 +67,7 @@ static int run_checks(struct vxc_node *n, enum vxc_readiness_format format,
     struct vxc_buffer status = {0};
     char first[CHECK_WHY_SIZE];
     double delay_s;
-    int rv = atomic_load(&n->stops_asked) > 0
+    int rv = atomic_load(&n->stops_requested) > 0
                  ? vxc_error_set(why, VXC_ECLOSED, "the node was asked to stop")
                  : vxc_node_probe(n, &status, &delay_s, why);
 
@@ -125,7 +125,7 @@ int vxc_node_readiness(struct vxc_node *n, int format, const char *exclude, char
                              format);
     }
     rv = vxc_node_report_readiness(n, (enum vxc_readiness_format)format, exclude, false, &out, err);
-    if ((rv == 0 || rv == VXC_EBUSY) && hand_over(&out, report, err) != 0) {
+    if ((rv == 0 || rv == VXC_EBUSY) && detach_string(&out, report, err) != 0) {
         rv = VXC_ENOMEM;
     }
     vxc_buffer_free(&out);
@@ -154,7 +154,7 @@ int vxc_node_metrics(struct vxc_node *n, char **text, struct vxc_error *err)
     if (rv == 0) {
         (void)vxc_node_probe(n, &status, &delay_s, NULL); /* without a status vxc_up is 0 */
         vxc_metrics_write(vxc_buffer_slice(&status), delay_s, &out);
-        rv = hand_over(&out, text, err);
+        rv = detach_string(&out, text, err);
     }
     vxc_buffer_free(&out);
     vxc_buffer_free(&status);

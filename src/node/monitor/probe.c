@@ -11,7 +11,7 @@
 enum { STATUS_RESERVE = 32 * 1024 };
 
 /* Runs on the driver thread, without the lock. */
-static void build(struct vxc_probe *p, struct vxc_buffer *status)
+static void build_status(struct vxc_probe *p, struct vxc_buffer *status)
 {
     if (vxc_buffer_reserve(status, STATUS_RESERVE) == 0) {
         vxc_node_status(p->node, status);
@@ -19,12 +19,12 @@ static void build(struct vxc_probe *p, struct vxc_buffer *status)
     }
 }
 
-static void answer(void *data)
+static void refresh_status(void *data)
 {
     struct vxc_probe *p = data;
     struct vxc_buffer status = {0};
 
-    build(p, &status);
+    build_status(p, &status);
     (void)pthread_mutex_lock(&p->lock);
     vxc_buffer_free(&p->status);
     p->status = status;
@@ -34,19 +34,19 @@ static void answer(void *data)
 }
 
 /* The caller holds the lock. */
-static void build_here(struct vxc_probe *p, struct vxc_buffer *status)
+static void build_on_this_thread(struct vxc_probe *p, struct vxc_buffer *status)
 {
     p->building = true;
     (void)pthread_mutex_unlock(&p->lock);
-    build(p, status);
+    build_status(p, status);
     (void)pthread_mutex_lock(&p->lock);
     p->building = false;
     (void)pthread_cond_broadcast(&p->built);
 }
 
 /* The caller holds the lock. */
-static int ask_driver(struct vxc_probe *p, struct vxc_buffer *status, double *delay_s,
-                      struct vxc_error *err)
+static int request_from_driver(struct vxc_probe *p, struct vxc_buffer *status, double *delay_s,
+                               struct vxc_error *err)
 {
     int rv = 0;
 
@@ -78,9 +78,9 @@ int vxc_node_probe(struct vxc_node *n, struct vxc_buffer *status, double *delay_
     } else if (n->state == VXC_STATE_STOPPED) {
         rv = vxc_error_set(err, VXC_ECLOSED, "the node has stopped");
     } else if (pthread_equal(p->driver, pthread_self())) {
-        build_here(p, status);
+        build_on_this_thread(p, status);
     } else {
-        rv = ask_driver(p, status, delay_s, err);
+        rv = request_from_driver(p, status, delay_s, err);
     }
     (void)pthread_mutex_unlock(&p->lock);
     return rv == 0 && status->size == 0 ? vxc_error_set(err, VXC_ENOMEM, "out of memory") : rv;
@@ -121,7 +121,7 @@ bool vxc_node_describe_start(struct vxc_node *n, char *text, size_t size)
 
 void vxc_probe_init(struct vxc_probe *p, struct vxc_node *node)
 {
-    *p = (struct vxc_probe){.call = {.work = answer, .data = p}, .node = node};
+    *p = (struct vxc_probe){.call = {.work = refresh_status, .data = p}, .node = node};
     (void)pthread_mutex_init(&p->lock, NULL); /* neither can fail on Linux */
     (void)pthread_cond_init(&p->built, NULL);
 }

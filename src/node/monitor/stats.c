@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-static void of_replica(struct vxc_node *n, struct vxc_node_stats *s)
+static void collect_replica(struct vxc_node *n, struct vxc_node_stats *s)
 {
     struct vxc_replica_status r;
 
@@ -29,7 +29,7 @@ static void of_replica(struct vxc_node *n, struct vxc_node_stats *s)
 }
 
 /* During a repair, only the log is available. */
-static void of_log(struct vxc_node *n, struct vxc_node_stats *s)
+static void collect_repairing(struct vxc_node *n, struct vxc_node_stats *s)
 {
     s->role = "repairing";
     s->last_index = vxc_log_last_index(n->log);
@@ -37,7 +37,7 @@ static void of_log(struct vxc_node *n, struct vxc_node_stats *s)
     s->log_first_index = vxc_log_first_index(n->log);
 }
 
-static void of_state(struct vxc_node *n, struct vxc_node_stats *s)
+static void collect_state(struct vxc_node *n, struct vxc_node_stats *s)
 {
     struct vxc_fsm_stats f;
 
@@ -57,7 +57,7 @@ static void of_state(struct vxc_node *n, struct vxc_node_stats *s)
     s->event_history_bytes = f.event_ring_bytes;
 }
 
-static void of_connections(struct vxc_node *n, struct vxc_node_stats *s)
+static void collect_connections(struct vxc_node *n, struct vxc_node_stats *s)
 {
     struct vxc_gateway_stats g;
 
@@ -78,7 +78,7 @@ static void of_connections(struct vxc_node *n, struct vxc_node_stats *s)
     vxc_cluster_count(n->cluster, &s->members, &s->peers_connected);
 }
 
-static void of_log_files(struct vxc_node *n, struct vxc_node_stats *s)
+static void collect_log_files(struct vxc_node *n, struct vxc_node_stats *s)
 {
     struct vxc_log_stats log;
 
@@ -92,7 +92,7 @@ static void of_log_files(struct vxc_node *n, struct vxc_node_stats *s)
     s->flush_us_max = log.flush_us_max;
 }
 
-static void of_state_files(struct vxc_node *n, struct vxc_node_stats *s)
+static void collect_state_files(struct vxc_node *n, struct vxc_node_stats *s)
 {
     struct vxc_store_stats store;
     struct vxc_table_stats table;
@@ -117,7 +117,7 @@ static void of_state_files(struct vxc_node *n, struct vxc_node_stats *s)
     s->cache_misses_total = table.misses_total;
 }
 
-void vxc_node_gather(struct vxc_node *n, struct vxc_node_stats *s)
+void vxc_node_collect_stats(struct vxc_node *n, struct vxc_node_stats *s)
 {
     *s = (struct vxc_node_stats){
         .node_id = n->options.node_id,
@@ -129,39 +129,39 @@ void vxc_node_gather(struct vxc_node *n, struct vxc_node_stats *s)
         .ready_ms = n->ready_ms,
         .uptime_ms = (n->clock->monotonic_ns(n->clock->data) - n->started_ns) / 1000000,
     };
-    of_connections(n, s);
-    of_log_files(n, s);
+    collect_connections(n, s);
+    collect_log_files(n, s);
     if (!vxc_node_has_replica(n)) {
-        of_log(n, s);
+        collect_repairing(n, s);
         return;
     }
-    of_replica(n, s);
-    of_state(n, s);
-    of_state_files(n, s);
+    collect_replica(n, s);
+    collect_state(n, s);
+    collect_state_files(n, s);
 }
 
 /* ---- for any thread ---- */
 
-struct question {
+struct stats_request {
     struct vxc_node *node;
     struct vxc_node_stats stats;
 };
 
-static void answer(void *data)
+static void on_stats_request(void *data)
 {
-    struct question *q = data;
+    struct stats_request *request = data;
 
-    vxc_node_gather(q->node, &q->stats);
+    vxc_node_collect_stats(request->node, &request->stats);
 }
 
 int vxc_node_stats(struct vxc_node *n, struct vxc_node_stats *stats, size_t size)
 {
-    struct question q = {.node = n};
+    struct stats_request request = {.node = n};
 
     if (!vxc_node_is_started(n)) {
         return VXC_EINVAL;
     }
-    vxc_mailbox_call(n->mailbox, answer, &q);
-    memcpy(stats, &q.stats, size < sizeof q.stats ? size : sizeof q.stats);
+    vxc_mailbox_call(n->mailbox, on_stats_request, &request);
+    memcpy(stats, &request.stats, size < sizeof request.stats ? size : sizeof request.stats);
     return 0;
 }

@@ -18,11 +18,11 @@
 #include "tls/context.h"
 
 /* Status from the replica and the state; a repairing node has neither. */
-struct replicated {
+struct replica_view {
     struct vxc_replica_status replica;
     struct vxc_store_stats store;
     struct vxc_table_stats table;
-    struct vxc_intended intended;
+    struct vxc_intended_topology intended;
     uint64_t expired_rows;
     uint64_t reclaimable_rows;
     const struct vxc_failover *last_failover;
@@ -34,13 +34,13 @@ struct replicated {
     struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
 };
 
-static void gather(const struct vxc_node *n, struct replicated *r)
+static void collect_replica_view(const struct vxc_node *n, struct replica_view *r)
 {
-    *r = (struct replicated){.replica.headroom_bytes = UINT64_MAX,
-                             .epoch =
-                                 vxc_term_epoch(vxc_log_term(n->log, vxc_log_last_index(n->log))),
-                             .write = VXC_ACCEPT,
-                             .lag_ms = UINT64_MAX};
+    *r = (struct replica_view){.replica.headroom_bytes = UINT64_MAX,
+                               .epoch =
+                                   vxc_term_epoch(vxc_log_term(n->log, vxc_log_last_index(n->log))),
+                               .write = VXC_ACCEPT,
+                               .lag_ms = UINT64_MAX};
     r->member_count = vxc_cluster_members(n->cluster, r->members);
     if (!vxc_node_has_replica(n)) {
         return;
@@ -48,7 +48,7 @@ static void gather(const struct vxc_node *n, struct replicated *r)
     vxc_replica_status(n->replica, &r->replica);
     vxc_store_stats(n->store, &r->store);
     vxc_table_stats(n->table, &r->table);
-    r->intended = *vxc_replica_intended(n->replica);
+    r->intended = *vxc_replica_intended_topology(n->replica);
     r->last_failover = vxc_fsm_last_failover(n->fsm);
     r->epoch = vxc_replica_epoch(n->replica);
     r->lag_ms = vxc_replica_lag_ms(n->replica);
@@ -97,7 +97,7 @@ static void number(struct writer *w, const char *name, uint64_t value)
 }
 
 /* null for UINT64_MAX */
-static void optional(struct writer *w, const char *name, uint64_t value)
+static void optional_number(struct writer *w, const char *name, uint64_t value)
 {
     key(w, name);
     if (value == UINT64_MAX) {
@@ -107,7 +107,7 @@ static void optional(struct writer *w, const char *name, uint64_t value)
     }
 }
 
-static void truth(struct writer *w, const char *name, bool value)
+static void boolean(struct writer *w, const char *name, bool value)
 {
     key(w, name);
     put(w, value ? "true" : "false");
@@ -132,8 +132,8 @@ static void close_object(struct writer *w)
     w->first = false;
 }
 
-static void bound(struct writer *w, const char *name, const char *unit, uint64_t limit,
-                  uint64_t used)
+static void put_limit(struct writer *w, const char *name, const char *unit, uint64_t limit,
+                      uint64_t used)
 {
     open_object(w, name);
     number(w, "limit", limit);
@@ -146,17 +146,17 @@ static void bound(struct writer *w, const char *name, const char *unit, uint64_t
 static void put_tls(struct writer *w, const struct vxc_node *n)
 {
     const char *last = "";
-    const uint32_t count = vxc_listener_clear_count(n->listener, &last);
-    char until[VXC_UTC_TEXT];
+    const uint32_t count = vxc_listener_plaintext_count(n->listener, &last);
+    char until[VXC_UTC_TEXT_SIZE];
 
-    truth(w, "tls", vxc_node_is_secure(n));
+    boolean(w, "tls", vxc_node_is_secure(n));
     if (vxc_node_is_secure(n)) {
         const struct vxc_tls_expiry *expiry = vxc_tls_context_expiry(n->tls.server);
 
-        vxc_node_certificate_until(n, until);
+        vxc_node_certificate_expiry(n, until);
         text(w, "certificate_until", until);
         text(w, "certificate_name", expiry->name);
-        truth(w, "certificate_is_authority", expiry->is_authority);
+        boolean(w, "certificate_is_authority", expiry->is_authority);
         number(w, "clear_connections", count);
         text(w, "last_clear_address", last);
     }
@@ -167,9 +167,9 @@ static void put_conflicts(struct writer *w, const struct vxc_node *n)
 {
     const char *reason;
 
-    truth(w, "cluster_id_pinned", n->options.cluster_id[0] != '\0');
+    boolean(w, "cluster_id_pinned", n->options.cluster_id[0] != '\0');
     number(w, "expected_voters", n->options.expect); /* 0 without --discover */
-    truth(w, "discover_misses_cluster", n->discover_misses_cluster);
+    boolean(w, "discover_misses_cluster", n->discover_misses_cluster);
     number(w, "cluster_conflicts", vxc_cluster_conflicts(n->cluster, &reason));
     text(w, "cluster_conflict", reason);
 }
@@ -185,7 +185,7 @@ static void put_identity(struct writer *w, const struct vxc_node *n, const struc
     text(w, "cluster_id", hex);
     put_conflicts(w, n);
     key(w, "start_id");
-    put(w, "\"%016" PRIx64 "\"", n->life);
+    put(w, "\"%016" PRIx64 "\"", n->run_id);
     text(w, "address", n->address);
     text(w, "data", n->options.data);
     number(w, "clock_ms", n->clock->wall_us(n->clock->data) / 1000);
@@ -194,8 +194,8 @@ static void put_identity(struct writer *w, const struct vxc_node *n, const struc
     put(w, vxc_config_is_plaintext(&n->options) ? "\"%s\"" : "null", n->options.host);
     put_tls(w, n);
     text(w, "admin_name", n->options.admin_name);
-    truth(w, "require_auth", n->options.require_auth);
-    truth(w, "secret", n->options.secret_file[0] != '\0');
+    boolean(w, "require_auth", n->options.require_auth);
+    boolean(w, "secret", n->options.secret_file[0] != '\0');
 }
 
 static void put_replica(struct writer *w, const struct vxc_node_stats *s)
@@ -215,7 +215,7 @@ static void put_replica(struct writer *w, const struct vxc_node_stats *s)
     number(w, "digest_index", s->digest_index);
     number(w, "entries_total", s->entries_total);
     number(w, "commands_total", s->commands_total);
-    truth(w, "no_space", s->no_space);
+    boolean(w, "no_space", s->no_space);
     number(w, "cluster_time_ms", s->cluster_time_ms);
     number(w, "admission_percent", s->admission_percent);
 }
@@ -223,7 +223,7 @@ static void put_replica(struct writer *w, const struct vxc_node_stats *s)
 /* A member is unreachable if this node has no connection to it. Only the primary, to which every
  * member responds, also counts silence. */
 static const char *role_of(const struct vxc_node *n, const struct vxc_replica_member *m,
-                           uint64_t primary_id, bool we_are_primary)
+                           uint64_t primary_id, bool is_primary)
 {
     bool other = m->id != n->options.node_id;
 
@@ -231,7 +231,7 @@ static const char *role_of(const struct vxc_node *n, const struct vxc_replica_me
         return "repairing";
     }
     if (other && (!vxc_cluster_is_connected(n->cluster, m->id) ||
-                  (we_are_primary && m->heard_ms > n->options.election_timeout_ms))) {
+                  (is_primary && m->since_contact_ms > n->options.election_timeout_ms))) {
         return "unreachable";
     }
     if (m->id == primary_id) {
@@ -240,7 +240,7 @@ static const char *role_of(const struct vxc_node *n, const struct vxc_replica_me
     return m->role == VXC_MEMBER_VOTER ? "backup" : "standby";
 }
 
-static void put_members(struct writer *w, const struct vxc_node *n, const struct replicated *r)
+static void put_members(struct writer *w, const struct vxc_node *n, const struct replica_view *r)
 {
     const struct vxc_health *health = n->health;
 
@@ -255,16 +255,16 @@ static void put_members(struct writer *w, const struct vxc_node *n, const struct
         number(w, "id", m->id);
         text(w, "address", vxc_cluster_address(n->cluster, m->id));
         text(w, "role", role_of(n, m, r->replica.primary_id, r->is_primary));
-        truth(w, "voter", m->role == VXC_MEMBER_VOTER);
+        boolean(w, "voter", m->role == VXC_MEMBER_VOTER);
         number(w, "match_index", m->match_index);
-        optional(w, "silent_ms", own ? UINT64_MAX : m->heard_ms);
+        optional_number(w, "silent_ms", own ? UINT64_MAX : m->since_contact_ms);
         text(w, "site", vxc_cluster_site(n->cluster, m->id));
-        optional(w, "lag_ms", m->lag_ms);
-        truth(w, "awaits_promotion",
-              r->is_primary && n->options.expect != 0 &&
-                  vxc_cluster_expect_of(n->cluster, m->id) != 0 &&
-                  vxc_replica_has_vacancy(n->replica, m->id));
-        truth(w, "silent", health != NULL && vxc_health_is_silent(health, m->id));
+        optional_number(w, "lag_ms", m->lag_ms);
+        boolean(w, "awaits_promotion",
+                r->is_primary && n->options.expect != 0 &&
+                    vxc_cluster_expect_of(n->cluster, m->id) != 0 &&
+                    vxc_replica_has_vacancy(n->replica, m->id));
+        boolean(w, "silent", health != NULL && vxc_health_is_silent(health, m->id));
         close_object(w);
     }
     put(w, "]");
@@ -273,7 +273,7 @@ static void put_members(struct writer *w, const struct vxc_node *n, const struct
 static void put_last_failover(struct writer *w, const struct vxc_failover *f)
 {
     if (f == NULL) {
-        optional(w, "last_failover", UINT64_MAX);
+        optional_number(w, "last_failover", UINT64_MAX);
         return;
     }
     open_object(w, "last_failover");
@@ -282,8 +282,8 @@ static void put_last_failover(struct writer *w, const struct vxc_failover *f)
     number(w, "index", f->index);
     number(w, "term", f->term);
     number(w, "unix_ms", f->unix_ms);
-    optional(w, "lag_ms", f->lag_ms);
-    optional(w, "silent_ms", f->silent_ms);
+    optional_number(w, "lag_ms", f->lag_ms);
+    optional_number(w, "silent_ms", f->silent_ms);
     number(w, "voters", f->voters);
     number(w, "removed", f->removed_count);
     close_object(w);
@@ -291,7 +291,7 @@ static void put_last_failover(struct writer *w, const struct vxc_failover *f)
 
 /* A follower's own commit index ends at its last entry, so only the lag shows what it lacks. A
  * primary before 0.2.0 does not support that measurement. */
-static bool is_catching_up(const struct vxc_node *n, const struct replicated *r)
+static bool is_catching_up(const struct vxc_node *n, const struct replica_view *r)
 {
     if (n->state == VXC_STATE_INSTALLING || r->replica.primary_id == 0) {
         return true;
@@ -301,18 +301,18 @@ static bool is_catching_up(const struct vxc_node *n, const struct replicated *r)
            vxc_cluster_version_of(n->cluster, r->replica.primary_id) >= VXC_PEER_VERSION_SITES;
 }
 
-static void put_sites(struct writer *w, const struct vxc_node *n, const struct replicated *r)
+static void put_sites(struct writer *w, const struct vxc_node *n, const struct replica_view *r)
 {
     struct vxc_site_summary sites[VXC_CONFIGURATION_MEMBERS_MAX];
     const uint32_t count = vxc_node_sites(n, r->members, r->member_count, sites);
 
     text(w, "site", vxc_cluster_site(n->cluster, n->options.node_id));
     number(w, "epoch", r->epoch);
-    optional(w, "lag_ms", r->lag_ms);
-    truth(w, "catching_up", is_catching_up(n, r));
+    optional_number(w, "lag_ms", r->lag_ms);
+    boolean(w, "catching_up", is_catching_up(n, r));
     number(w, "last_term", r->replica.last_term);
     number(w, "election_timeout_ms", n->options.election_timeout_ms);
-    truth(w, "failover_incomplete", r->replica.failover_incomplete);
+    boolean(w, "failover_incomplete", r->replica.failover_incomplete);
     put_last_failover(w, r->last_failover);
     key(w, "sites");
     put(w, "[");
@@ -323,18 +323,18 @@ static void put_sites(struct writer *w, const struct vxc_node *n, const struct r
         text(w, "role", sites[i].role);
         number(w, "members", sites[i].members);
         number(w, "voters", sites[i].voters);
-        optional(w, "lag_ms", sites[i].lag_ms);
+        optional_number(w, "lag_ms", sites[i].lag_ms);
         close_object(w);
     }
     put(w, "]");
 }
 
 /* The intended topology, and how many of its voters are missing. */
-static void put_topology(struct writer *w, const struct vxc_node *n, const struct replicated *r)
+static void put_topology(struct writer *w, const struct vxc_node *n, const struct replica_view *r)
 {
-    const struct vxc_intended *t = &r->intended;
+    const struct vxc_intended_topology *t = &r->intended;
     const struct vxc_replica_member *members = r->members;
-    uint32_t in_site[VXC_INTENDED_MAX + 1] = {0};
+    uint32_t in_site[VXC_INTENDED_MEMBERS_MAX + 1] = {0};
     uint32_t voters = 0;
 
     for (uint32_t i = 0; i < r->member_count; i++) {
@@ -348,7 +348,7 @@ static void put_topology(struct writer *w, const struct vxc_node *n, const struc
     open_object(w, "topology");
     number(w, "voters", total);
     number(w, "missing_voters", total > voters ? total - voters : 0);
-    text(w, "switchover", t->target);
+    text(w, "switchover", t->switchover_target);
     key(w, "sites");
     put(w, "[");
     for (uint32_t i = 0; i < t->site_count; i++) {
@@ -372,13 +372,13 @@ static void put_disk(struct writer *w, const struct vxc_node *n)
     const uint64_t now_ms = vxc_clock_ms(n->clock);
     const struct vxc_health_volume volume = vxc_health_volume(n);
     struct vxc_log_stats log;
-    char trouble[128] = "";
+    char problem[128] = "";
 
     if (health == NULL) {
         return; /* the node is shutting down */
     }
     vxc_log_stats(n->log, &log);
-    vxc_health_describe(health, trouble, sizeof trouble);
+    vxc_health_describe(health, problem, sizeof problem);
     number(w, "no_space_ms", vxc_health_full_ms(health, now_ms));
     number(w, "disk_free_bytes", volume.free_bytes);
     number(w, "disk_total_bytes", volume.total_bytes);
@@ -386,7 +386,7 @@ static void put_disk(struct writer *w, const struct vxc_node *n)
     number(w, "flush_slow_ms", vxc_health_slow_ms(health, now_ms));
     number(w, "write_delay_ms", vxc_health_write_delay_ms(health, now_ms));
     number(w, "paging_ms", vxc_health_paging_ms(health, now_ms));
-    text(w, "trouble", trouble);
+    text(w, "trouble", problem);
 }
 
 static void put_corruption(struct writer *w, const struct vxc_corruption *c)
@@ -399,8 +399,8 @@ static void put_corruption(struct writer *w, const struct vxc_corruption *c)
     close_object(w);
 }
 
-static void put_decisions(struct writer *w, const char *name,
-                          const struct vxc_replica_status *status, bool waits)
+static void put_admission_counts(struct writer *w, const char *name,
+                                 const struct vxc_replica_status *status, bool waits)
 {
     open_object(w, name);
     for (enum vxc_admission decision = VXC_ACCEPT + 1; decision < VXC_ADMISSION_COUNT; decision++) {
@@ -412,7 +412,7 @@ static void put_decisions(struct writer *w, const char *name,
 }
 
 /* Admission: whether writes are rejected, and the remaining headroom. */
-static void put_admission(struct writer *w, const struct replicated *r)
+static void put_admission(struct writer *w, const struct replica_view *r)
 {
     const struct vxc_replica_status *status = &r->replica;
 
@@ -427,8 +427,8 @@ static void put_admission(struct writer *w, const struct replicated *r)
         number(w, "disk_shortfall_bytes", status->shortfall_bytes);
     }
     number(w, "quota_refusals_total", status->admissions_total[VXC_REJECT_QUOTA]);
-    put_decisions(w, "write_stalls_total", status, true);
-    put_decisions(w, "write_rejections_total", status, false);
+    put_admission_counts(w, "write_stalls_total", status, true);
+    put_admission_counts(w, "write_rejections_total", status, false);
 }
 
 static void put_checkpoint(struct writer *w, const struct vxc_replica_status *status)
@@ -439,21 +439,21 @@ static void put_checkpoint(struct writer *w, const struct vxc_replica_status *st
 }
 
 /* Snapshot transfers: the index of the snapshot offered to peers, and the progress of a fetch. */
-static void put_image(struct writer *w, const struct vxc_node *n)
+static void put_snapshot_transfers(struct writer *w, const struct vxc_node *n)
 {
     uint64_t done;
     uint64_t total;
 
     vxc_fetch_progress(n->fetch, &done, &total);
     open_object(w, "image");
-    number(w, "supplied_index", vxc_snapshot_sender_index(n->supply));
+    number(w, "supplied_index", vxc_snapshot_sender_index(n->snapshot_sender));
     number(w, "fetched_bytes", done);
     number(w, "fetched_of_bytes", total);
     number(w, "fetched_from", vxc_fetch_peer(n->fetch));
     close_object(w);
 }
 
-static void put_wan(struct writer *w, const struct vxc_node *n, const struct replicated *r)
+static void put_wan(struct writer *w, const struct vxc_node *n, const struct replica_view *r)
 {
     const struct vxc_wan_stats wan = vxc_cluster_wan_stats(n->cluster);
 
@@ -498,7 +498,7 @@ static void put_state(struct writer *w, const struct vxc_node_stats *s)
 }
 
 static void put_storage(struct writer *w, const struct vxc_node_stats *s,
-                        const struct replicated *r)
+                        const struct replica_view *r)
 {
     open_object(w, "log");
     text(w, "io", s->log_io);
@@ -519,7 +519,7 @@ static void put_storage(struct writer *w, const struct vxc_node_stats *s,
     number(w, "compactions_total", r->store.compactions_total);
     number(w, "pinned_bytes", s->lmdb_pinned_bytes);
     number(w, "pinned_by_pid", s->lmdb_pinned_by_pid);
-    truth(w, "no_space", s->lmdb_no_space);
+    boolean(w, "no_space", s->lmdb_no_space);
     close_object(w);
     open_object(w, "table");
     number(w, "clean_rows", s->clean_rows);
@@ -532,12 +532,12 @@ static void put_storage(struct writer *w, const struct vxc_node_stats *s,
     close_object(w);
 }
 
-static void latency(struct writer *w, const char *name, const struct vxc_latency *h)
+static void put_histogram(struct writer *w, const char *name, const struct vxc_latency *h)
 {
     open_object(w, name);
     key(w, "counts");
     put(w, "[");
-    for (int i = 0; i <= VXC_LATENCY_STEPS; i++) {
+    for (int i = 0; i <= VXC_LATENCY_BUCKETS; i++) {
         put(w, "%s%" PRIu64, i == 0 ? "" : ",", h->counts[i]);
     }
     put(w, "]");
@@ -546,7 +546,7 @@ static void latency(struct writer *w, const char *name, const struct vxc_latency
 }
 
 /* Latency histograms since startup. The last count is the overflow bucket. */
-static void put_latencies(struct writer *w, const struct vxc_node *n, const struct replicated *r)
+static void put_latencies(struct writer *w, const struct vxc_node *n, const struct replica_view *r)
 {
     struct vxc_gateway_stats gateway;
     struct vxc_log_stats log;
@@ -559,44 +559,44 @@ static void put_latencies(struct writer *w, const struct vxc_node *n, const stru
 #define X(us) "," #us
     put(w, "[%s]", &(VXC_LATENCY_MAP(X))[1]);
 #undef X
-    latency(w, "write", &gateway.writes);
-    latency(w, "apply", &r->replica.applies);
-    latency(w, "flush", &log.flushes);
-    latency(w, "commit", &r->store.commits);
+    put_histogram(w, "write", &gateway.writes);
+    put_histogram(w, "apply", &r->replica.applies);
+    put_histogram(w, "flush", &log.flushes);
+    put_histogram(w, "commit", &r->store.commits);
     close_object(w);
 }
 
-static void put_bounds(struct writer *w, const struct vxc_node *n, const struct vxc_node_stats *s,
-                       const struct replicated *r)
+static void put_node_limits(struct writer *w, const struct vxc_node *n,
+                            const struct vxc_node_stats *s, const struct replica_view *r)
 {
     const struct vxc_budget *budget = &n->budget;
 
     open_object(w, "bounds");
-    bound(w, "connections", "connections", n->options.connections_max, s->connections);
-    bound(w, "sessions", "sessions", VXC_SESSIONS_MAX, s->sessions);
-    bound(w, "inflight", "bytes", budget->inflight, s->inflight_bytes);
-    bound(w, "held", "bytes", budget->held, s->held_bytes);
-    bound(w, "uncommitted_log", "bytes", VXC_LOG_UNCOMMITTED_MAX, s->uncommitted_bytes);
-    bound(w, "log_memory", "bytes", VXC_LOG_UNCOMMITTED_MAX + VXC_LOG_TRAILING_SIZE,
-          s->log_memory_bytes);
-    bound(w, "clean_rows", "bytes", budget->clean, s->clean_bytes);
-    bound(w, "dirty_rows", "bytes", budget->dirty, s->dirty_bytes + s->frozen_bytes);
-    bound(w, "lmdb_buffers", "bytes", vxc_min_u64(n->budget.commit, VXC_COMMIT_PAGES_BYTES_MAX),
-          r->store.kept_bytes);
-    bound(w, "unsynced_log", "bytes", budget->log, r->replica.unsynced_log_bytes);
-    bound(w, "event_history", "bytes", budget->history, s->event_history_bytes);
-    bound(w, "quota", "bytes", n->options.state_quota_mib * VXC_MIB, s->quota_bytes);
+    put_limit(w, "connections", "connections", n->options.connections_max, s->connections);
+    put_limit(w, "sessions", "sessions", VXC_SESSIONS_MAX, s->sessions);
+    put_limit(w, "inflight", "bytes", budget->inflight, s->inflight_bytes);
+    put_limit(w, "held", "bytes", budget->held, s->held_bytes);
+    put_limit(w, "uncommitted_log", "bytes", VXC_LOG_UNCOMMITTED_MAX, s->uncommitted_bytes);
+    put_limit(w, "log_memory", "bytes", VXC_LOG_UNCOMMITTED_MAX + VXC_LOG_TRAILING_SIZE,
+              s->log_memory_bytes);
+    put_limit(w, "clean_rows", "bytes", budget->clean, s->clean_bytes);
+    put_limit(w, "dirty_rows", "bytes", budget->dirty, s->dirty_bytes + s->frozen_bytes);
+    put_limit(w, "lmdb_buffers", "bytes", vxc_min_u64(n->budget.commit, VXC_COMMIT_PAGES_BYTES_MAX),
+              r->store.kept_bytes);
+    put_limit(w, "unsynced_log", "bytes", budget->log, r->replica.unsynced_log_bytes);
+    put_limit(w, "event_history", "bytes", budget->history, s->event_history_bytes);
+    put_limit(w, "quota", "bytes", n->options.state_quota_mib * VXC_MIB, s->quota_bytes);
     close_object(w);
 }
 
 /* Without the tenant's name, because every user can read the status. */
 static void put_fullest_limit(struct writer *w, const struct vxc_node *n)
 {
-    const struct vxc_health_bound *b =
+    const struct vxc_health_usage *b =
         n->health != NULL ? vxc_health_fullest_limit(n->health) : NULL;
 
     if (b != NULL && b->limit != 0) {
-        bound(w, "fullest_limit", b->name, b->limit, b->used);
+        put_limit(w, "fullest_limit", b->name, b->limit, b->used);
     }
 }
 
@@ -611,8 +611,8 @@ static void put_recovery(struct writer *w, const struct vxc_node *n,
     open_object(w, "recovery");
     number(w, "log_first_index", vxc_log_first_index(n->log));
     number(w, "backup_index", index);
-    truth(w, "reaches_backup", reaches);
-    optional(w, "since_unix_ms", reaches ? backup->last_unix_ms : UINT64_MAX);
+    boolean(w, "reaches_backup", reaches);
+    optional_number(w, "since_unix_ms", reaches ? backup->last_unix_ms : UINT64_MAX);
     close_object(w);
 }
 
@@ -630,8 +630,8 @@ static void put_backup(struct writer *w, const struct vxc_node *n)
     number(w, "last_bytes", backup.last_bytes);
     number(w, "made_total", backup.made_total);
     number(w, "failed_total", backup.failed_total);
-    text(w, "trouble", backup.trouble);
-    optional(w, "capacity_bytes", backup.capacity_bytes);
+    text(w, "trouble", backup.last_error);
+    optional_number(w, "capacity_bytes", backup.capacity_bytes);
     number(w, "retention_bytes", backup.last_bytes * backup.files_max);
     close_object(w);
     put_recovery(w, n, &backup);
@@ -641,10 +641,10 @@ void vxc_node_status(struct vxc_node *n, struct vxc_buffer *out)
 {
     struct writer w = {.out = out, .first = true};
     struct vxc_node_stats stats;
-    struct replicated r;
+    struct replica_view r;
 
-    vxc_node_gather(n, &stats);
-    gather(n, &r);
+    vxc_node_collect_stats(n, &stats);
+    collect_replica_view(n, &r);
     put(&w, "{");
     put_identity(&w, n, &stats);
     put_replica(&w, &stats);
@@ -656,7 +656,7 @@ void vxc_node_status(struct vxc_node *n, struct vxc_buffer *out)
     put_members(&w, n, &r);
     put_sites(&w, n, &r);
     put_topology(&w, n, &r);
-    put_image(&w, n);
+    put_snapshot_transfers(&w, n);
     put_wan(&w, n, &r);
     put_clients(&w, &stats);
     number(&w, "state_format", r.format);
@@ -665,7 +665,7 @@ void vxc_node_status(struct vxc_node *n, struct vxc_buffer *out)
     number(&w, "expiry_backlog", r.expired_rows);
     number(&w, "reclaimable_rows", r.reclaimable_rows);
     put_storage(&w, &stats, &r);
-    put_bounds(&w, n, &stats, &r);
+    put_node_limits(&w, n, &stats, &r);
     put_fullest_limit(&w, n);
     put_latencies(&w, n, &r);
     put_backup(&w, n);

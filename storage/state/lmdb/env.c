@@ -47,13 +47,13 @@ enum { HAS_SETPID = false };
 enum {
     WRITER_ID_MIN = 1 << 22,        /* Linux's PID_MAX_LIMIT */
     HELPER_STACK_SIZE = 256 * 1024, /* bytes; ample for LMDB */
-    TRIES_MAX = 32,                 /* for pid collisions and concurrent file growth */
+    ATTEMPTS_MAX = 32,              /* for pid collisions and concurrent file growth */
 };
 
 /* A writer fails if the address space has no map of this size. */
 #define MAP_SIZE_MIN (64ull * VXC_MIB)
 /* Allowance for file growth between stat() and mapping. */
-#define MAP_SIZE_SPARE (64ull * VXC_MIB)
+#define MAP_SIZE_HEADROOM (64ull * VXC_MIB)
 /* Under gVisor, unless the file needs more. Seven such maps fit in one sandbox. */
 #define MAP_SIZE_GVISOR (16ull * 1024 * VXC_MIB)
 
@@ -61,7 +61,7 @@ enum {
 
 /* Runs run(data) in a helper process that shares memory and descriptors, and waits for it. Returns
  * its result (0 to 127), or -1 with errno. */
-static int run_as_another(int (*run)(void *data), void *data)
+static int run_in_helper_process(int (*run)(void *data), void *data)
 {
     char *stack = vxc_aligned_malloc(64, HELPER_STACK_SIZE);
     sigset_t all;
@@ -92,7 +92,7 @@ struct creation {
     int rc;
 };
 
-static int create(void *data)
+static int create_in_this_process(void *data)
 {
     struct creation *c = data;
 
@@ -110,25 +110,26 @@ static int create_env(unsigned flags, int taken, struct creation *c)
         c->rc = mdb_env_create(&c->env);
         vxc_lmdb_setpid(0);
     } else if (taken == 0) {
-        if ((flags & MDB_RDONLY) != 0 || getpid() != 1 || run_as_another(create, c) < 0) {
-            (void)create(c);
+        if ((flags & MDB_RDONLY) != 0 || getpid() != 1 ||
+            run_in_helper_process(create_in_this_process, c) < 0) {
+            (void)create_in_this_process(c);
         }
-    } else if (run_as_another(create, c) < 0) {
+    } else if (run_in_helper_process(create_in_this_process, c) < 0) {
         return errno;
     }
     return c->rc == 0 && c->env == NULL ? EAGAIN : c->rc;
 }
 
-static bool has_slots(MDB_env *env, pid_t pid)
+static bool has_reader_slots(MDB_env *env, pid_t pid)
 {
     return vxc_lmdb_readers(env, pid).own_slots != 0;
 }
 
-static int close_here(void *data)
+static int close_in_this_process(void *data)
 {
     MDB_env *env = data;
 
-    if (has_slots(env, getpid())) {
+    if (has_reader_slots(env, getpid())) {
         return 1; /* closing would also free the slots of another process */
     }
     mdb_env_close(env);
@@ -143,8 +144,8 @@ static bool close_env(MDB_env *env, int pid)
         vxc_lmdb_setpid(0);
         return true;
     }
-    for (int i = 0; i < TRIES_MAX; i++) {
-        if (run_as_another(close_here, env) == 0) {
+    for (int i = 0; i < ATTEMPTS_MAX; i++) {
+        if (run_in_helper_process(close_in_this_process, env) == 0) {
             return true;
         }
     }
@@ -164,7 +165,7 @@ void vxc_lmdb_close(MDB_env *env, int pid)
 {
     struct vxc_lmdb_lock *lock = mdb_env_get_userctx(env);
 
-    vxc_lmdb_lock_preserve(lock);
+    vxc_lmdb_lock_preserve_mutexes(lock);
     if (close_env(env, pid)) {
         vxc_lmdb_lock_close(lock);
     }
@@ -212,7 +213,7 @@ const char *vxc_lmdb_strerror(int rc)
 /* ---- opening ---- */
 
 /* Returns 0 on failure. LMDB enlarges a map that is smaller than the file. */
-static uint64_t size_to_read(const char *path)
+static uint64_t data_file_size(const char *path)
 {
     char file[4200];
     struct stat st;
@@ -231,13 +232,14 @@ static bool is_gvisor(void)
 }
 
 /* The file can at least double before the state must be reopened. */
-static uint64_t size_to_write(const char *path, uint64_t map_size)
+static uint64_t writer_map_size(const char *path, uint64_t map_size)
 {
-    return is_gvisor() ? vxc_min_u64(map_size, vxc_max_u64(MAP_SIZE_GVISOR, 2 * size_to_read(path)))
-                       : map_size;
+    return is_gvisor()
+               ? vxc_min_u64(map_size, vxc_max_u64(MAP_SIZE_GVISOR, 2 * data_file_size(path)))
+               : map_size;
 }
 
-enum { FOREIGN_LOCK = -1 }; /* not an LMDB code or errno value */
+enum { STALE_LOCK_FILE = -1 }; /* not an LMDB code or errno value */
 
 uint64_t vxc_lmdb_last_txnid(MDB_env *env)
 {
@@ -251,7 +253,7 @@ uint64_t vxc_lmdb_last_txnid(MDB_env *env)
  * it for a state that has been replaced since (store/compact.c). It is behind if a reader created
  * it while the writer used a deleted one, and the next commit would then overwrite earlier ones. It
  * is also briefly behind during a commit, while the writer mutex is held. */
-static int check_lock_file(MDB_env *env, bool writes)
+static int check_lock_file(MDB_env *env, bool is_writer)
 {
     const uint64_t before = vxc_lmdb_last_txnid(env);
     const bool idle = vxc_lmdb_lock_holder(vxc_lmdb_lock_of(env), VXC_LMDB_WRITER_MUTEX) == 0;
@@ -264,20 +266,21 @@ static int check_lock_file(MDB_env *env, bool writes)
     const uint64_t txnid = mdb_txn_id(txn);
 
     mdb_txn_abort(txn);
-    return txnid > vxc_lmdb_last_txnid(env) || (writes && idle && txnid < before) ? FOREIGN_LOCK
-                                                                                  : 0;
+    return txnid > vxc_lmdb_last_txnid(env) || (is_writer && idle && txnid < before)
+               ? STALE_LOCK_FILE
+               : 0;
 }
 
 /* Claims `pid` in the lock file: the first read locks its byte. EAGAIN if it is taken. */
-static int take_id(MDB_env *env, pid_t pid, bool writes)
+static int claim_pid(MDB_env *env, pid_t pid, bool is_writer)
 {
     int rc;
 
-    if (has_slots(env, pid)) {
+    if (has_reader_slots(env, pid)) {
         return EAGAIN; /* slots of a dead process, or one in another PID namespace */
     }
     vxc_lmdb_clear_dead_readers(env); /* they may fill the table */
-    rc = check_lock_file(env, writes);
+    rc = check_lock_file(env, is_writer);
     return rc == EACCES ? EAGAIN : rc; /* fcntl() may return either */
 }
 
@@ -294,7 +297,7 @@ static int open_once(const char *path, unsigned flags, uint64_t map_size, int id
     (void)mdb_env_set_mapsize(c.env, map_size);              /* fails only after opening */
     rc = (flags & MDB_NOLOCK) != 0 ? 0 : claim_lock(c.env, path, flags);
     rc = rc != 0 ? rc : mdb_env_open(c.env, path, flags, 0600);
-    rc = rc != 0 ? rc : take_id(c.env, c.pid, (flags & MDB_RDONLY) == 0);
+    rc = rc != 0 ? rc : claim_pid(c.env, c.pid, (flags & MDB_RDONLY) == 0);
     if (rc != 0) {
         vxc_lmdb_close(c.env, c.pid);
         return rc;
@@ -305,11 +308,11 @@ static int open_once(const char *path, unsigned flags, uint64_t map_size, int id
 }
 
 /* Only a writer unlinks lock.mdb. Processes that have it open keep using the old file. */
-static void forget_lock(const char *path, bool reads)
+static void unlink_lock_file(const char *path, bool read_only)
 {
     char file[4200];
 
-    if (!reads) {
+    if (!read_only) {
         (void)snprintf(file, sizeof file, "%s/lock.mdb", path);
         (void)unlink(file); /* on failure, the next attempt detects it again */
     }
@@ -317,28 +320,28 @@ static void forget_lock(const char *path, bool reads)
 
 int vxc_lmdb_open(const char *path, unsigned flags, uint64_t map_size, MDB_env **env, int *pid)
 {
-    const bool reads = (flags & MDB_RDONLY) != 0;
+    const bool read_only = (flags & MDB_RDONLY) != 0;
     int ids_taken = 0;
     int rc = EAGAIN;
 
     errno = ENODATA; /* returned if the file exists but is empty */
-    if (reads && size_to_read(path) == 0) {
+    if (read_only && data_file_size(path) == 0) {
         return errno; /* avoids creating a useless lock file */
     }
-    map_size = size_to_write(path, map_size);
-    for (int i = 0; i < TRIES_MAX; i++) {
+    map_size = writer_map_size(path, map_size);
+    for (int i = 0; i < ATTEMPTS_MAX; i++) {
         const uint64_t size =
-            reads ? size_to_read(path) + (rc == ENOMEM ? 0 : MAP_SIZE_SPARE) : map_size;
+            read_only ? data_file_size(path) + (rc == ENOMEM ? 0 : MAP_SIZE_HEADROOM) : map_size;
 
         rc = open_once(path, flags, size, ids_taken, env, pid);
-        if (rc == FOREIGN_LOCK) {
-            forget_lock(path, reads);
+        if (rc == STALE_LOCK_FILE) {
+            unlink_lock_file(path, read_only);
             rc = EAGAIN;
         } else if (rc == EAGAIN) {
             ids_taken++;
-        } else if (rc == ENOMEM && !reads && map_size / 2 >= MAP_SIZE_MIN) {
+        } else if (rc == ENOMEM && !read_only && map_size / 2 >= MAP_SIZE_MIN) {
             map_size /= 2;
-        } else if (rc != MDB_MAP_RESIZED && !(rc == ENOMEM && reads && i < 2)) {
+        } else if (rc != MDB_MAP_RESIZED && !(rc == ENOMEM && read_only && i < 2)) {
             break;
         }
     }

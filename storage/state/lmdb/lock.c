@@ -15,7 +15,7 @@
 #include "base/memory.h"
 
 enum {
-    REPLACE_TRIES_MAX = 32, /* another program may create the file again each time */
+    REPLACE_ATTEMPTS_MAX = 32, /* another program may create the file again each time */
     /* A running program holds a lock for microseconds. Clients wait while the node reopens its
      * state, so it replaces the file sooner than it would report a failure. */
     REPLACE_AFTER_MS = 200,
@@ -90,7 +90,7 @@ int vxc_lmdb_lock_await(const struct vxc_lmdb_lock *lock, enum vxc_lmdb_mutex mu
 
 /* Whether it is a robust, shared mutex of our C library. The bytes that initialization sets
  * describe the type and never change. */
-static bool is_native(const union mutex *mutex)
+static bool is_native_mutex(const union mutex *mutex)
 {
     union mutex model = {.bytes = {0}};
     pthread_mutexattr_t attributes;
@@ -127,7 +127,7 @@ static bool is_compatible(const struct vxc_lmdb_lock *lock)
 
     return pread(lock->fd, &header, sizeof header, 0) == sizeof header &&
            header.magic == LOCK_MAGIC && header.format == LOCK_FORMAT &&
-           is_native(&header.reader_mutex) && is_native(&header.writer_mutex);
+           is_native_mutex(&header.reader_mutex) && is_native_mutex(&header.writer_mutex);
 }
 
 /* LMDB locks the first byte: exclusively to initialize the file, shared to use it. Locks belong to
@@ -140,8 +140,8 @@ static bool lock_first_byte(int fd, short type)
 }
 
 /* An unusable file is unlocked and tried again, because its users may be about to exit: those of
- * LMDB 0.9.31 leave destroyed mutexes (see vxc_lmdb_lock_preserve()). */
-static int claim(const struct vxc_lmdb_lock *lock, int wait_ms)
+ * LMDB 0.9.31 leave destroyed mutexes (see vxc_lmdb_lock_preserve_mutexes()). */
+static int claim_file(const struct vxc_lmdb_lock *lock, int wait_ms)
 {
     int rc = VXC_LMDB_LOCK_HELD;
 
@@ -198,21 +198,22 @@ static bool can_replace(const struct vxc_lmdb_lock *lock, int rc)
 int vxc_lmdb_lock_open(const char *path, bool read_only, struct vxc_lmdb_lock **lock)
 {
     char file[PATH_MAX + sizeof "/lock.mdb"];
-    bool replaces = true;
+    bool should_replace = true;
     int rc = 0;
 
     (void)snprintf(file, sizeof file, "%s/lock.mdb", path);
-    for (int i = 0; i < REPLACE_TRIES_MAX && replaces; i++) {
+    for (int i = 0; i < REPLACE_ATTEMPTS_MAX && should_replace; i++) {
         struct vxc_lmdb_lock *found = map_file(file);
 
-        rc = found == NULL ? errno : claim(found, read_only ? FAIL_AFTER_MS : REPLACE_AFTER_MS);
+        rc =
+            found == NULL ? errno : claim_file(found, read_only ? FAIL_AFTER_MS : REPLACE_AFTER_MS);
         if (rc == 0) {
             *lock = found;
             return 0;
         }
-        replaces = !read_only && can_replace(found, rc);
+        should_replace = !read_only && can_replace(found, rc);
         vxc_lmdb_lock_close(found);
-        if (replaces && unlink(file) != 0 && errno != ENOENT) {
+        if (should_replace && unlink(file) != 0 && errno != ENOENT) {
             return errno;
         }
     }
@@ -221,17 +222,17 @@ int vxc_lmdb_lock_open(const char *path, bool read_only, struct vxc_lmdb_lock **
 
 /* An open file description (OFD) lock conflicts even with this process's locks. On a kernel without
  * OFD locks, a program that opens the state during our close may fail. */
-static void lock_description(int fd, short type)
+static void set_ofd_lock(int fd, short type)
 {
     const struct flock lock = {.l_type = type, .l_whence = SEEK_SET, .l_len = 1};
 
     (void)fcntl(fd, F_OFD_SETLK, &lock);
 }
 
-void vxc_lmdb_lock_preserve(const struct vxc_lmdb_lock *lock)
+void vxc_lmdb_lock_preserve_mutexes(const struct vxc_lmdb_lock *lock)
 {
     if (lock != NULL) {
-        lock_description(lock->fd, F_RDLCK);
+        set_ofd_lock(lock->fd, F_RDLCK);
     }
 }
 
@@ -244,8 +245,8 @@ void vxc_lmdb_lock_close(struct vxc_lmdb_lock *lock)
         (void)munmap(lock->header, sizeof *lock->header);
     }
     if (lock->fd >= 0) {
-        lock_description(lock->fd, F_UNLCK); /* a forked child would keep the lock */
-        (void)close(lock->fd);               /* nothing was written through it */
+        set_ofd_lock(lock->fd, F_UNLCK); /* a forked child would keep the lock */
+        (void)close(lock->fd);           /* nothing was written through it */
     }
     vxc_free(lock);
 }

@@ -30,7 +30,7 @@ int vxc_lmdb_lock_open(const char *path, bool read_only, struct vxc_lmdb_lock **
 /* Call before mdb_env_close(), to keep it from getting the exclusive file lock. With that lock,
  * LMDB 0.9.31 destroys the mutexes, which a waiting program then uses (ITS#10095). `lock` may be
  * NULL. */
-void vxc_lmdb_lock_preserve(const struct vxc_lmdb_lock *lock);
+void vxc_lmdb_lock_preserve_mutexes(const struct vxc_lmdb_lock *lock);
 /* Call only after closing the environment, because this releases LMDB's file locks. */
 void vxc_lmdb_lock_close(struct vxc_lmdb_lock *lock);
 

@@ -16,43 +16,43 @@
 #include <time.h>
 
 enum {
-    LOCKS_MAX = 16,    /* guarded states per process */
-    RETRY_US = 5000,   /* between attempts */
-    ROOM_TRIES = 2000, /* after this many, the fault has another cause */
+    LOCKS_MAX = 16,                 /* guarded states per process */
+    RETRY_US = 5000,                /* between attempts */
+    ATTEMPTS_WITH_SPACE_MAX = 2000, /* after this many, the fault has another cause */
 };
 
-#define ROOM_BYTES (64ull * VXC_MIB) /* free bytes that surely suffice for a block */
+#define ENOUGH_FREE_BYTES (64ull * VXC_MIB) /* free bytes that surely suffice for a block */
 
-static struct guarded {
+static struct guarded_lock {
     _Atomic uintptr_t begin; /* 0 = unused slot */
     _Atomic uintptr_t end;
     _Atomic uintptr_t spare; /* replacement memory for the mapping; 0 = already used */
-    atomic_bool ending;
+    atomic_bool stopping;
     char path[1024]; /* the state directory */
 } locks[LOCKS_MAX];
 
-static struct sigaction before;
-static pthread_once_t handler_is_there = PTHREAD_ONCE_INIT;
-static atomic_bool guards;
-static _Thread_local unsigned tries_with_room;
+static struct sigaction previous_action;
+static pthread_once_t handler_once = PTHREAD_ONCE_INIT;
+static atomic_bool is_guard_active;
+static _Thread_local unsigned attempts_with_space;
 
 /* ---- the signal handler: async-signal-safe ---- */
 
-static void *at(uintptr_t address)
+static void *to_pointer(uintptr_t address)
 {
     return (void *)address; /* NOLINT(performance-no-int-to-ptr): from the kernel */
 }
 
-static bool has_room(const struct guarded *lock)
+static bool has_space(const struct guarded_lock *lock)
 {
     struct statfs fs;
 
     return statfs(lock->path, &fs) == 0 &&
-           (uint64_t)fs.f_bavail * (uint64_t)fs.f_bsize >= ROOM_BYTES;
+           (uint64_t)fs.f_bavail * (uint64_t)fs.f_bsize >= ENOUGH_FREE_BYTES;
 }
 
 /* Returns false on failure, or if another thread has taken the replacement memory. */
-static bool replace_mapping(struct guarded *lock)
+static bool replace_mapping(struct guarded_lock *lock)
 {
     const uintptr_t begin = atomic_load(&lock->begin);
     const size_t size = atomic_load(&lock->end) - begin;
@@ -61,23 +61,24 @@ static bool replace_mapping(struct guarded *lock)
     if (spare == 0) {
         return false;
     }
-    memcpy(at(spare), at(begin), size);
-    return mremap(at(spare), size, size, MREMAP_MAYMOVE | MREMAP_FIXED, at(begin)) != MAP_FAILED;
+    memcpy(to_pointer(spare), to_pointer(begin), size);
+    return mremap(to_pointer(spare), size, size, MREMAP_MAYMOVE | MREMAP_FIXED,
+                  to_pointer(begin)) != MAP_FAILED;
 }
 
 /* Returns false if the address is not in a guarded lock file, or the disk has long had space. */
-static bool wait_for_room(uintptr_t address)
+static bool wait_for_space(uintptr_t address)
 {
     const struct timespec pause = {.tv_nsec = RETRY_US * 1000};
 
     for (size_t i = 0; i < LOCKS_MAX; i++) {
         if (address >= atomic_load(&locks[i].begin) && address < atomic_load(&locks[i].end)) {
-            if (atomic_load(&locks[i].ending) && replace_mapping(&locks[i])) {
+            if (atomic_load(&locks[i].stopping) && replace_mapping(&locks[i])) {
                 return true;
             }
-            tries_with_room = has_room(&locks[i]) ? tries_with_room + 1 : 0;
+            attempts_with_space = has_space(&locks[i]) ? attempts_with_space + 1 : 0;
             (void)nanosleep(&pause, NULL);
-            return tries_with_room < ROOM_TRIES;
+            return attempts_with_space < ATTEMPTS_WITH_SPACE_MAX;
         }
     }
     return false;
@@ -87,11 +88,11 @@ static void on_bus_error(int number, siginfo_t *info, void *context)
 {
     const int errnum = errno;
 
-    if (!wait_for_room((uintptr_t)info->si_addr)) {
-        if ((before.sa_flags & SA_SIGINFO) != 0) {
-            before.sa_sigaction(number, info, context);
-        } else if (before.sa_handler != SIG_DFL && before.sa_handler != SIG_IGN) {
-            before.sa_handler(number);
+    if (!wait_for_space((uintptr_t)info->si_addr)) {
+        if ((previous_action.sa_flags & SA_SIGINFO) != 0) {
+            previous_action.sa_sigaction(number, info, context);
+        } else if (previous_action.sa_handler != SIG_DFL && previous_action.sa_handler != SIG_IGN) {
+            previous_action.sa_handler(number);
         } else {
             (void)signal(number, SIG_DFL); /* the retried instruction raises SIGBUS again */
         }
@@ -106,10 +107,10 @@ static void install_handler(void)
     struct sigaction action = {.sa_sigaction = on_bus_error, .sa_flags = SA_SIGINFO | SA_ONSTACK};
 
     (void)sigemptyset(&action.sa_mask);
-    (void)sigaction(SIGBUS, &action, &before); /* fails for bad arguments only */
+    (void)sigaction(SIGBUS, &action, &previous_action); /* fails for bad arguments only */
 }
 
-static uintptr_t spare_memory(size_t size)
+static uintptr_t map_spare_memory(size_t size)
 {
     void *spare = mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
 
@@ -120,34 +121,34 @@ void vxc_store_guard_lock(const char *path)
 {
     struct vxc_lmdb_map map;
 
-    if (strlen(path) >= sizeof locks[0].path || !vxc_disk_writes_elsewhere(path) ||
+    if (strlen(path) >= sizeof locks[0].path || !vxc_disk_may_copy_on_write(path) ||
         !vxc_lmdb_find_lock_map(path, &map)) {
         return;
     }
     /* With -flto, gcc 12 reports a dangling pointer if atomic_store() reads the struct. */
     const uintptr_t begin = map.begin, end = map.end;
 
-    (void)pthread_once(&handler_is_there, install_handler);
+    (void)pthread_once(&handler_once, install_handler);
     for (size_t i = 0; i < LOCKS_MAX; i++) {
-        uintptr_t nobody = 0;
+        uintptr_t unused = 0;
 
-        if (atomic_compare_exchange_strong(&locks[i].begin, &nobody, UINTPTR_MAX)) {
+        if (atomic_compare_exchange_strong(&locks[i].begin, &unused, UINTPTR_MAX)) {
             (void)snprintf(locks[i].path, sizeof locks[i].path, "%s", path);
-            atomic_store(&locks[i].spare, spare_memory(end - begin));
-            atomic_store(&locks[i].ending, false);
+            atomic_store(&locks[i].spare, map_spare_memory(end - begin));
+            atomic_store(&locks[i].stopping, false);
             atomic_store(&locks[i].end, end);
             atomic_store(&locks[i].begin, begin);
             break;
         }
     }
-    atomic_store(&guards, true);
+    atomic_store(&is_guard_active, true);
 }
 
-void vxc_store_wait_no_more(const char *path)
+void vxc_store_cancel_space_waits(const char *path)
 {
     for (size_t i = 0; i < LOCKS_MAX; i++) {
         if (atomic_load(&locks[i].begin) != 0 && strcmp(locks[i].path, path) == 0) {
-            atomic_store(&locks[i].ending, true);
+            atomic_store(&locks[i].stopping, true);
         }
     }
 }
@@ -160,7 +161,7 @@ void vxc_store_unguard_lock(const char *path)
             const uintptr_t spare = atomic_exchange(&locks[i].spare, 0);
 
             if (spare != 0) {
-                (void)munmap(at(spare), size);
+                (void)munmap(to_pointer(spare), size);
             }
             atomic_store(&locks[i].end, 0);
             atomic_store(&locks[i].begin, 0);
@@ -170,13 +171,13 @@ void vxc_store_unguard_lock(const char *path)
 
 /* The library's threads block all signals, and a blocked SIGBUS kills the process despite the
  * handler. */
-void vxc_store_heed_guard(void)
+void vxc_store_unblock_sigbus(void)
 {
-    static _Thread_local bool heeds;
+    static _Thread_local bool is_unblocked;
     sigset_t bus;
 
-    if (!heeds && atomic_load_explicit(&guards, memory_order_relaxed)) {
-        heeds = true;
+    if (!is_unblocked && atomic_load_explicit(&is_guard_active, memory_order_relaxed)) {
+        is_unblocked = true;
         (void)sigemptyset(&bus);
         (void)sigaddset(&bus, SIGBUS);
         (void)pthread_sigmask(SIG_UNBLOCK, &bus, NULL);

@@ -18,6 +18,6 @@
 void vxc_store_guard_lock(const char *path);
 void vxc_store_unguard_lock(const char *path);
 /* Call on each thread that reads or writes the state. */
-void vxc_store_heed_guard(void);
+void vxc_store_unblock_sigbus(void);
 
 #endif

@@ -98,7 +98,7 @@ int vxc_pages_copy_note_value(struct vxc_pages_copy *copy, uint64_t first, const
 {
     const uint64_t page_size = copy->meta.page_size;
     const uint64_t count = vxc_load_u32(page + 12);
-    uint64_t left = PAGE_HEAD_SIZE + (uint64_t)size;
+    uint64_t left = PAGE_HEADER_SIZE + (uint64_t)size;
     int rv = 0;
 
     for (uint64_t i = 0; rv == 0 && i < count; i++) {
@@ -204,7 +204,7 @@ static void write_meta(const struct vxc_pages_copy *copy, uint64_t number, uint8
     vxc_store_u64(to + META_TXNID_AT, number);
 }
 
-static void write_page_head(uint8_t *to, uint64_t number, uint16_t flags)
+static void write_page_header(uint8_t *to, uint64_t number, uint16_t flags)
 {
     vxc_store_u64(to, number);
     vxc_store_u16(to + 8, 0);
@@ -231,8 +231,8 @@ static uint8_t *add_node(uint8_t *page, const uint8_t *node, size_t size)
 
 static bool copy_leaf_node(const struct vxc_pages_copy *copy, const uint8_t *node, uint8_t *page)
 {
-    const size_t value_size = (size_t)node_value_size_here(node);
-    const size_t size = NODE_HEAD_SIZE + node_key(node).size + value_size;
+    const size_t value_size = (size_t)node_inline_value_size(node);
+    const size_t size = NODE_HEADER_SIZE + node_key(node).size + value_size;
     uint8_t *to = add_node(page, node, size);
 
     /* An overflow reference and a database record both end with a page number. */
@@ -259,7 +259,7 @@ static bool copy_branch_node(const struct vxc_pages_copy *copy, const uint8_t *n
     const unsigned shortened = is_first ? 0 : separator_before(copy, child);
     const size_t key_size = is_first ? 0 : shortened != 0 ? shortened >> 8 : node_key(node).size;
     uint8_t *to =
-        key_size > node_key(node).size ? NULL : add_node(page, node, NODE_HEAD_SIZE + key_size);
+        key_size > node_key(node).size ? NULL : add_node(page, node, NODE_HEADER_SIZE + key_size);
 
     if (to == NULL) {
         return false;
@@ -268,7 +268,7 @@ static bool copy_branch_node(const struct vxc_pages_copy *copy, const uint8_t *n
     vxc_store_u16(to + 4, 0); /* the high bits of the child */
     vxc_store_u16(to + 6, (uint16_t)key_size);
     if (shortened != 0) {
-        to[NODE_HEAD_SIZE + key_size - 1] = (uint8_t)shortened;
+        to[NODE_HEADER_SIZE + key_size - 1] = (uint8_t)shortened;
     }
     return true;
 }
@@ -279,7 +279,7 @@ static bool copy_nodes(const struct vxc_pages_copy *copy, bool leaf, const uint8
 {
     bool valid = check_nodes(from, copy->meta.page_size, leaf, 1) == NULL;
 
-    vxc_store_u16(to + 12, PAGE_HEAD_SIZE);
+    vxc_store_u16(to + 12, PAGE_HEADER_SIZE);
     vxc_store_u16(to + 14, (uint16_t)copy->meta.page_size);
     for (unsigned i = 0; valid && i < node_count(from); i++) {
         valid = leaf ? copy_leaf_node(copy, node_at(from, i), to)
@@ -305,13 +305,13 @@ int vxc_pages_copy_page(struct vxc_pages_copy *copy, uint64_t number, const uint
                                  "%s: offset %" PRIu64 " (page %" PRIu64 "): corrupt B-tree nodes",
                                  copy->path, number * copy->meta.page_size, number);
         }
-        write_page_head(to, renumber(copy, number),
-                        note.role == ROLE_LEAF ? PAGE_LEAF : PAGE_BRANCH);
+        write_page_header(to, renumber(copy, number),
+                          note.role == ROLE_LEAF ? PAGE_LEAF : PAGE_BRANCH);
     } else {
         memcpy(to, from, note.detail);
         memset(to + note.detail, 0, (size_t)copy->meta.page_size - note.detail);
         if (note.role == ROLE_VALUE_HEAD) {
-            write_page_head(to, renumber(copy, number), PAGE_OVERFLOW);
+            write_page_header(to, renumber(copy, number), PAGE_OVERFLOW);
         }
     }
     copy->checksum -= page_checksum(copy, number, from);

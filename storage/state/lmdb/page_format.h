@@ -16,11 +16,11 @@
  *   node   low u16, high u16, flags u16, key size u16, key, value
  */
 enum {
-    PAGE_HEAD_SIZE = 16,
-    NODE_HEAD_SIZE = 8,
+    PAGE_HEADER_SIZE = 16,
+    NODE_HEADER_SIZE = 8,
     TREE_SIZE = 48,
     TREE_ROOT_AT = 40,
-    META_AT = PAGE_HEAD_SIZE,
+    META_AT = PAGE_HEADER_SIZE,
     META_MAP_SIZE_AT = META_AT + 16,
     META_TREES_AT = META_AT + 24,
     META_LAST_AT = META_TREES_AT + 2 * TREE_SIZE,
@@ -82,17 +82,17 @@ static inline int check_file_size(const char *path, const struct vxc_pages_meta 
 
 static inline unsigned node_count(const uint8_t *page)
 {
-    return (vxc_load_u16(page + 12) - (unsigned)PAGE_HEAD_SIZE) / 2;
+    return (vxc_load_u16(page + 12) - (unsigned)PAGE_HEADER_SIZE) / 2;
 }
 
 static inline const uint8_t *node_at(const uint8_t *page, unsigned i)
 {
-    return page + vxc_load_u16(page + PAGE_HEAD_SIZE + 2 * (size_t)i);
+    return page + vxc_load_u16(page + PAGE_HEADER_SIZE + 2 * (size_t)i);
 }
 
 static inline struct vxc_slice node_key(const uint8_t *node)
 {
-    return vxc_slice(node + NODE_HEAD_SIZE, vxc_load_u16(node + 6));
+    return vxc_slice(node + NODE_HEADER_SIZE, vxc_load_u16(node + 6));
 }
 
 static inline uint64_t node_child(const uint8_t *node)
@@ -101,7 +101,7 @@ static inline uint64_t node_child(const uint8_t *node)
 }
 
 /* Bytes of a node's value that are stored in the leaf itself. */
-static inline uint64_t node_value_size_here(const uint8_t *node)
+static inline uint64_t node_inline_value_size(const uint8_t *node)
 {
     return (vxc_load_u16(node + 4) & NODE_BIG) != 0 ? 8 : vxc_load_u32(node);
 }
@@ -114,7 +114,7 @@ static inline const char *check_nodes(const uint8_t *page, uint64_t page_size, b
     unsigned upper = vxc_load_u16(page + 14);
     unsigned count;
 
-    if (lower < PAGE_HEAD_SIZE || lower % 2 != 0 || upper < lower || upper > page_size) {
+    if (lower < PAGE_HEADER_SIZE || lower % 2 != 0 || upper < lower || upper > page_size) {
         return "invalid free space offsets in the page";
     }
     count = node_count(page);
@@ -122,16 +122,16 @@ static inline const char *check_nodes(const uint8_t *page, uint64_t page_size, b
         return "too few B-tree nodes in the page";
     }
     for (unsigned i = 0; i < count; i++) {
-        uint64_t at = vxc_load_u16(page + PAGE_HEAD_SIZE + 2 * (size_t)i);
+        uint64_t at = vxc_load_u16(page + PAGE_HEADER_SIZE + 2 * (size_t)i);
         uint64_t left;
 
-        if (at < upper || at % 2 != 0 || at + NODE_HEAD_SIZE > page_size) {
+        if (at < upper || at % 2 != 0 || at + NODE_HEADER_SIZE > page_size) {
             return "a B-tree node is out of bounds";
         }
-        left = page_size - at - NODE_HEAD_SIZE;
+        left = page_size - at - NODE_HEADER_SIZE;
         struct vxc_slice key = node_key(page + at);
         if (key.size > VXC_ROW_KEY_SIZE_MAX || key.size > left ||
-            (leaf && (key.size == 0 || node_value_size_here(page + at) > left - key.size))) {
+            (leaf && (key.size == 0 || node_inline_value_size(page + at) > left - key.size))) {
             return "a B-tree node is larger than its page";
         }
     }

@@ -13,7 +13,7 @@
 #include "storage/state/lmdb/page_copy.h"
 #include "storage/state/lmdb/page_format.h"
 
-enum { META_TRIES_MAX = 1000 }; /* reads of the meta pages of a file that is being written */
+enum { META_ATTEMPTS_MAX = 1000 }; /* reads of the meta pages of a file that is being written */
 
 /* A record holds a count, that many page numbers, and possibly unused space. */
 bool vxc_pages_list_decode(struct vxc_slice record, struct vxc_pages_list *list)
@@ -27,7 +27,7 @@ bool vxc_pages_list_decode(struct vxc_slice record, struct vxc_pages_list *list)
 
 uint64_t vxc_pages_for_value(uint64_t page_size, uint64_t size)
 {
-    return (PAGE_HEAD_SIZE + size + page_size - 1) / page_size;
+    return (PAGE_HEADER_SIZE + size + page_size - 1) / page_size;
 }
 
 /* ---- meta pages ---- */
@@ -92,8 +92,8 @@ static int read_page_size(const uint8_t *page, const char *path, uint64_t *page_
     return 0;
 }
 
-static int read_both(int fd, const char *path, uint8_t pages[META_PAGES][META_SIZE],
-                     uint64_t *page_size, struct vxc_error *err)
+static int read_meta_pages(int fd, const char *path, uint8_t pages[META_PAGES][META_SIZE],
+                           uint64_t *page_size, struct vxc_error *err)
 {
     int rv = read_at(fd, 0, pages[0], META_SIZE, path, err);
 
@@ -110,15 +110,15 @@ static int read_both(int fd, const char *path, uint8_t pages[META_PAGES][META_SI
 }
 
 /* A read can overlap a commit and return parts of two versions of a meta page. */
-static int read_stable(int fd, const char *path, uint8_t pages[META_PAGES][META_SIZE],
-                       uint64_t *page_size, struct vxc_error *err)
+static int read_stable_meta_pages(int fd, const char *path, uint8_t pages[META_PAGES][META_SIZE],
+                                  uint64_t *page_size, struct vxc_error *err)
 {
     uint8_t before[META_PAGES][META_SIZE];
-    int rv = read_both(fd, path, pages, page_size, err);
+    int rv = read_meta_pages(fd, path, pages, page_size, err);
 
-    for (int tries = 0; rv == 0 && tries < META_TRIES_MAX; tries++) {
+    for (int attempts = 0; rv == 0 && attempts < META_ATTEMPTS_MAX; attempts++) {
         memcpy(before, pages, sizeof before);
-        rv = read_both(fd, path, pages, page_size, err);
+        rv = read_meta_pages(fd, path, pages, page_size, err);
         if (memcmp(before, pages, sizeof before) == 0) {
             return rv;
         }
@@ -142,7 +142,7 @@ int vxc_pages_read_meta(int fd, const char *path, struct vxc_pages_meta *meta,
     if (info.st_size == 0) {
         return vxc_error_set(err, VXC_ECORRUPT, "%s: the file is empty", path);
     }
-    rv = read_stable(fd, path, pages, &page_size, err);
+    rv = read_stable_meta_pages(fd, path, pages, &page_size, err);
     if (rv != 0) {
         return rv;
     }
@@ -171,7 +171,7 @@ int vxc_pages_read_meta(int fd, const char *path, struct vxc_pages_meta *meta,
     return 0;
 }
 
-bool vxc_pages_complete(const struct vxc_pages_meta *meta)
+bool vxc_pages_all_in_file(const struct vxc_pages_meta *meta)
 {
     return meta->last_page < meta->file_size / meta->page_size;
 }
@@ -184,9 +184,9 @@ struct tree_walk {
     enum tree_kind kind;
     struct vxc_pages_tree tree;
     struct vxc_slice name;
-    uint64_t from;    /* the page that holds the tree's descriptor */
-    bool swept;       /* its rows are visited in file order */
-    uint64_t entries; /* counted so far */
+    uint64_t descriptor_page; /* the page that holds the tree's descriptor */
+    bool is_swept;            /* its rows are visited in file order */
+    uint64_t entries;         /* counted so far */
 };
 
 struct walk {
@@ -214,7 +214,7 @@ static int out_of_memory(struct walk *w)
     return vxc_error_set(w->err, VXC_ENOMEM, "out of memory");
 }
 
-static int damaged(struct walk *w, uint64_t page, const char *what)
+static int page_corrupt(struct walk *w, uint64_t page, const char *what)
 {
     return vxc_error_set(w->err, VXC_ECORRUPT, "%s: offset %" PRIu64 " (page %" PRIu64 "): %s",
                          w->path, page * w->meta->page_size, page, what);
@@ -225,13 +225,13 @@ static int mark_pages(struct walk *w, uint64_t first, uint64_t count, uint64_t f
 {
     if (first < META_PAGES || first > w->meta->last_page ||
         count > w->meta->last_page + 1 - first) {
-        return damaged(w, from, "reference to a page outside the file");
+        return page_corrupt(w, from, "reference to a page outside the file");
     }
     for (uint64_t page = first; page < first + count; page++) {
         uint8_t bit = (uint8_t)(1u << (page % 8));
 
         if ((w->marks[page / 8] & bit) != 0) {
-            return damaged(w, page, "the page is referenced twice");
+            return page_corrupt(w, page, "the page is referenced twice");
         }
         w->marks[page / 8] |= bit;
     }
@@ -244,7 +244,7 @@ static const uint8_t *page_at(const struct walk *w, uint64_t number)
     return w->file.map + number * w->meta->page_size;
 }
 
-static uint64_t number_of(const struct walk *w, const uint8_t *page)
+static uint64_t page_number_of(const struct walk *w, const uint8_t *page)
 {
     return (uint64_t)(page - w->file.map) / w->meta->page_size;
 }
@@ -268,7 +268,7 @@ static int claim_page(struct walk *w, uint64_t number, uint64_t from)
 {
     const int rv = mark_pages(w, number, 1, from);
 
-    return rv == 0 && number >= w->pages ? damaged(w, number, "the file ends before this page")
+    return rv == 0 && number >= w->pages ? page_corrupt(w, number, "the file ends before this page")
                                          : rv;
 }
 
@@ -279,18 +279,18 @@ static int open_page(struct walk *w, const struct tree_walk *t, uint64_t number,
     const unsigned count_min = expected == PAGE_BRANCH && t->kind != KIND_FREE ? 2 : 1;
     const char *fault;
 
-    if (expected == PAGE_BRANCH || !t->swept) {
+    if (expected == PAGE_BRANCH || !t->is_swept) {
         read_pages(w, number, 1);
     }
     *page = page_at(w, number);
     if (vxc_load_u64(*page) != number) {
-        return damaged(w, number, "wrong page number in the page header");
+        return page_corrupt(w, number, "wrong page number in the page header");
     }
     if ((vxc_load_u16(*page + 10) & ~(unsigned)PAGE_DIRTY) != expected) {
-        return damaged(w, number, "wrong page type");
+        return page_corrupt(w, number, "wrong page type");
     }
     fault = check_nodes(*page, w->meta->page_size, expected == PAGE_LEAF, count_min);
-    return fault == NULL ? 0 : damaged(w, number, fault);
+    return fault == NULL ? 0 : page_corrupt(w, number, fault);
 }
 
 static bool is_copied(const struct walk *w, const struct tree_walk *t)
@@ -322,12 +322,12 @@ static int compare_keys(const struct tree_walk *t, struct vxc_slice a, struct vx
 
 /* ---- sweep notes: keys are copied, because their page may be evicted before the visit ---- */
 
-enum { NOTE_HEAD_SIZE = 3 }; /* index of the tree u8, key size u16 */
+enum { NOTE_HEADER_SIZE = 3 }; /* index of the tree u8, key size u16 */
 
 static bool note_key(struct walk *w, struct vxc_sweep *sweep, const struct tree_walk *t,
                      struct vxc_slice key)
 {
-    uint8_t head[NOTE_HEAD_SIZE] = {(uint8_t)(t - w->trees)};
+    uint8_t head[NOTE_HEADER_SIZE] = {(uint8_t)(t - w->trees)};
 
     vxc_store_u16(head + 1, (uint16_t)key.size);
     return vxc_buffer_append(&sweep->notes, head, sizeof head) == 0 &&
@@ -336,7 +336,7 @@ static bool note_key(struct walk *w, struct vxc_sweep *sweep, const struct tree_
 
 static struct vxc_slice noted_key(const uint8_t *note)
 {
-    return vxc_slice(note + NOTE_HEAD_SIZE, vxc_load_u16(note + 1));
+    return vxc_slice(note + NOTE_HEADER_SIZE, vxc_load_u16(note + 1));
 }
 
 /* ---- rows ---- */
@@ -350,29 +350,30 @@ static int open_overflow(struct walk *w, uint64_t first, uint32_t size, struct v
     if (vxc_load_u64(page) != first ||
         (vxc_load_u16(page + 10) & ~(unsigned)PAGE_DIRTY) != PAGE_OVERFLOW ||
         count < vxc_pages_for_value(w->meta->page_size, size)) {
-        return damaged(w, first, "corrupt overflow page header");
+        return page_corrupt(w, first, "corrupt overflow page header");
     }
     if (count > w->pages - first) {
-        return damaged(w, first, "the file ends inside an overflow page run");
+        return page_corrupt(w, first, "the file ends inside an overflow page run");
     }
-    *value = vxc_slice(page + PAGE_HEAD_SIZE, size);
+    *value = vxc_slice(page + PAGE_HEADER_SIZE, size);
     return mark_pages(w, first, count, first);
 }
 
-static int visit_free(struct walk *w, struct vxc_slice key, struct vxc_slice value, uint64_t number)
+static int visit_free_record(struct walk *w, struct vxc_slice key, struct vxc_slice value,
+                             uint64_t number)
 {
     struct vxc_pages_list list;
     uint64_t previous = UINT64_MAX;
 
     if (!vxc_pages_list_decode(value, &list) || vxc_load_u64(key.data) > w->meta->txnid) {
-        return damaged(w, number, "corrupt free page list");
+        return page_corrupt(w, number, "corrupt free page list");
     }
     for (uint64_t i = 0; i < list.count; i++) {
         uint64_t page = vxc_pages_list_at(&list, i);
         int rv;
 
         if (page >= previous) {
-            return damaged(w, number, "the free page list is out of order");
+            return page_corrupt(w, number, "the free page list is out of order");
         }
         previous = page;
         rv = mark_pages(w, page, 1, number);
@@ -390,21 +391,22 @@ static int visit_database(struct walk *w, const uint8_t *node, struct vxc_slice 
     struct vxc_pages_tree tree;
 
     if (vxc_load_u16(node + 4) != NODE_TREE || value.size != TREE_SIZE) {
-        return damaged(w, number, "corrupt database record");
+        return page_corrupt(w, number, "corrupt database record");
     }
     read_tree(value.data, &tree);
     if (tree.flags != 0) {
-        return damaged(w, number, "unknown database flags");
+        return page_corrupt(w, number, "unknown database flags");
     }
     if (w->tree_count == sizeof w->trees / sizeof w->trees[0]) {
-        return damaged(w, number, "too many databases");
+        return page_corrupt(w, number, "too many databases");
     }
     w->trees[w->tree_count++] = (struct tree_walk){
         .kind = KIND_NAMED,
         .tree = tree,
         .name = key,
-        .from = number,
-        .swept = w->visitor->needs_order == NULL || !w->visitor->needs_order(w->visitor->data, key),
+        .descriptor_page = number,
+        .is_swept =
+            w->visitor->needs_order == NULL || !w->visitor->needs_order(w->visitor->data, key),
     };
     return 0;
 }
@@ -413,7 +415,7 @@ static int visit_row(struct walk *w, const struct tree_walk *t, struct vxc_slice
                      struct vxc_slice value, uint64_t number)
 {
     if (t->kind == KIND_FREE) {
-        return visit_free(w, key, value, number);
+        return visit_free_record(w, key, value, number);
     }
     if (w->visitor->on_row(w->visitor->data, t->name, key, value, w->err) != 0) {
         return vxc_error_prefix(w->err, "%s: offset %" PRIu64 " (page %" PRIu64 ")", w->path,
@@ -443,8 +445,8 @@ static int on_overflow(void *data, uint64_t first, const uint8_t *note)
 }
 
 /* Visits a row of leaf `number` whose value is in overflow pages, or queues it for a sweep. */
-static int reach_overflow(struct walk *w, const struct tree_walk *t, const uint8_t *node,
-                          uint64_t number)
+static int visit_or_queue_overflow(struct walk *w, const struct tree_walk *t, const uint8_t *node,
+                                   uint64_t number)
 {
     const struct vxc_slice key = node_key(node);
     const uint32_t size = vxc_load_u32(node);
@@ -453,15 +455,15 @@ static int reach_overflow(struct walk *w, const struct tree_walk *t, const uint8
     const size_t note_at = w->values.notes.size;
 
     if (first < META_PAGES || first > w->meta->last_page) {
-        return damaged(w, number, "reference to a page outside the file");
+        return page_corrupt(w, number, "reference to a page outside the file");
     }
     if (first + count > w->pages) {
-        return damaged(w, first, "the file ends inside an overflow page run");
+        return page_corrupt(w, first, "the file ends inside an overflow page run");
     }
-    if (!t->swept) {
+    if (!t->is_swept) {
         read_pages(w, first, count);
     }
-    if (!t->swept || vxc_sweep_claim_gap(&w->leaves, first, count)) {
+    if (!t->is_swept || vxc_sweep_claim_gap(&w->leaves, first, count)) {
         return visit_overflow(w, t, key, first, size);
     }
     if (!note_key(w, &w->values, t, key) ||
@@ -476,19 +478,19 @@ static int visit_leaf_node(struct walk *w, const struct tree_walk *t, const uint
                            uint64_t number)
 {
     const struct vxc_slice key = node_key(node);
-    const struct vxc_slice here =
-        vxc_slice(key.data + key.size, (size_t)node_value_size_here(node));
+    const struct vxc_slice inline_value =
+        vxc_slice(key.data + key.size, (size_t)node_inline_value_size(node));
 
     if (t->kind == KIND_MAIN) {
-        return visit_database(w, node, key, here, number);
+        return visit_database(w, node, key, inline_value, number);
     }
     switch (vxc_load_u16(node + 4)) {
     case 0:
-        return visit_row(w, t, key, here, number);
+        return visit_row(w, t, key, inline_value, number);
     case NODE_BIG:
-        return reach_overflow(w, t, node, number);
+        return visit_or_queue_overflow(w, t, node, number);
     default:
-        return damaged(w, number, "unknown B-tree node flags");
+        return page_corrupt(w, number, "unknown B-tree node flags");
     }
 }
 
@@ -509,20 +511,20 @@ static int visit_leaf(struct walk *w, struct tree_walk *t, uint64_t number, stru
         const struct vxc_slice key = node_key(node);
 
         if (t->kind == KIND_FREE && key.size != 8) {
-            return damaged(w, number, "corrupt free page list");
+            return page_corrupt(w, number, "corrupt free page list");
         }
         if (i == 0 && bounds.lower.size != 0 && compare_keys(t, key, bounds.lower) < 0) {
-            return damaged(w, number, "a row sorts before its B-tree separator");
+            return page_corrupt(w, number, "a row sorts before its B-tree separator");
         }
         if (i > 0 && compare_keys(t, previous, key) >= 0) {
-            return damaged(w, number, "keys are out of order");
+            return page_corrupt(w, number, "keys are out of order");
         }
         previous = key;
         t->entries++;
         rv = visit_leaf_node(w, t, node, number);
     }
     if (rv == 0 && bounds.upper.size != 0 && compare_keys(t, previous, bounds.upper) >= 0) {
-        return damaged(w, number, "a row sorts after the next B-tree separator");
+        return page_corrupt(w, number, "a row sorts after the next B-tree separator");
     }
     return rv;
 }
@@ -538,16 +540,17 @@ static int on_leaf(void *data, uint64_t number, const uint8_t *note)
 
 /* Visits a leaf, or queues it for a sweep. Its lower bound is usually the previous leaf's last
  * note. */
-static int reach_leaf(struct walk *w, struct tree_walk *t, uint64_t number, struct bounds bounds)
+static int visit_or_queue_leaf(struct walk *w, struct tree_walk *t, uint64_t number,
+                               struct bounds bounds)
 {
     struct vxc_sweep *leaves = &w->leaves;
     size_t note_at = leaves->notes.size;
 
-    if (!t->swept) {
+    if (!t->is_swept) {
         return visit_leaf(w, t, number, bounds);
     }
     if (note_at != 0 && bounds.lower.size != 0) {
-        note_at -= NOTE_HEAD_SIZE + bounds.lower.size;
+        note_at -= NOTE_HEADER_SIZE + bounds.lower.size;
     } else if (!note_key(w, leaves, t, bounds.lower)) {
         return out_of_memory(w);
     }
@@ -569,7 +572,7 @@ static int descend(struct walk *w, struct tree_walk *t)
     unsigned levels = 0;
     struct bounds bounds = {0};
     uint64_t number = t->tree.root;
-    int rv = claim_page(w, number, t->from);
+    int rv = claim_page(w, number, t->descriptor_page);
 
     while (rv == 0) {
         if (levels + 1 < t->tree.depth) {
@@ -581,19 +584,20 @@ static int descend(struct walk *w, struct tree_walk *t)
             }
             bounds = (struct bounds){.lower = bounds.upper};
             if (levels == 0) {
-                return reach_leaf(w, t, number, bounds);
+                return visit_or_queue_leaf(w, t, number, bounds);
             }
             bounds.upper = node_key(node_at(stack[levels - 1].page, stack[levels - 1].child));
             if (bounds.upper.size == 0 || (t->kind == KIND_FREE && bounds.upper.size != 8)) {
-                return damaged(w, number_of(w, stack[levels - 1].page), "invalid B-tree separator");
+                return page_corrupt(w, page_number_of(w, stack[levels - 1].page),
+                                    "invalid B-tree separator");
             }
-            rv = reach_leaf(w, t, number, bounds);
+            rv = visit_or_queue_leaf(w, t, number, bounds);
         }
         if (rv == 0) {
             const struct level *parent = &stack[levels - 1];
 
             number = node_child(node_at(parent->page, parent->child));
-            rv = claim_page(w, number, number_of(w, parent->page));
+            rv = claim_page(w, number, page_number_of(w, parent->page));
         }
     }
     return rv;
@@ -605,7 +609,7 @@ static int walk_tree(struct walk *w, struct tree_walk *t)
 
     if ((tree->root == VXC_PAGES_NONE) != (tree->entries == 0) ||
         (tree->root == VXC_PAGES_NONE) != (tree->depth == 0) || tree->depth > DEPTH_MAX) {
-        return damaged(w, t->from, "corrupt B-tree descriptor");
+        return page_corrupt(w, t->descriptor_page, "corrupt B-tree descriptor");
     }
     return tree->root == VXC_PAGES_NONE ? 0 : descend(w, t);
 }
@@ -615,8 +619,10 @@ static int walk_all(struct walk *w)
     const uint64_t meta_page = w->meta->txnid & 1;
     int rv;
 
-    w->trees[0] = (struct tree_walk){.kind = KIND_FREE, .tree = w->meta->free, .from = meta_page};
-    w->trees[1] = (struct tree_walk){.kind = KIND_MAIN, .tree = w->meta->main, .from = meta_page};
+    w->trees[0] =
+        (struct tree_walk){.kind = KIND_FREE, .tree = w->meta->free, .descriptor_page = meta_page};
+    w->trees[1] =
+        (struct tree_walk){.kind = KIND_MAIN, .tree = w->meta->main, .descriptor_page = meta_page};
     w->tree_count = 2;
     rv = walk_tree(w, &w->trees[0]);
     w->file.credit_bytes += w->marked * w->meta->page_size; /* free pages may be read as gaps */
@@ -627,11 +633,12 @@ static int walk_all(struct walk *w)
     rv = rv != 0 ? rv : vxc_sweep_run(&w->values, w, on_overflow);
     for (const struct tree_walk *t = w->trees; rv == 0 && t < w->trees + w->tree_count; t++) {
         if (t->entries != t->tree.entries) {
-            rv = damaged(w, t->from, "the row count of a B-tree does not match its descriptor");
+            rv = page_corrupt(w, t->descriptor_page,
+                              "the row count of a B-tree does not match its descriptor");
         }
     }
     if (rv == 0 && w->marked + META_PAGES != w->meta->last_page + 1) {
-        rv = damaged(w, meta_page, "some pages are neither in use nor free");
+        rv = page_corrupt(w, meta_page, "some pages are neither in use nor free");
     }
     return rv;
 }

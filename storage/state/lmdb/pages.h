@@ -64,7 +64,7 @@ int vxc_pages_read_meta(int fd, const char *path, struct vxc_pages_meta *meta,
 
 /* Whether the file contains every page ever allocated. A valid file can be shorter if one
  * transaction allocated and freed its last pages; only a walk can verify that. */
-bool vxc_pages_complete(const struct vxc_pages_meta *meta);
+bool vxc_pages_all_in_file(const struct vxc_pages_meta *meta);
 
 /* Called for each row. A nonzero result stops the walk, and the error is prefixed with the page's
  * offset. A database's name keeps its address during the walk. */

@@ -67,8 +67,9 @@ static int add_record(void *data, const struct vxc_pages_list *list)
     return 0;
 }
 
-static int walk(MDB_txn *txn, uint64_t first_txnid, uint64_t final_txnid,
-                int (*on_record)(void *data, const struct vxc_pages_list *list), void *data)
+static int walk_free_list(MDB_txn *txn, uint64_t first_txnid, uint64_t final_txnid,
+                          int (*on_record)(void *data, const struct vxc_pages_list *list),
+                          void *data)
 {
     MDB_val key = {sizeof first_txnid, &first_txnid};
     MDB_val value;
@@ -95,7 +96,7 @@ static int walk(MDB_txn *txn, uint64_t first_txnid, uint64_t final_txnid,
 int vxc_lmdb_count_free(MDB_txn *txn, uint64_t first_txnid, uint64_t *count)
 {
     struct vxc_lmdb_free_set set = {0};
-    const int rc = walk(txn, first_txnid, UINT64_MAX, add_record, &set);
+    const int rc = walk_free_list(txn, first_txnid, UINT64_MAX, add_record, &set);
 
     if (rc == 0) {
         *count = set.count;
@@ -109,7 +110,7 @@ int vxc_lmdb_free_set_read(MDB_txn *txn, uint64_t final_txnid, struct vxc_lmdb_f
     int rc;
 
     found.bits = vxc_calloc((size_t)(found.pages / WORD_BITS + 1), sizeof *found.bits);
-    rc = found.bits == NULL ? ENOMEM : walk(txn, 0, final_txnid, add_record, &found);
+    rc = found.bits == NULL ? ENOMEM : walk_free_list(txn, 0, final_txnid, add_record, &found);
     if (rc != 0) {
         vxc_lmdb_free_set_deinit(&found);
         return rc;
@@ -136,7 +137,7 @@ static int visit_record(void *data, const struct vxc_pages_list *list)
 
 int vxc_lmdb_visit_free(MDB_txn *txn, uint64_t first_txnid, struct vxc_lmdb_run_visitor visitor)
 {
-    return walk(txn, first_txnid, UINT64_MAX, visit_record, &visitor);
+    return walk_free_list(txn, first_txnid, UINT64_MAX, visit_record, &visitor);
 }
 
 /* Returns the first page from `page` on whose state matches `is_free`, or set->pages. */

@@ -26,7 +26,7 @@ enum {
     MARK_BYTES_MAX = 32 * 1024 /* per system call */
 };
 
-static void advise(struct vxc_store *store)
+static void advise_map(struct vxc_store *store)
 {
     const bool is_random = vxc_store_file_bytes(store) > vxc_page_cache_measure().capacity_bytes;
 
@@ -59,14 +59,14 @@ void vxc_store_open_cache(struct vxc_store *store)
         /* Updating the access time could wait for the file system's journal. Only the owner may
          * disable that. */
         (void)fcntl(store->file.fd, F_SETFL, fcntl(store->file.fd, F_GETFL) | O_NOATIME);
-        advise(store);
+        advise_map(store);
     }
 }
 
 void vxc_store_update_advice(struct vxc_store *store)
 {
     if (has_working_set(store) && vxc_clock_now_ms() - store->writer.advised_ms >= ADVISE_MS) {
-        advise(store);
+        advise_map(store);
     }
 }
 
@@ -78,7 +78,7 @@ static void drop_run(void *data, struct vxc_lmdb_run run)
 }
 
 /* Skipped while the reader mutex is held: a commit must not wait for a suspended process. */
-void vxc_store_drop_freed(struct vxc_store *store)
+void vxc_store_drop_freed_pages(struct vxc_store *store)
 {
     MDB_txn *txn;
 

@@ -63,7 +63,7 @@ static struct vxc_store_change change_at(const struct commit *c, size_t at,
 /* ---- rows ---- */
 
 /* Moves the cursor to the stored row. While appending, returns MDB_NOTFOUND without a search. */
-static int find_old(struct commit *c, struct vxc_slice key, MDB_val *old)
+static int find_stored_row(struct commit *c, struct vxc_slice key, MDB_val *old)
 {
     MDB_val k = to_val(key);
     int rc;
@@ -144,7 +144,7 @@ static int commit_row(struct commit *c, const struct vxc_store_change *change, u
     if (rc != 0) {
         return rc;
     }
-    rc = find_old(c, change->key, &old);
+    rc = find_stored_row(c, change->key, &old);
     if (rc == 0) {
         *sum -= checksum_of(old);
         if (change->deleted) {
@@ -166,8 +166,8 @@ static int commit_row(struct commit *c, const struct vxc_store_change *change, u
 
 /* ---- local rows: meta and garbage ---- */
 
-static int local_put(struct commit *c, enum vxc_database db, struct vxc_slice key,
-                     struct vxc_slice body, bool counted)
+static int put_local_row(struct commit *c, enum vxc_database db, struct vxc_slice key,
+                         struct vxc_slice body, bool counted)
 {
     MDB_val k = to_val(key);
     MDB_val old;
@@ -206,21 +206,21 @@ static int add_garbage(struct commit *c, uint64_t object_id, uint64_t generation
     vxc_store_be64(key + 1, object_id);
     vxc_store_be64(key + 9, generation);
     c->garbage_left = true;
-    return local_put(c, VXC_DB_GARBAGE, vxc_slice(key, sizeof key), vxc_slice(NULL, 0), true);
+    return put_local_row(c, VXC_DB_GARBAGE, vxc_slice(key, sizeof key), vxc_slice(NULL, 0), true);
 }
 
 static int write_meta(struct commit *c, const struct vxc_store_meta *meta)
 {
     uint8_t body[VXC_STORE_COMMIT_SIZE];
-    int rc = local_put(c, VXC_DB_META, vxc_slice_of_string(VXC_STORE_KEY_CONFIGURATION),
-                       meta->configuration, true);
+    int rc = put_local_row(c, VXC_DB_META, vxc_slice_of_string(VXC_STORE_KEY_CONFIGURATION),
+                           meta->configuration, true);
 
     if (rc != 0) {
         return rc;
     }
     vxc_store_commit_encode(meta, &c->sums, body);
-    return local_put(c, VXC_DB_META, vxc_slice_of_string(VXC_STORE_KEY_COMMIT),
-                     vxc_slice(body, sizeof body), false);
+    return put_local_row(c, VXC_DB_META, vxc_slice_of_string(VXC_STORE_KEY_COMMIT),
+                         vxc_slice(body, sizeof body), false);
 }
 
 /* ---- objects ---- */
@@ -228,7 +228,7 @@ static int write_meta(struct commit *c, const struct vxc_store_meta *meta)
 static int find_header(struct commit *c, struct vxc_slice key, struct header *header)
 {
     MDB_val old;
-    int rc = find_old(c, key, &old);
+    int rc = find_stored_row(c, key, &old);
 
     *header = (struct header){0};
     if (rc == MDB_NOTFOUND) {
@@ -311,7 +311,7 @@ static int commit_object(struct commit *c, const struct vxc_store_change *change
                          size_t *end)
 {
     struct header old;
-    bool same;
+    bool same_generation;
     uint64_t digest;
     int rc;
 
@@ -321,11 +321,12 @@ static int commit_object(struct commit *c, const struct vxc_store_change *change
     if (rc != 0) {
         return rc;
     }
-    same = old.found && !change->deleted && old.generation == vxc_load_u64(change->value.data);
-    digest = same ? old.digest : 0;
+    same_generation =
+        old.found && !change->deleted && old.generation == vxc_load_u64(change->value.data);
+    digest = same_generation ? old.digest : 0;
     if (old.found) {
         c->sums.total -= old.checksum + old.digest;
-        if (!same) {
+        if (!same_generation) {
             rc = add_garbage(c, vxc_load_be64(change->key.data), old.generation);
         }
     } else if (!change->deleted) {
@@ -536,7 +537,7 @@ static int commit_rows(struct commit *c)
 
 /* LMDB reports a short write on a full disk as EIO. errno distinguishes that from a real I/O error,
  * even if space has been freed since. */
-static int name_of_failure(int rc)
+static int classify_write_error(int rc)
 {
     return rc == EIO && errno != EIO ? ENOSPC : rc;
 }
@@ -544,7 +545,7 @@ static int name_of_failure(int rc)
 /* If writing the meta page runs out of space, LMDB marks the environment as failed, which stops the
  * node. On a copy-on-write file system, that may be the only write that needs space. So one byte of
  * the meta page that this commit replaces is rewritten first, while a failure is still harmless. */
-static int find_space_to_commit(const struct commit *c)
+static int probe_meta_page_write(const struct commit *c)
 {
     mdb_filehandle_t fd;
     uint8_t byte;
@@ -560,46 +561,46 @@ static int find_space_to_commit(const struct commit *c)
 
 /* Commits the transaction, or aborts it if `rc` is an error. Updates the writer's state on
  * success. */
-static int finish(struct commit *c, int rc, uint64_t applied_index)
+static int finish_transaction(struct commit *c, int rc, uint64_t applied_index)
 {
     struct vxc_store_writer *writer = &c->store->writer;
 
-    rc = rc != 0 ? rc : find_space_to_commit(c);
+    rc = rc != 0 ? rc : probe_meta_page_write(c);
     if (rc != 0) {
-        rc = name_of_failure(rc);
+        rc = classify_write_error(rc);
         mdb_txn_abort(c->txn);
     } else {
-        const uint64_t live_bytes = vxc_store_measure(c->store, c->txn);
+        const uint64_t live_bytes = vxc_store_live_bytes(c->store, c->txn);
 
-        rc = name_of_failure(mdb_txn_commit(c->txn));
+        rc = classify_write_error(mdb_txn_commit(c->txn));
         if (rc == 0) {
             writer->live_bytes = live_bytes;
-            writer->freed_much = c->pages * c->store->page_size >= VXC_COMMIT_PAGES_BYTES_MIN;
+            writer->freed_many_pages = c->pages * c->store->page_size >= VXC_COMMIT_PAGES_BYTES_MIN;
             writer->sums = c->sums;
             writer->garbage_left = c->garbage_left;
             writer->applied_index = applied_index;
         }
     }
     atomic_store(&c->store->writing, false);
-    vxc_store_note_pages(c->store, c->pages);
-    (void)pthread_mutex_unlock(&c->store->gate);
+    vxc_store_record_written_pages(c->store, c->pages);
+    (void)pthread_mutex_unlock(&c->store->commit_mutex);
     return rc;
 }
 
 /* On success, holds commit_mutex until finish_transaction(). */
-static int begin(struct commit *c, struct vxc_store *store)
+static int begin_transaction(struct commit *c, struct vxc_store *store)
 {
     int rc;
 
     *c = (struct commit){
         .store = store, .sums = store->writer.sums, .garbage_left = store->writer.garbage_left};
-    vxc_store_drop_freed(store);
-    (void)pthread_mutex_lock(&store->gate);
+    vxc_store_drop_freed_pages(store);
+    (void)pthread_mutex_lock(&store->commit_mutex);
     errno = 0; /* see classify_write_error() */
     rc = vxc_lmdb_begin(store->env, 0, &c->txn);
     atomic_store(&store->writing, rc == 0);
     if (rc != 0) {
-        (void)pthread_mutex_unlock(&store->gate);
+        (void)pthread_mutex_unlock(&store->commit_mutex);
     }
     return rc;
 }
@@ -618,7 +619,7 @@ int vxc_store_commit_job(struct vxc_store *store, struct vxc_store_job *job)
     int rc;
 
     vxc_store_prepare_job(job);
-    rc = begin(&c, store);
+    rc = begin_transaction(&c, store);
     if (rc != 0) {
         return rc;
     }
@@ -633,7 +634,7 @@ int vxc_store_commit_job(struct vxc_store *store, struct vxc_store_job *job)
     if (rc == 0) {
         rc = write_meta(&c, &job->meta);
     }
-    return finish(&c, rc, job->meta.applied_index);
+    return finish_transaction(&c, rc, job->meta.applied_index);
 }
 
 /* Also rewrites the commit row, because deleting garbage rows changes the local sum. */
@@ -644,7 +645,7 @@ int vxc_store_commit_reclaim(struct vxc_store *store)
     struct commit c;
     MDB_val k = to_val(vxc_slice_of_string(VXC_STORE_KEY_COMMIT));
     MDB_val v;
-    int rc = begin(&c, store);
+    int rc = begin_transaction(&c, store);
 
     if (rc != 0) {
         return rc;
@@ -663,29 +664,29 @@ int vxc_store_commit_reclaim(struct vxc_store *store)
             rc = MDB_CORRUPTED;
         } else {
             vxc_store_commit_encode(&meta, &c.sums, raw);
-            rc = local_put(&c, VXC_DB_META, vxc_slice_of_string(VXC_STORE_KEY_COMMIT),
-                           vxc_slice(raw, sizeof raw), false);
+            rc = put_local_row(&c, VXC_DB_META, vxc_slice_of_string(VXC_STORE_KEY_COMMIT),
+                               vxc_slice(raw, sizeof raw), false);
         }
     }
-    return finish(&c, rc, store->writer.applied_index);
+    return finish_transaction(&c, rc, store->writer.applied_index);
 }
 
-int vxc_store_commit_birth(struct vxc_store *store)
+int vxc_store_commit_initial_rows(struct vxc_store *store)
 {
     static const struct vxc_store_meta meta = {0};
     uint8_t format[VXC_STORE_FORMAT_SIZE];
     struct commit c;
-    int rc = begin(&c, store);
+    int rc = begin_transaction(&c, store);
 
     if (rc != 0) {
         return rc;
     }
     memcpy(format, VXC_STORE_FORMAT_MAGIC, 8);
     vxc_store_u32(format + 8, VXC_STORE_FORMAT_VERSION);
-    rc = local_put(&c, VXC_DB_META, vxc_slice_of_string(VXC_STORE_KEY_FORMAT),
-                   vxc_slice(format, sizeof format), true);
+    rc = put_local_row(&c, VXC_DB_META, vxc_slice_of_string(VXC_STORE_KEY_FORMAT),
+                       vxc_slice(format, sizeof format), true);
     if (rc == 0) {
         rc = write_meta(&c, &meta);
     }
-    return finish(&c, rc, 0);
+    return finish_transaction(&c, rc, 0);
 }

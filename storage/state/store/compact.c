@@ -33,28 +33,28 @@
 #include <unistd.h>
 
 enum {
-    STEP_SIZE = 1024 * 1024, /* bytes written at a time */
-    PATIENCE_MS = 1000,      /* how long a commit waits before the copy is canceled */
-    SWAP_MS = 2000,          /* how long to wait for the loop thread to swap the files */
-    SWAP_ASK_MS = 10,        /* between wakeups of the loop thread */
-    BUSY_MS = 60 * 1000,     /* how long a busy store postpones compaction */
+    STEP_SIZE = 1024 * 1024,    /* bytes written at a time */
+    COMMIT_WAIT_MS_MAX = 1000,  /* how long a commit waits before the copy is canceled */
+    SWAP_TIMEOUT_MS = 2000,     /* how long to wait for the loop thread to swap the files */
+    SWAP_WAKE_INTERVAL_MS = 10, /* between wakeups of the loop thread */
+    BUSY_DELAY_MS = 60 * 1000,  /* how long a busy store postpones compaction */
 };
 
 /* Less free space is not worth a copy, because it is soon reused. */
 #define FREE_BYTES_MIN (64ull * VXC_MIB)
 
-void (*vxc_store_compact_watch)(const char *step);
+void (*vxc_store_compact_test_hook)(const char *call_test_hook);
 
-static void step(const char *name)
+static void call_test_hook(const char *name)
 {
-    if (vxc_store_compact_watch != NULL) {
-        vxc_store_compact_watch(name);
+    if (vxc_store_compact_test_hook != NULL) {
+        vxc_store_compact_test_hook(name);
     }
 }
 
 /* ---- deciding whether to compact ---- */
 
-uint64_t vxc_store_measure(const struct vxc_store *store, MDB_txn *txn)
+uint64_t vxc_store_live_bytes(const struct vxc_store *store, MDB_txn *txn)
 {
     uint64_t bytes = vxc_lmdb_overhead_bytes(txn);
     MDB_stat stat;
@@ -85,26 +85,26 @@ static bool is_emptied_on_full_disk(const struct vxc_store *store)
 
 /* Writes can reuse free pages, but not free disk space that the Raft log claims. If another program
  * has filled the disk, a compaction could leave an emptied state with no space at all. */
-static bool keeps_half_of_its_gain(const struct vxc_store *store)
+static bool keeps_half_of_freed_space(const struct vxc_store *store)
 {
     return 2 * vxc_store_unmet_claim(store) + store->writer.live_bytes <=
            vxc_store_file_bytes(store);
 }
 
 /* A commit that rewrites every page leaves half of the file free, and the next needs that half. */
-static bool has_much_free(const struct vxc_store *store)
+static bool is_worth_compacting(const struct vxc_store *store)
 {
     const uint64_t live = store->writer.live_bytes;
 
     return (vxc_store_file_bytes(store) >= live + vxc_max_u64(live + live / 8, FREE_BYTES_MIN) ||
             is_emptied_on_full_disk(store)) &&
-           keeps_half_of_its_gain(store);
+           keeps_half_of_freed_space(store);
 }
 
 /* Whether a reader prevents compaction. Another process would keep the deleted old file on disk,
  * where an operator cannot see it. A snapshot prevents the swap; unlike the loop's own reads, it
  * can fall several commits behind. */
-static bool is_read(const struct vxc_store *store)
+static bool has_blocking_reader(const struct vxc_store *store)
 {
     const uint64_t own = vxc_lmdb_readers(store->env, store->env_pid).own_txnid;
     MDB_envinfo info;
@@ -115,7 +115,7 @@ static bool is_read(const struct vxc_store *store)
 }
 
 /* The copy must leave space for the next log segment and for its own reserve. */
-static bool has_room(const struct vxc_store *store)
+static bool has_space_for_copy(const struct vxc_store *store)
 {
     const struct vxc_capacity disk = vxc_capacity_of(store->path);
 
@@ -125,18 +125,19 @@ static bool has_room(const struct vxc_store *store)
 
 /* On a full disk, a small copy can use the space of the reserve. If another program takes that
  * space first, deletes still have the free pages of the old file. */
-static bool fits_reserve(const struct vxc_store *store)
+static bool copy_fits_in_reserve(const struct vxc_store *store)
 {
     const uint64_t size = store->writer.live_bytes + STEP_SIZE;
 
-    return has_much_free(store) && size <= store->options.reserve_bytes &&
+    return is_worth_compacting(store) && size <= store->options.reserve_bytes &&
            size <= vxc_store_reserve_on_disk(store) + vxc_capacity_of(store->path).free;
 }
 
 /* vxc_store_regain_reserve() must follow. */
-static bool find_space(struct vxc_store *store)
+static bool secure_space_for_copy(struct vxc_store *store)
 {
-    return has_room(store) || (fits_reserve(store) && vxc_store_lend_reserve(store));
+    return has_space_for_copy(store) ||
+           (copy_fits_in_reserve(store) && vxc_store_lend_reserve(store));
 }
 
 /* ---- the copy ---- */
@@ -146,7 +147,7 @@ static void make_path(const struct vxc_store *store, const char *name, char path
     (void)snprintf(path, 4200, "%s/%s", store->path, name);
 }
 
-void vxc_store_drop_compact(const struct vxc_store *store)
+void vxc_store_remove_partial_copy(const struct vxc_store *store)
 {
     char part[4200];
 
@@ -155,10 +156,10 @@ void vxc_store_drop_compact(const struct vxc_store *store)
 }
 
 /* Called with the bytes written so far. Returning false cancels the copy. */
-typedef bool (*go_on_cb)(struct vxc_store *store, uint64_t done);
+typedef bool (*should_continue_cb)(struct vxc_store *store, uint64_t done);
 
-static int write_steps(struct vxc_store *store, struct vxc_compact_copy *copy, int fd,
-                       void *step_of, go_on_cb go_on, struct vxc_error *err)
+static int write_steps(struct vxc_store *store, struct vxc_compact_copy *copy, int fd, void *buffer,
+                       should_continue_cb should_continue, struct vxc_error *err)
 {
     struct vxc_disk_trickle trickle = {0};
     uint64_t done = 0;
@@ -166,25 +167,26 @@ static int write_steps(struct vxc_store *store, struct vxc_compact_copy *copy, i
     int rv;
 
     do {
-        rv = vxc_compact_copy_read(copy, step_of, STEP_SIZE, &got, err);
+        rv = vxc_compact_copy_read(copy, buffer, STEP_SIZE, &got, err);
         if (rv != 0) {
             return rv;
         }
-        rv = vxc_disk_write(fd, done, step_of, got);
+        rv = vxc_disk_write(fd, done, buffer, got);
         done += got;
         rv = rv != 0 ? rv : vxc_disk_trickle(&trickle, fd, done);
         if (rv != 0) {
-            return vxc_store_fail(store, err, errno, "write the compacted copy");
+            return vxc_store_set_error(store, err, errno, "write the compacted copy");
         }
-        if (!go_on(store, done)) {
+        if (!should_continue(store, done)) {
             return vxc_error_set(err, VXC_ECANCELED, "compaction canceled");
         }
     } while (got == STEP_SIZE);
-    step("written");
-    return fsync(fd) == 0 ? 0 : vxc_store_fail(store, err, errno, "flush the compacted copy");
+    call_test_hook("written");
+    return fsync(fd) == 0 ? 0 : vxc_store_set_error(store, err, errno, "flush the compacted copy");
 }
 
-static int write_copy(struct vxc_store *store, int fd, go_on_cb go_on, struct vxc_error *err)
+static int write_copy(struct vxc_store *store, int fd, should_continue_cb should_continue,
+                      struct vxc_error *err)
 {
     void *memory = vxc_malloc(STEP_SIZE);
     struct vxc_compact_copy copy;
@@ -192,7 +194,7 @@ static int write_copy(struct vxc_store *store, int fd, go_on_cb go_on, struct vx
                             : vxc_compact_copy_begin(&copy, store, err);
 
     if (rv == 0) {
-        rv = write_steps(store, &copy, fd, memory, go_on, err);
+        rv = write_steps(store, &copy, fd, memory, should_continue, err);
         vxc_compact_copy_end(&copy);
     }
     vxc_free(memory);
@@ -200,7 +202,8 @@ static int write_copy(struct vxc_store *store, int fd, go_on_cb go_on, struct vx
 }
 
 /* Writes, flushes and verifies compact.part. Removes it on failure. */
-static int make_copy(struct vxc_store *store, go_on_cb go_on, struct vxc_error *err)
+static int make_copy(struct vxc_store *store, should_continue_cb should_continue,
+                     struct vxc_error *err)
 {
     struct vxc_verify_report report = {0};
     char part[4200];
@@ -210,10 +213,10 @@ static int make_copy(struct vxc_store *store, go_on_cb go_on, struct vxc_error *
     make_path(store, "compact.part", part);
     fd = open(part, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     if (fd < 0) {
-        return vxc_store_fail(store, err, errno, "create the compacted copy");
+        return vxc_store_set_error(store, err, errno, "create the compacted copy");
     }
-    step("begun");
-    rv = write_copy(store, fd, go_on, err);
+    call_test_hook("begun");
+    rv = write_copy(store, fd, should_continue, err);
     rv = rv != 0 ? rv : vxc_verify_file(fd, part, &report, err);
     if (rv == 0 && report.digest != store->writer.sums.total) {
         rv = vxc_error_set(err, VXC_ECORRUPT,
@@ -223,7 +226,7 @@ static int make_copy(struct vxc_store *store, go_on_cb go_on, struct vxc_error *
     if (rv != 0) {
         (void)unlink(part);
     }
-    step("flushed");
+    call_test_hook("flushed");
     return rv;
 }
 
@@ -241,17 +244,17 @@ bool vxc_store_swap_files(struct vxc_store *store)
     if (unlink(lock) != 0 && errno != ENOENT) {
         return false;
     }
-    step("lock removed");
+    call_test_hook("lock removed");
     if (rename(part, file) != 0) {
         return false; /* the old file remains, and LMDB creates a new lock file */
     }
-    step("renamed");
+    call_test_hook("renamed");
     return true;
 }
 
 /* Makes the rename durable. This must precede a sync of the state, which allows the Raft log to be
  * compacted. */
-static void flush_folder(const struct vxc_store *store)
+static void flush_directory(const struct vxc_store *store)
 {
     const int fd = open(store->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
@@ -259,51 +262,53 @@ static void flush_folder(const struct vxc_store *store)
         vxc_fatal("%s: flush: %s", store->path, strerror(errno));
     }
     (void)close(fd); /* nothing was written through it */
-    step("done");
+    call_test_hook("done");
 }
 
-void vxc_store_tell_compact(const struct vxc_store *store, const struct vxc_store_compaction *news)
+void vxc_store_report_compaction(const struct vxc_store *store,
+                                 const struct vxc_store_compaction *progress)
 {
     if (store->options.on_compact != NULL) {
-        store->options.on_compact(store->options.data_of_compact, news);
+        store->options.on_compact(store->options.on_compact_data, progress);
     }
 }
 
 /* ---- compaction at startup ---- */
 
-static bool tell_progress(struct vxc_store *store, uint64_t done)
+static bool report_progress(struct vxc_store *store, uint64_t done)
 {
-    const struct vxc_store_compaction news = {
-        .done = done, .after = store->writer.live_bytes, .before = vxc_store_file_bytes(store)};
+    const struct vxc_store_compaction progress = {.written_bytes = done,
+                                                  .after_bytes = store->writer.live_bytes,
+                                                  .before_bytes = vxc_store_file_bytes(store)};
 
-    vxc_store_tell_compact(store, &news);
+    vxc_store_report_compaction(store, &progress);
     return true;
 }
 
 int vxc_store_compact_at_open(struct vxc_store *store, struct vxc_error *err)
 {
-    struct vxc_store_compaction news = {0};
+    struct vxc_store_compaction progress = {0};
     struct vxc_error ignored = {0};
     int rv;
 
-    if (!has_much_free(store) || is_read(store) || !find_space(store) ||
-        make_copy(store, tell_progress, &ignored) != 0) {
+    if (!is_worth_compacting(store) || has_blocking_reader(store) ||
+        !secure_space_for_copy(store) || make_copy(store, report_progress, &ignored) != 0) {
         return 0; /* compaction is optional */
     }
-    news.before = vxc_store_file_bytes(store);
+    progress.before_bytes = vxc_store_file_bytes(store);
     vxc_store_close_env(store);
-    news.finished = vxc_store_swap_files(store);
-    if (news.finished) {
-        flush_folder(store);
+    progress.finished = vxc_store_swap_files(store);
+    if (progress.finished) {
+        flush_directory(store);
         store->stats.compactions_total++;
     } else {
-        vxc_store_drop_compact(store);
+        vxc_store_remove_partial_copy(store);
     }
     rv = vxc_store_open_env(store, err);
-    if (rv == 0 && news.finished) {
-        news.after = vxc_store_file_bytes(store);
-        news.done = news.after;
-        vxc_store_tell_compact(store, &news);
+    if (rv == 0 && progress.finished) {
+        progress.after_bytes = vxc_store_file_bytes(store);
+        progress.written_bytes = progress.after_bytes;
+        vxc_store_report_compaction(store, &progress);
     }
     return rv;
 }
@@ -315,35 +320,37 @@ bool vxc_store_wants_compaction(struct vxc_store *store, bool idle)
     const uint64_t now_ms = vxc_clock_now_ms();
     struct vxc_store_writer *writer = &store->writer;
 
-    if (!has_much_free(store)) {
+    if (!is_worth_compacting(store)) {
         writer->free_since_ms = 0;
         return false;
     }
     if (writer->free_since_ms == 0) {
         writer->free_since_ms = now_ms;
     }
-    return !store->stats.no_space && now_ms >= writer->compact_from_ms &&
-           (idle || now_ms - writer->free_since_ms >= BUSY_MS || is_emptied_on_full_disk(store)) &&
-           (has_room(store) || fits_reserve(store));
+    return !store->stats.no_space && now_ms >= writer->compact_not_before_ms &&
+           (idle || now_ms - writer->free_since_ms >= BUSY_DELAY_MS ||
+            is_emptied_on_full_disk(store)) &&
+           (has_space_for_copy(store) || copy_fits_in_reserve(store));
 }
 
 /* A commit or a sync may wait briefly for the copy. Closing or a blocked thread cancels it at
  * once. */
-static bool nobody_waits(struct vxc_store *store, uint64_t done)
+static bool can_continue_copy(struct vxc_store *store, uint64_t done)
 {
     const uint64_t now_ms = vxc_clock_now_ms();
     struct vxc_store_writer *writer = &store->writer;
-    bool go_on;
+    bool should_continue;
 
     (void)done;
     (void)pthread_mutex_lock(&store->mutex);
-    if (writer->compacts_first ? !store->hurried : !store->commit_pending && !store->sync_pending) {
-        writer->waits_since_ms = now_ms;
+    if (writer->is_compacting_for_commit ? !store->hurried
+                                         : !store->commit_pending && !store->sync_pending) {
+        writer->waiting_since_ms = now_ms;
     }
-    go_on = !store->closing && !store->abandoned && store->waiters == 0 &&
-            now_ms - writer->waits_since_ms < PATIENCE_MS;
+    should_continue = !store->closing && !store->abandoned && store->waiters == 0 &&
+                      now_ms - writer->waiting_since_ms < COMMIT_WAIT_MS_MAX;
     (void)pthread_mutex_unlock(&store->mutex);
-    return go_on;
+    return should_continue;
 }
 
 /* Asks the loop thread to swap the files, and returns whether it did. The mutex must be held. */
@@ -352,16 +359,16 @@ static bool await_swap(struct vxc_store *store)
     uint64_t until_ms;
     bool done;
 
-    vxc_store_request_renewal(store);
+    vxc_store_request_reopen(store);
     store->swap = VXC_SWAP_DUE;
-    until_ms = vxc_clock_now_ms() + SWAP_MS;
+    until_ms = vxc_clock_now_ms() + SWAP_TIMEOUT_MS;
     while (store->swap == VXC_SWAP_DUE && !store->closing && !store->abandoned &&
            store->waiters == 0 && vxc_clock_now_ms() < until_ms) {
-        vxc_store_wake_loop(store, SWAP_ASK_MS);
+        vxc_store_wake_loop(store, SWAP_WAKE_INTERVAL_MS);
     }
     done = store->swap == VXC_SWAP_DONE;
     store->swap = VXC_SWAP_NONE;
-    store->renewal_due = store->renewal_due && vxc_store_wants_renewal(store);
+    store->reopen_due = store->reopen_due && vxc_store_wants_reopen(store);
     return done;
 }
 
@@ -379,53 +386,54 @@ void vxc_store_compact(struct vxc_store *store)
 {
     struct vxc_store_writer *writer = &store->writer;
     struct vxc_error err = {0};
-    int old;
-    bool read;
+    int old_fd;
+    bool has_reader;
     bool done;
 
     store->compacting = true;
-    store->reclaiming = true;
+    store->env_in_use = true;
     (void)pthread_mutex_unlock(&store->mutex);
-    writer->waits_since_ms = vxc_clock_now_ms();
-    read = is_read(store);
-    done = !read && find_space(store) && make_copy(store, nobody_waits, &err) == 0;
-    old = done ? hold_old_file(store) : -1;
+    writer->waiting_since_ms = vxc_clock_now_ms();
+    has_reader = has_blocking_reader(store);
+    done = !has_reader && secure_space_for_copy(store) &&
+           make_copy(store, can_continue_copy, &err) == 0;
+    old_fd = done ? hold_old_file(store) : -1;
     (void)pthread_mutex_lock(&store->mutex);
-    store->reclaiming = false;
+    store->env_in_use = false;
     done = done && await_swap(store);
-    store->reclaiming = true;
+    store->env_in_use = true;
     (void)pthread_mutex_unlock(&store->mutex);
     if (done) {
-        flush_folder(store);
+        flush_directory(store);
         writer->compact_pause_ms = 0;
-    } else if (read) {
+    } else if (has_reader) {
         writer->compact_pause_ms = VXC_COMPACT_RETRY_MS_MIN;
     } else {
-        vxc_store_drop_compact(store);
+        vxc_store_remove_partial_copy(store);
         writer->compact_pause_ms = vxc_backoff_next(
             VXC_COMPACT_RETRY_MS_MIN, VXC_COMPACT_RETRY_MS_MAX, writer->compact_pause_ms);
     }
-    if (old >= 0) {
-        (void)close(old); /* nothing was written through it */
+    if (old_fd >= 0) {
+        (void)close(old_fd); /* nothing was written through it */
     }
     vxc_store_regain_reserve(store);
-    writer->compact_from_ms = vxc_clock_now_ms() + writer->compact_pause_ms;
+    writer->compact_not_before_ms = vxc_clock_now_ms() + writer->compact_pause_ms;
     (void)pthread_mutex_lock(&store->mutex);
-    store->reclaiming = false;
+    store->env_in_use = false;
     store->compacting = false;
     store->stats.compactions_total += done;
 }
 
-void vxc_store_compact_first(struct vxc_store *store)
+void vxc_store_compact_before_commit(struct vxc_store *store)
 {
     struct vxc_store_writer *writer = &store->writer;
-    const uint64_t from_ms = writer->compact_from_ms;
+    const uint64_t not_before_ms = writer->compact_not_before_ms;
     const uint64_t pause_ms = writer->compact_pause_ms;
 
-    writer->compacts_first = true;
+    writer->is_compacting_for_commit = true;
     vxc_store_compact(store);
-    writer->compacts_first = false;
+    writer->is_compacting_for_commit = false;
     /* a failure must not delay the compactions that free disk space */
-    writer->compact_from_ms = from_ms;
+    writer->compact_not_before_ms = not_before_ms;
     writer->compact_pause_ms = pause_ms;
 }

@@ -10,13 +10,13 @@
 #include <errno.h>
 #include <string.h>
 
-static int failed(const struct vxc_store_copy *copy, int rc, struct vxc_error *err)
+static int copy_error(const struct vxc_store_copy *copy, int rc, struct vxc_error *err)
 {
-    return vxc_store_fail(copy->store, err, rc, "copy the state");
+    return vxc_store_set_error(copy->store, err, rc, "copy the state");
 }
 
-static int pin(struct vxc_store_copy *copy, struct vxc_pages_progress progress,
-               struct vxc_error *err)
+static int pin_commit(struct vxc_store_copy *copy, struct vxc_pages_progress progress,
+                      struct vxc_error *err)
 {
     struct vxc_pages_meta meta;
     int rc = vxc_lmdb_begin(copy->store->env, MDB_RDONLY, &copy->txn);
@@ -25,7 +25,7 @@ static int pin(struct vxc_store_copy *copy, struct vxc_pages_progress progress,
     atomic_fetch_add(&copy->store->copies, copy->txn != NULL);
     rc = rc != 0 ? rc : mdb_env_get_fd(copy->store->env, &copy->file.fd);
     if (rc != 0) {
-        return failed(copy, rc, err);
+        return copy_error(copy, rc, err);
     }
     rv = vxc_pages_read_meta(copy->file.fd, copy->path, &meta, err);
     if (rv == 0 && meta.txnid != mdb_txn_id(copy->txn)) {
@@ -46,7 +46,7 @@ int vxc_store_copy_begin(struct vxc_store_copy *copy, struct vxc_store *store,
                                     .buffer = vxc_malloc(2 * (size_t)store->page_size)};
     rv = copy->path == NULL || copy->buffer == NULL
              ? vxc_error_set(err, VXC_ENOMEM, "out of memory")
-             : pin(copy, progress, err);
+             : pin_commit(copy, progress, err);
     if (rv != 0) {
         vxc_store_copy_end(copy);
     }
@@ -55,11 +55,11 @@ int vxc_store_copy_begin(struct vxc_store_copy *copy, struct vxc_store *store,
 
 static int verify(struct vxc_store_copy *copy, struct vxc_error *err)
 {
-    struct vxc_error why = {0};
-    const int rv = vxc_verify_for_copy(copy->file, &copy->pages, &why);
+    struct vxc_error cause = {0};
+    const int rv = vxc_verify_for_copy(copy->file, &copy->pages, &cause);
 
     if (rv != 0) {
-        return vxc_error_set(err, rv, "%s", why.text);
+        return vxc_error_set(err, rv, "%s", cause.text);
     }
     copy->is_verified = true;
     copy->file.size = copy->pages.end_page * copy->store->page_size;
@@ -135,7 +135,7 @@ static int copy_next_page(struct vxc_store_copy *copy, uint8_t *to, struct vxc_e
         }
         from = copy->file.map + offset;
     } else if (vxc_disk_read(copy->file.fd, offset, copy->buffer + page_size, page_size) != 0) {
-        return failed(copy, errno, err);
+        return copy_error(copy, errno, err);
     }
     copy->next_page = number + 1;
     return vxc_pages_copy_page(&copy->pages, number, from, to, err);

@@ -33,7 +33,8 @@ static int read_free_pages(const struct vxc_store *store, struct vxc_lmdb_free_s
 }
 
 /* Counts the free pages that LMDB skips to place `values` values of `need` pages each. */
-static uint64_t count_steps(const struct vxc_lmdb_free_set *set, uint64_t values, uint64_t need)
+static uint64_t count_search_steps(const struct vxc_lmdb_free_set *set, uint64_t values,
+                                   uint64_t need)
 {
     struct vxc_lmdb_run run = {0};
     uint64_t steps = 0;
@@ -50,7 +51,7 @@ static uint64_t count_steps(const struct vxc_lmdb_free_set *set, uint64_t values
 }
 
 /* True once the searches, those of this commit included, have reached the cost of a compaction. */
-static bool meets_holes(struct vxc_store *store, const struct vxc_store_job *job)
+static bool searches_outweigh_compaction(struct vxc_store *store, const struct vxc_store_job *job)
 {
     struct vxc_store_holes *holes = &store->writer.holes;
     const uint64_t live = store->writer.live_bytes;
@@ -75,38 +76,40 @@ static bool meets_holes(struct vxc_store *store, const struct vxc_store_job *job
             holes->pages += pages;
         }
     }
-    if (holes->values == values_before || holes->steps + holes->values * free_pages < limit) {
+    if (holes->values == values_before ||
+        holes->search_steps + holes->values * free_pages < limit) {
         return false;
     }
     if (read_free_pages(store, &set) == 0) {
-        holes->steps += count_steps(&set, holes->values, holes->pages / holes->values);
+        holes->search_steps +=
+            count_search_steps(&set, holes->values, holes->pages / holes->values);
         vxc_lmdb_free_set_deinit(&set);
     }
     holes->values = holes->pages = 0;
-    return holes->steps >= limit;
+    return holes->search_steps >= limit;
 }
 
-void vxc_store_close_holes(struct vxc_store *store)
+void vxc_store_compact_if_fragmented(struct vxc_store *store)
 {
-    static const struct vxc_duty_cycle cycle = {.pause_ratio = VXC_HOLES_PAUSE_TIMES,
+    static const struct vxc_duty_cycle cycle = {.pause_ratio = VXC_HOLES_PAUSE_FACTOR,
                                                 .pause_min = VXC_HOLES_PAUSE_MS_MIN};
     struct vxc_store_holes *holes = &store->writer.holes;
-    const uint64_t begun_ms = vxc_clock_now_ms();
+    const uint64_t start_ms = vxc_clock_now_ms();
     uint64_t pause_ms;
     bool due;
 
-    if (store->stats.no_space || store->stats.locked_out || begun_ms < holes->from_ms) {
+    if (store->stats.no_space || store->stats.locked_out || start_ms < holes->resume_at_ms) {
         return;
     }
     (void)pthread_mutex_unlock(&store->mutex);
-    vxc_store_heed_guard();
+    vxc_store_unblock_sigbus();
     vxc_store_prepare_job(&store->job);
-    due = meets_holes(store, &store->job);
+    due = searches_outweigh_compaction(store, &store->job);
     (void)pthread_mutex_lock(&store->mutex);
     if (!due) {
         return;
     }
-    vxc_store_compact_first(store);
-    pause_ms = vxc_duty_cycle_pause(&cycle, vxc_clock_now_ms() - begun_ms);
-    *holes = (struct vxc_store_holes){.from_ms = vxc_clock_now_ms() + pause_ms};
+    vxc_store_compact_before_commit(store);
+    pause_ms = vxc_duty_cycle_pause(&cycle, vxc_clock_now_ms() - start_ms);
+    *holes = (struct vxc_store_holes){.resume_at_ms = vxc_clock_now_ms() + pause_ms};
 }

@@ -46,9 +46,9 @@ struct vxc_store_job {
 
 /* The cost of finding free pages for large values since the last compaction (holes.c). */
 struct vxc_store_holes {
-    uint64_t steps;         /* free pages that LMDB has skipped */
+    uint64_t search_steps;  /* free pages that LMDB has skipped */
     uint64_t values, pages; /* large values not yet counted in `search_steps` */
-    uint64_t from_ms;       /* counting is suspended until this time */
+    uint64_t resume_at_ms;  /* counting is suspended until this time */
 };
 
 /* State private to the storage thread while that thread runs. */
@@ -59,21 +59,21 @@ struct vxc_store_writer {
     uint64_t advised_ms;         /* time of the last madvise() of the map */
     uint64_t undropped_txnid;    /* first transaction whose freed pages may still be cached */
     uint64_t kept_bytes;         /* upper bound on the page buffers that LMDB retains */
-    uint64_t much_ms;            /* when a transaction last needed VXC_STORE_KEPT_BYTES */
+    uint64_t large_txn_at_ms;    /* when a transaction last needed VXC_STORE_RETAINED_BYTES */
     uint64_t paused_us;          /* total pauses of the running commit */
     bool garbage_left;
     uint64_t file_bytes; /* file size before the last commit attempt */
     bool pages_released; /* release_pages() has nothing left for the failing commit */
     /* The last commit replaced many pages. LMDB reuses them only after one more commit, so an empty
      * one precedes the next. The file then holds at most two versions of the state, not three. */
-    bool freed_much;
+    bool freed_many_pages;
     uint64_t live_bytes; /* size of the pages that the last LMDB commit uses */
     /* compaction (compact.c); local clock */
     uint64_t free_since_ms; /* since when the file has been mostly free; 0 = it is not */
-    uint64_t waits_since_ms;
-    uint64_t compact_from_ms; /* earliest time for the next compaction */
+    uint64_t waiting_since_ms;
+    uint64_t compact_not_before_ms; /* earliest time for the next compaction */
     uint64_t compact_pause_ms;
-    bool compacts_first; /* the pending commit requested the running compaction */
+    bool is_compacting_for_commit; /* the pending commit requested the running compaction */
     struct vxc_store_holes holes;
     struct vxc_read_ahead read_ahead; /* for reclaiming */
 };
@@ -86,8 +86,8 @@ struct vxc_store_watch {
     pthread_t thread;
     bool joinable; /* loop thread only */
     atomic_bool running, stopping;
-    atomic_int tid;              /* of the storage thread */
-    atomic_uint_least64_t steps; /* times that it saw progress */
+    atomic_int tid;                       /* of the storage thread */
+    atomic_uint_least64_t progress_count; /* times that it saw progress */
 };
 
 /* The free list as of one commit and one oldest reader (space.c). */
@@ -133,7 +133,8 @@ struct vxc_store {
     struct vxc_store_watch watch;
     atomic_uint_least64_t paced_until_us; /* monotonic; 0 = the commit is not paced */
 
-    pthread_mutex_t gate; /* held during a commit; other threads take it to exclude commits */
+    pthread_mutex_t
+        commit_mutex; /* held during a commit; other threads take it to exclude commits */
 
     /* shared; protected by the mutex */
     pthread_mutex_t mutex;
@@ -147,23 +148,24 @@ struct vxc_store {
     bool awaits_retry;   /* the pending commit has failed, and no attempt is running */
     bool sync_pending;
     bool compacting;
-    bool reclaiming;  /* the storage thread is using the environment outside a commit */
+    bool env_in_use;  /* the storage thread is using the environment outside a commit */
     unsigned waiters; /* threads that wait for a commit or a sync */
     enum vxc_store_swap swap;
-    bool renewal_due;     /* the loop thread should reopen the environment */
-    bool trim_due;        /* after reopening, free memory should be returned to the system */
-    uint64_t digest_done; /* the state digest after the finished commit */
-    atomic_bool reserve_is_whole; /* preallocate the whole reserve, not just its first part */
-    bool reserve_due;             /* the storage thread has yet to grow the reserve */
-    uint64_t allocated_bytes;     /* the file plus the reserve past its end; 0 = unknown */
-    atomic_uint copies;           /* number of copies (copy.h) that pin a commit */
+    bool reopen_due;           /* the loop thread should reopen the environment */
+    bool trim_due;             /* after reopening, free memory should be returned to the system */
+    uint64_t committed_digest; /* the state digest after the finished commit */
+    atomic_bool wants_full_reserve; /* preallocate the whole reserve, not just its first part */
+    bool reserve_due;               /* the storage thread has yet to grow the reserve */
+    uint64_t allocated_bytes;       /* the file plus the reserve past its end; 0 = unknown */
+    atomic_uint copies;             /* number of copies (copy.h) that pin a commit */
     struct vxc_store_job job;
     struct vxc_store_stats stats;
     int event_fd;
 };
 
 /* Translates an LMDB code into `err`, naming the path and the operation. */
-int vxc_store_fail(const struct vxc_store *store, struct vxc_error *err, int rc, const char *doing);
+int vxc_store_set_error(const struct vxc_store *store, struct vxc_error *err, int rc,
+                        const char *operation);
 
 /* ---- the LMDB environment (store.c) ---- */
 
@@ -174,15 +176,15 @@ void vxc_store_close_env(struct vxc_store *store);
 /* ---- reopening to release LMDB's page buffers (renew.c) ---- */
 
 /* Records that a transaction has written about `pages` pages. Storage thread. */
-void vxc_store_note_pages(struct vxc_store *store, uint64_t pages);
+void vxc_store_record_written_pages(struct vxc_store *store, uint64_t pages);
 /* Whether the buffers of large transactions should be released now. Storage thread. */
-bool vxc_store_wants_renewal(const struct vxc_store *store);
+bool vxc_store_wants_reopen(const struct vxc_store *store);
 /* Storage thread, with the mutex held, which it releases while it unmaps the state. */
-void vxc_store_request_renewal(struct vxc_store *store);
+void vxc_store_request_reopen(struct vxc_store *store);
 /* Reopens the environment if that was requested and it is not in use. Loop thread, with the mutex
  * held. */
-void vxc_store_renew(struct vxc_store *store);
-bool vxc_store_keeps_much(const struct vxc_store *store);
+void vxc_store_reopen_if_due(struct vxc_store *store);
+bool vxc_store_has_large_buffers(const struct vxc_store *store);
 
 /* The oldest reader in another process; pid 0 = none. */
 struct vxc_store_reader vxc_store_oldest_reader(const struct vxc_store *store);
@@ -190,10 +192,10 @@ struct vxc_store_reader vxc_store_oldest_reader(const struct vxc_store *store);
 /* ---- disk space (space.c) ---- */
 
 /* Detects whether an earlier run has grown the reserve. */
-void vxc_store_resume_reserve(struct vxc_store *store);
+void vxc_store_detect_reserve(struct vxc_store *store);
 /* Preallocates as much of the reserve as the disk has space for. Takes and returns the value of
  * allocated_bytes. Storage thread, or before it starts. */
-uint64_t vxc_store_top_up(const struct vxc_store *store, uint64_t allocated);
+uint64_t vxc_store_top_up_reserve(const struct vxc_store *store, uint64_t allocated);
 /* Bytes that must become free on the file system before the state file may grow. */
 uint64_t vxc_store_unmet_claim(const struct vxc_store *store);
 /* Bytes that are allocated past the last page. */
@@ -204,16 +206,16 @@ bool vxc_store_lend_reserve(struct vxc_store *store);
 void vxc_store_regain_reserve(struct vxc_store *store);
 /* Whether commits must wait for a long-running reader, to preserve half of the reserve. Storage
  * thread, without the mutex. */
-bool vxc_store_awaits_reader(struct vxc_store *store);
+bool vxc_store_must_wait_for_reader(struct vxc_store *store);
 
 /* ---- compaction (compact.c) ---- */
 
 /* Bytes of the pages that are in use, as the transaction sees them. */
-uint64_t vxc_store_measure(const struct vxc_store *store, MDB_txn *txn);
+uint64_t vxc_store_live_bytes(const struct vxc_store *store, MDB_txn *txn);
 /* Bytes up to the last page that was ever used. */
 uint64_t vxc_store_file_bytes(const struct vxc_store *store);
 /* Removes an unfinished compacted copy. */
-void vxc_store_drop_compact(const struct vxc_store *store);
+void vxc_store_remove_partial_copy(const struct vxc_store *store);
 /* Compacts a mostly free file before the storage thread starts. Fails only if the state cannot be
  * reopened. */
 int vxc_store_compact_at_open(struct vxc_store *store, struct vxc_error *err);
@@ -221,16 +223,17 @@ int vxc_store_compact_at_open(struct vxc_store *store, struct vxc_error *err);
 bool vxc_store_wants_compaction(struct vxc_store *store, bool idle);
 void vxc_store_compact(struct vxc_store *store);
 /* Compacts before the pending commit. The copy is canceled if clients wait too long. */
-void vxc_store_compact_first(struct vxc_store *store);
+void vxc_store_compact_before_commit(struct vxc_store *store);
 /* Compacts first if the pending commit would search too long for free pages (holes.c). */
-void vxc_store_close_holes(struct vxc_store *store);
+void vxc_store_compact_if_fragmented(struct vxc_store *store);
 /* Replaces data.mdb with the copy; false if the old file remains. Loop thread, with the environment
  * closed. */
 bool vxc_store_swap_files(struct vxc_store *store);
-void vxc_store_tell_compact(const struct vxc_store *store, const struct vxc_store_compaction *news);
+void vxc_store_report_compaction(const struct vxc_store *store,
+                                 const struct vxc_store_compaction *progress);
 
 /* For tests: called at each possible crash point, unless NULL. */
-extern void (*vxc_store_compact_watch)(const char *step);
+extern void (*vxc_store_compact_test_hook)(const char *step);
 
 /* ---- meta rows (meta.c) ---- */
 
@@ -278,7 +281,7 @@ void vxc_store_open_cache(struct vxc_store *store);
 void vxc_store_update_advice(struct vxc_store *store);
 /* Storage thread: drops the pages that earlier commits have freed. Call it before a commit, when
  * the loop thread no longer reads them. */
-void vxc_store_drop_freed(struct vxc_store *store);
+void vxc_store_drop_freed_pages(struct vxc_store *store);
 /* Loop thread: records with the kernel that a request has read this value from the map. */
 void vxc_store_mark_used(struct vxc_store *store, MDB_val value);
 
@@ -291,7 +294,7 @@ int vxc_store_commit_job(struct vxc_store *store, struct vxc_store_job *job);
 /* Commits a transaction that only reclaims garbage. */
 int vxc_store_commit_reclaim(struct vxc_store *store);
 /* Commits the initial rows of an empty state. */
-int vxc_store_commit_birth(struct vxc_store *store);
+int vxc_store_commit_initial_rows(struct vxc_store *store);
 
 /* ---- early writes of a large transaction (spill.c) ---- */
 

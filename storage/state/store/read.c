@@ -12,9 +12,9 @@ struct vxc_store_cursor {
     MDB_cursor *cursor;
     struct vxc_row_key prefix;
     struct vxc_row_key from;
-    uint64_t renewals; /* reopen count at creation; the cursor is stale if that changes */
-    const void *leaf;  /* see vxc_read_ahead_step() */
-    bool begun;
+    uint64_t reopen_count; /* reopen count at creation; the cursor is stale if that changes */
+    const void *leaf;      /* see vxc_read_ahead_step() */
+    bool is_positioned;
 };
 
 static MDB_val to_val(struct vxc_slice s)
@@ -29,11 +29,11 @@ int vxc_store_begin_read(struct vxc_store *store, struct vxc_error *err)
     if (store->reading) {
         return 0;
     }
-    vxc_store_heed_guard();
+    vxc_store_unblock_sigbus();
     rc = store->reader == NULL ? vxc_lmdb_begin(store->env, MDB_RDONLY, &store->reader)
                                : mdb_txn_renew(store->reader);
     if (rc != 0) {
-        return vxc_store_fail(store, err, rc, "begin a read transaction");
+        return vxc_store_set_error(store, err, rc, "begin a read transaction");
     }
     store->reading = true;
     return 0;
@@ -81,7 +81,7 @@ int vxc_store_get(struct vxc_store *store, enum vxc_database db, struct vxc_slic
         return VXC_ENOTFOUND;
     }
     if (rc != 0) {
-        return vxc_store_fail(store, err, rc, vxc_database_name(db));
+        return vxc_store_set_error(store, err, rc, vxc_database_name(db));
     }
     return read_value(store, db, key, v, body, err);
 }
@@ -115,7 +115,7 @@ static struct vxc_store_cursor *take_cursor(struct vxc_store *store, enum vxc_da
     if (cursor != NULL) {
         cursor->store = store;
         cursor->db = db;
-        cursor->renewals = store->stats.renewals_total;
+        cursor->reopen_count = store->stats.reopens_total;
     }
     return cursor;
 }
@@ -140,11 +140,11 @@ int vxc_store_cursor_open(struct vxc_store *store, enum vxc_database db, struct 
     }
     if (rc != 0) {
         vxc_store_cursor_close(c);
-        return vxc_store_fail(store, err, rc, "open a cursor");
+        return vxc_store_set_error(store, err, rc, "open a cursor");
     }
     copy_key(&c->prefix, prefix);
     copy_key(&c->from, vxc_slice_compare(from, prefix) < 0 ? prefix : from);
-    c->begun = false;
+    c->is_positioned = false;
     *cursor = c;
     return 0;
 }
@@ -152,7 +152,7 @@ int vxc_store_cursor_open(struct vxc_store *store, enum vxc_database db, struct 
 int vxc_store_cursor_next(struct vxc_store_cursor *cursor, struct vxc_slice *key,
                           struct vxc_slice *body, struct vxc_error *err)
 {
-    const bool steps = cursor->begun;
+    const bool is_step = cursor->is_positioned;
     MDB_val k;
     MDB_val v;
     int rc;
@@ -161,7 +161,7 @@ int vxc_store_cursor_next(struct vxc_store_cursor *cursor, struct vxc_slice *key
     if (cursor->cursor == NULL) {
         return VXC_ENOTFOUND;
     }
-    if (steps) {
+    if (is_step) {
         rc = mdb_cursor_get(cursor->cursor, &k, &v, MDB_NEXT);
     } else if (cursor->from.size == 0) {
         rc = mdb_cursor_get(cursor->cursor, &k, &v, MDB_FIRST);
@@ -169,18 +169,18 @@ int vxc_store_cursor_next(struct vxc_store_cursor *cursor, struct vxc_slice *key
         k = to_val(vxc_row_key_slice(&cursor->from));
         rc = mdb_cursor_get(cursor->cursor, &k, &v, MDB_SET_RANGE);
     }
-    cursor->begun = true;
+    cursor->is_positioned = true;
     if (rc == MDB_NOTFOUND) {
         return VXC_ENOTFOUND;
     }
     if (rc != 0) {
-        return vxc_store_fail(cursor->store, err, rc, vxc_database_name(cursor->db));
+        return vxc_store_set_error(cursor->store, err, rc, vxc_database_name(cursor->db));
     }
     if (k.mv_size < cursor->prefix.size ||
         memcmp(k.mv_data, cursor->prefix.data, cursor->prefix.size) != 0) {
         return VXC_ENOTFOUND;
     }
-    if (steps) {
+    if (is_step) {
         vxc_read_ahead_step(&cursor->store->read_ahead, &cursor->leaf, k, v);
     } else {
         cursor->leaf = k.mv_data;
@@ -200,7 +200,7 @@ static void free_cursor(struct vxc_store_cursor *cursor)
 
 void vxc_store_cursor_close(struct vxc_store_cursor *cursor)
 {
-    if (cursor != NULL && cursor->renewals != cursor->store->stats.renewals_total) {
+    if (cursor != NULL && cursor->reopen_count != cursor->store->stats.reopens_total) {
         free_cursor(cursor);
     } else if (cursor != NULL) {
         cursor->next = cursor->store->idle_cursors;

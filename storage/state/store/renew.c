@@ -12,7 +12,7 @@
 #include "base/system/clock.h"
 #include "storage/state/lmdb/map.h"
 
-void vxc_store_note_pages(struct vxc_store *store, uint64_t pages)
+void vxc_store_record_written_pages(struct vxc_store *store, uint64_t pages)
 {
     struct vxc_store_writer *writer = &store->writer;
     const uint64_t bytes =
@@ -21,14 +21,14 @@ void vxc_store_note_pages(struct vxc_store *store, uint64_t pages)
     if (bytes > writer->kept_bytes) {
         writer->kept_bytes = bytes;
     }
-    if (bytes >= VXC_STORE_KEPT_BYTES) {
-        writer->much_ms = vxc_clock_now_ms();
+    if (bytes >= VXC_STORE_RETAINED_BYTES) {
+        writer->large_txn_at_ms = vxc_clock_now_ms();
     }
 }
 
-bool vxc_store_keeps_much(const struct vxc_store *store)
+bool vxc_store_has_large_buffers(const struct vxc_store *store)
 {
-    return store->writer.kept_bytes >= VXC_STORE_KEPT_BYTES;
+    return store->writer.kept_bytes >= VXC_STORE_RETAINED_BYTES;
 }
 
 void vxc_store_expect_large_commit(struct vxc_store *store, bool expected)
@@ -36,47 +36,47 @@ void vxc_store_expect_large_commit(struct vxc_store *store, bool expected)
     atomic_store_explicit(&store->expects_large_commit, expected, memory_order_relaxed);
 }
 
-bool vxc_store_wants_renewal(const struct vxc_store *store)
+bool vxc_store_wants_reopen(const struct vxc_store *store)
 {
-    return vxc_store_keeps_much(store) && !atomic_load(&store->expects_large_commit) &&
-           vxc_clock_now_ms() - store->writer.much_ms >= VXC_STORE_KEPT_MS;
+    return vxc_store_has_large_buffers(store) && !atomic_load(&store->expects_large_commit) &&
+           vxc_clock_now_ms() - store->writer.large_txn_at_ms >= VXC_STORE_RETAINED_MS;
 }
 
-void vxc_store_request_renewal(struct vxc_store *store)
+void vxc_store_request_reopen(struct vxc_store *store)
 {
-    store->renewal_due = false; /* keeps the environment open */
+    store->reopen_due = false; /* keeps the environment open */
     (void)pthread_mutex_unlock(&store->mutex);
     vxc_lmdb_unmap_pages(store->env, store->file);
     (void)pthread_mutex_lock(&store->mutex);
-    store->renewal_due = true;
+    store->reopen_due = true;
 }
 
 /* ---- on the loop thread ---- */
 
 /* Whether another thread is copying the state for a snapshot. */
-static bool is_copied(const struct vxc_store *store)
+static bool is_being_copied(const struct vxc_store *store)
 {
     return vxc_lmdb_readers(store->env, store->env_pid).own_txnid != VXC_LMDB_NO_TXN;
 }
 
-void vxc_store_renew(struct vxc_store *store)
+void vxc_store_reopen_if_due(struct vxc_store *store)
 {
     /* While the storage thread waits for a swap, it starts no pending job. */
-    const bool swaps = store->swap == VXC_SWAP_DUE;
-    const bool works = !swaps && (store->commit_pending || store->sync_pending);
-    struct vxc_store_compaction news = {.finished = true};
+    const bool is_swap_due = store->swap == VXC_SWAP_DUE;
+    const bool has_job = !is_swap_due && (store->commit_pending || store->sync_pending);
+    struct vxc_store_compaction progress = {.finished = true};
     struct vxc_error err = {0};
 
-    if (!store->renewal_due || store->reading || store->commit_done || works || store->reclaiming ||
-        pthread_mutex_trylock(&store->gate) != 0) {
+    if (!store->reopen_due || store->reading || store->commit_done || has_job ||
+        store->env_in_use || pthread_mutex_trylock(&store->commit_mutex) != 0) {
         return; /* the storage thread repeats the request */
     }
     /* Reopening would fail while another process holds the writer mutex. */
-    if (!is_copied(store) &&
+    if (!is_being_copied(store) &&
         vxc_lmdb_lock_holder(vxc_lmdb_lock_of(store->env), VXC_LMDB_WRITER_MUTEX) == 0) {
-        news.before = vxc_store_file_bytes(store);
+        progress.before_bytes = vxc_store_file_bytes(store);
         vxc_store_close_env(store);
-        if (swaps) {
+        if (is_swap_due) {
             store->swap = vxc_store_swap_files(store) ? VXC_SWAP_DONE : VXC_SWAP_FAILED;
         }
         if (vxc_store_open_env(store, &err) != 0) {
@@ -85,15 +85,15 @@ void vxc_store_renew(struct vxc_store *store)
         if (store->swap == VXC_SWAP_DONE) {
             store->allocated_bytes = 0;
             store->free_pages = (struct vxc_store_free_pages){0};
-            news.done = news.after = vxc_store_file_bytes(store);
-            vxc_store_tell_compact(store, &news);
+            progress.written_bytes = progress.after_bytes = vxc_store_file_bytes(store);
+            vxc_store_report_compaction(store, &progress);
         }
-        store->renewal_due = false;
+        store->reopen_due = false;
         store->trim_due = true;
         store->writer.kept_bytes = 0;
         store->stats.kept_bytes = 0;
-        store->stats.renewals_total++;
+        store->stats.reopens_total++;
         (void)pthread_cond_signal(&store->work);
     }
-    (void)pthread_mutex_unlock(&store->gate);
+    (void)pthread_mutex_unlock(&store->commit_mutex);
 }

@@ -37,26 +37,26 @@ static uint64_t reserve_bytes(const struct vxc_store *store, uint64_t live)
 
 static uint64_t preallocation_goal(const struct vxc_store *store)
 {
-    return atomic_load(&store->reserve_is_whole) ? reserve_bytes(store, store->writer.live_bytes)
-                                                 : store->options.first_reserve_bytes;
+    return atomic_load(&store->wants_full_reserve) ? reserve_bytes(store, store->writer.live_bytes)
+                                                   : store->options.first_reserve_bytes;
 }
 
-void vxc_store_resume_reserve(struct vxc_store *store)
+void vxc_store_detect_reserve(struct vxc_store *store)
 {
     const uint64_t first = store->options.first_reserve_bytes;
     const uint64_t on_disk = vxc_store_file_bytes(store) + vxc_store_reserve_on_disk(store);
 
-    atomic_store(&store->reserve_is_whole, first == 0 || on_disk >= store->options.reserve_bytes);
+    atomic_store(&store->wants_full_reserve, first == 0 || on_disk >= store->options.reserve_bytes);
 }
 
 void vxc_store_grow_reserve(struct vxc_store *store)
 {
-    if (atomic_exchange(&store->reserve_is_whole, true)) {
+    if (atomic_exchange(&store->wants_full_reserve, true)) {
         return;
     }
     (void)pthread_mutex_lock(&store->mutex);
     if (store->options.synchronous) {
-        store->allocated_bytes = vxc_store_top_up(store, store->allocated_bytes);
+        store->allocated_bytes = vxc_store_top_up_reserve(store, store->allocated_bytes);
     } else {
         store->reserve_due = true;
         (void)pthread_cond_signal(&store->work);
@@ -70,7 +70,7 @@ static bool allocate(int fd, uint64_t from, uint64_t to)
 }
 
 /* Space for the Raft log's next segment and the margins of src/consensus/policy/space.c. */
-static uint64_t usual_claim(struct vxc_capacity disk)
+static uint64_t default_claim(struct vxc_capacity disk)
 {
     return vxc_capacity_segment_bytes(disk) * 3 / 2 + VXC_DISK_FLOOR_BYTES;
 }
@@ -80,7 +80,7 @@ static uint64_t unclaimed_bytes(const struct vxc_store *store)
 {
     const struct vxc_capacity disk = vxc_capacity_of(store->path);
 
-    return disk.free - vxc_min_u64(disk.free, usual_claim(disk));
+    return disk.free - vxc_min_u64(disk.free, default_claim(disk));
 }
 
 void vxc_store_set_claimed(struct vxc_store *store, uint64_t bytes)
@@ -92,7 +92,7 @@ uint64_t vxc_store_unmet_claim(const struct vxc_store *store)
 {
     const struct vxc_capacity disk = vxc_capacity_of(store->path);
     const uint64_t set = atomic_load(&store->claimed_bytes);
-    const uint64_t claimed = set != UINT64_MAX ? set : usual_claim(disk);
+    const uint64_t claimed = set != UINT64_MAX ? set : default_claim(disk);
 
     return disk.total == 0 ? 0 : claimed - vxc_min_u64(claimed, disk.free);
 }
@@ -128,7 +128,7 @@ static uint64_t top_up(const struct vxc_store *store, uint64_t allocated, bool i
     return allocated;
 }
 
-uint64_t vxc_store_top_up(const struct vxc_store *store, uint64_t allocated)
+uint64_t vxc_store_top_up_reserve(const struct vxc_store *store, uint64_t allocated)
 {
     return top_up(store, allocated, false);
 }
@@ -169,7 +169,7 @@ void vxc_store_regain_reserve(struct vxc_store *store)
 /* ---- free pages ---- */
 
 /* The transaction id of the oldest reader in any process. */
-static uint64_t oldest_read(const struct vxc_store *store)
+static uint64_t oldest_reader_txnid(const struct vxc_store *store)
 {
     const struct vxc_lmdb_readers readers = vxc_lmdb_readers(store->env, store->env_pid);
 
@@ -179,7 +179,7 @@ static uint64_t oldest_read(const struct vxc_store *store)
 /* While a reader pins the free pages, every commit extends the file. Once the reader has ended,
  * the commit of all deletes since then needs consecutive pages for its list of freed ones, and only
  * the end of the file is sure to have them. */
-bool vxc_store_awaits_reader(struct vxc_store *store)
+bool vxc_store_must_wait_for_reader(struct vxc_store *store)
 {
     const uint64_t used = vxc_store_file_bytes(store);
     const uint64_t half = vxc_min_u64(preallocation_goal(store), store->options.reserve_bytes) / 2;
@@ -194,7 +194,7 @@ bool vxc_store_awaits_reader(struct vxc_store *store)
         disk = vxc_capacity_of(store->path);
         (void)mdb_env_info(store->env, &info); /* cannot fail on an open environment */
         if (disk.total != 0 && left + disk.free < half &&
-            oldest_read(store) < info.me_last_txnid - 1) {
+            oldest_reader_txnid(store) < info.me_last_txnid - 1) {
             return true;
         }
     }
@@ -235,7 +235,7 @@ static bool can_read(const struct vxc_store *store, const struct vxc_store_space
                      bool committed)
 {
     return committed || space->disk_free >= VXC_DISK_FLOOR_BYTES ||
-           !vxc_disk_writes_elsewhere(store->path);
+           !vxc_disk_may_copy_on_write(store->path);
 }
 
 static void count_free_pages(struct vxc_store *store, struct vxc_store_space *space)
@@ -293,7 +293,7 @@ bool vxc_store_space(struct vxc_store *store, struct vxc_store_space *space)
     }
     (void)pthread_mutex_lock(&store->mutex);
     allocated = store->allocated_bytes;
-    is_allocating = store->reserve_due && store->reclaiming;
+    is_allocating = store->reserve_due && store->env_in_use;
     *space = (struct vxc_store_space){.page_size = store->page_size,
                                       .disk_free = disk.free,
                                       .live = store->stats.live_bytes,

@@ -34,7 +34,7 @@ static int on_reader(const char *line, void *data)
     return 0;
 }
 
-void vxc_store_write_figures(MDB_env *env, FILE *out)
+void vxc_store_print_statistics(MDB_env *env, FILE *out)
 {
     MDB_envinfo info;
     MDB_stat stat;

@@ -10,6 +10,6 @@ struct MDB_env;
 
 /* Prints the statistics to `out`. Reads few pages. A corrupt file may crash the process, so call
  * this in a child. */
-void vxc_store_write_figures(struct MDB_env *env, FILE *out);
+void vxc_store_print_statistics(struct MDB_env *env, FILE *out);
 
 #endif

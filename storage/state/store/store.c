@@ -29,7 +29,7 @@
 #define MAP_SIZE_DEFAULT VXC_LMDB_MAP_SIZE
 #endif
 
-static int code_of(int rc)
+static int translate_lmdb_error(int rc)
 {
     switch (rc) {
     case MDB_NOTFOUND:
@@ -49,10 +49,11 @@ static int code_of(int rc)
     }
 }
 
-int vxc_store_fail(const struct vxc_store *store, struct vxc_error *err, int rc, const char *doing)
+int vxc_store_set_error(const struct vxc_store *store, struct vxc_error *err, int rc,
+                        const char *operation)
 {
-    return vxc_error_set(err, code_of(rc), "%s/data.mdb: %s: %s", store->path, doing,
-                         vxc_lmdb_strerror(rc));
+    return vxc_error_set(err, translate_lmdb_error(rc), "%s/data.mdb: %s: %s", store->path,
+                         operation, vxc_lmdb_strerror(rc));
 }
 
 /* ---- environment and databases ---- */
@@ -66,7 +67,7 @@ static int open_env(struct vxc_store *store, const char *path, uint64_t map_size
     int rc = vxc_lmdb_open(path, flags, map_size, &store->env, &store->env_pid);
 
     if (rc != 0) {
-        return vxc_store_fail(store, err, rc, "open");
+        return vxc_store_set_error(store, err, rc, "open");
     }
     store->page_size = vxc_lmdb_page_size(store->env);
     return 0;
@@ -79,7 +80,7 @@ static int open_databases(struct vxc_store *store, struct vxc_error *err)
     int rc = vxc_lmdb_begin(store->env, read_only ? MDB_RDONLY : 0, &txn);
 
     if (rc != 0) {
-        return vxc_store_fail(store, err, rc, "begin a transaction");
+        return vxc_store_set_error(store, err, rc, "begin a transaction");
     }
     for (int db = 0; db < VXC_DB_COUNT; db++) {
         const char *name = vxc_database_name((enum vxc_database)db);
@@ -90,18 +91,18 @@ static int open_databases(struct vxc_store *store, struct vxc_error *err)
         }
         if (rc != 0) {
             mdb_txn_abort(txn);
-            return vxc_store_fail(store, err, rc, name);
+            return vxc_store_set_error(store, err, rc, name);
         }
         store->db_known[db] = true;
     }
     rc = mdb_txn_commit(txn);
-    return rc == 0 ? 0 : vxc_store_fail(store, err, rc, "open the databases");
+    return rc == 0 ? 0 : vxc_store_set_error(store, err, rc, "open the databases");
 }
 
 void vxc_store_close_env(struct vxc_store *store)
 {
     if (store->env != NULL) {
-        vxc_store_wait_no_more(store->path);
+        vxc_store_cancel_space_waits(store->path);
     }
     vxc_store_free_cursors(store);
     vxc_read_ahead_deinit(&store->read_ahead);
@@ -122,13 +123,13 @@ void vxc_store_close_env(struct vxc_store *store)
 
 /* ---- files ---- */
 
-static int file_error(struct vxc_error *err, const char *doing, const char *path)
+static int file_error(struct vxc_error *err, const char *operation, const char *path)
 {
-    return vxc_error_set(err, vxc_error_from_errno(errno), "%s: %s: %s", path, doing,
+    return vxc_error_set(err, vxc_error_from_errno(errno), "%s: %s: %s", path, operation,
                          strerror(errno));
 }
 
-static int sync_folder(const char *path, struct vxc_error *err)
+static int sync_directory(const char *path, struct vxc_error *err)
 {
     int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     int rv = 0;
@@ -154,13 +155,13 @@ static int sync_parent(const char *path, struct vxc_error *err)
     if (parent == NULL) {
         return vxc_error_set(err, VXC_ENOMEM, "out of memory");
     }
-    rv = sync_folder(parent, err);
+    rv = sync_directory(parent, err);
     vxc_free(parent);
     return rv;
 }
 
 /* Removes the remains of an interrupted creation. */
-static void remove_folder(const char *path)
+static void remove_state_directory(const char *path)
 {
     static const char *const files[] = {"data.mdb", "lock.mdb"};
     int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -175,18 +176,18 @@ static void remove_folder(const char *path)
 }
 
 /* LMDB overwrites its first two pages with each commit, and the lock file with each read. */
-static void write_in_place(const char *path)
+static void disable_cow(const char *path)
 {
     int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
     if (fd >= 0) {
-        vxc_disk_write_in_place(fd);
+        vxc_disk_disable_cow(fd);
         (void)close(fd); /* nothing was written through it */
     }
 }
 
 /* Creates the directory `path` with an empty, durable state. */
-static int bear(struct vxc_store *store, const char *path, struct vxc_error *err)
+static int write_empty_state(struct vxc_store *store, const char *path, struct vxc_error *err)
 {
     int rv;
     int rc;
@@ -194,43 +195,43 @@ static int bear(struct vxc_store *store, const char *path, struct vxc_error *err
     if (mkdir(path, 0700) != 0) {
         return file_error(err, "create directory", path);
     }
-    write_in_place(path);
+    disable_cow(path);
     rv = open_env(store, path, store->options.map_size, err);
     if (rv == 0) {
         rv = open_databases(store, err);
     }
     if (rv == 0) {
-        rc = vxc_store_commit_birth(store);
+        rc = vxc_store_commit_initial_rows(store);
         rc = rc == 0 ? mdb_env_sync(store->env, 1) : rc;
         if (rc != 0) {
-            rv = vxc_store_fail(store, err, rc, "write the initial rows");
+            rv = vxc_store_set_error(store, err, rc, "write the initial rows");
         }
     }
     vxc_store_close_env(store);
-    return rv == 0 ? sync_folder(path, err) : rv;
+    return rv == 0 ? sync_directory(path, err) : rv;
 }
 
 /* Creates the state atomically, under a temporary name. An empty file or one without meta pages is
  * therefore corrupt. */
 static int create_state(struct vxc_store *store, struct vxc_error *err)
 {
-    char *fresh = vxc_format("%s.new", store->path);
+    char *temporary_path = vxc_format("%s.new", store->path);
     int rv;
 
-    if (fresh == NULL) {
+    if (temporary_path == NULL) {
         return vxc_error_set(err, VXC_ENOMEM, "out of memory");
     }
-    remove_folder(fresh);
-    rv = bear(store, fresh, err);
-    if (rv == 0 && rename(fresh, store->path) != 0) {
-        rv = file_error(err, "rename", fresh);
+    remove_state_directory(temporary_path);
+    rv = write_empty_state(store, temporary_path, err);
+    if (rv == 0 && rename(temporary_path, store->path) != 0) {
+        rv = file_error(err, "rename", temporary_path);
     }
     if (rv != 0) {
-        remove_folder(fresh);
+        remove_state_directory(temporary_path);
     } else {
         rv = sync_parent(store->path, err);
     }
-    vxc_free(fresh);
+    vxc_free(temporary_path);
     return rv;
 }
 
@@ -261,7 +262,7 @@ static int check_file(struct vxc_store *store, struct vxc_error *err)
         rv = vxc_pages_read_meta(fd, file, &meta, err);
         (void)close(fd);
     }
-    if (rv == 0 && !vxc_pages_complete(&meta)) {
+    if (rv == 0 && !vxc_pages_all_in_file(&meta)) {
         rv = vxc_verify_state(store->path, &report, err);
         if (rv == 0 && !store->options.read_only) {
             rv = extend_file(file, &meta, err);
@@ -294,7 +295,7 @@ static int find_or_create(struct vxc_store *store, struct vxc_error *err)
 
 /* ---- open and close ---- */
 
-static int init_sync(struct vxc_store *store, struct vxc_error *err)
+static int init_synchronization(struct vxc_store *store, struct vxc_error *err)
 {
     store->event_fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
     if (store->event_fd < 0) {
@@ -302,7 +303,7 @@ static int init_sync(struct vxc_store *store, struct vxc_error *err)
     }
     /* These cannot fail on Linux with these arguments. */
     (void)pthread_mutex_init(&store->mutex, NULL);
-    (void)pthread_mutex_init(&store->gate, NULL);
+    (void)pthread_mutex_init(&store->commit_mutex, NULL);
     (void)pthread_cond_init(&store->work, NULL);
     (void)pthread_cond_init(&store->done, NULL);
     return 0;
@@ -353,7 +354,7 @@ int vxc_store_open_env(struct vxc_store *store, struct vxc_error *err)
     return rv;
 }
 
-static int open_parts(struct vxc_store *store, struct vxc_error *err)
+static int load_and_start(struct vxc_store *store, struct vxc_error *err)
 {
     int rv = vxc_store_check_lmdb(err);
 
@@ -368,24 +369,24 @@ static int open_parts(struct vxc_store *store, struct vxc_error *err)
     store->digest = store->writer.sums.total;
     store->writer.applied_index = store->meta.applied_index;
     store->writer.garbage_left = has_garbage(store);
-    store->writer.live_bytes = vxc_store_measure(store, store->reader);
-    store->writer.freed_much =
+    store->writer.live_bytes = vxc_store_live_bytes(store, store->reader);
+    store->writer.freed_many_pages =
         vxc_store_file_bytes(store) >= store->writer.live_bytes + VXC_COMMIT_PAGES_BYTES_MIN;
     store->stats.live_bytes = store->writer.live_bytes;
     store->stats.garbage_left = store->writer.garbage_left;
     if (!store->options.read_only) {
         vxc_store_end_reads(store); /* an offline tool keeps its first view */
-        vxc_store_drop_compact(store);
+        vxc_store_remove_partial_copy(store);
     }
-    vxc_store_resume_reserve(store);
-    if (store->options.compacts) {
+    vxc_store_detect_reserve(store);
+    if (store->options.compact_at_open) {
         rv = vxc_store_compact_at_open(store, err);
     }
     if (rv != 0) {
         return rv;
     }
     vxc_store_regain_reserve(store);
-    store->allocated_bytes = vxc_store_top_up(store, store->allocated_bytes);
+    store->allocated_bytes = vxc_store_top_up_reserve(store, store->allocated_bytes);
     return vxc_store_writer_start(store, err);
 }
 
@@ -417,13 +418,13 @@ int vxc_store_open(const char *path, const struct vxc_store_options *options,
     if (options->buffer_bytes_max == 0 || options->buffer_bytes_max > VXC_COMMIT_PAGES_BYTES_MAX) {
         s->options.buffer_bytes_max = VXC_COMMIT_PAGES_BYTES_MAX;
     }
-    rv = init_sync(s, err);
+    rv = init_synchronization(s, err);
     if (rv != 0) {
         vxc_free(s);
         return rv;
     }
     s->path = copy_path(path);
-    rv = s->path == NULL ? vxc_error_set(err, VXC_ENOMEM, "out of memory") : open_parts(s, err);
+    rv = s->path == NULL ? vxc_error_set(err, VXC_ENOMEM, "out of memory") : load_and_start(s, err);
     if (rv != 0) {
         vxc_store_close(s);
         return rv;
@@ -443,7 +444,7 @@ void vxc_store_close(struct vxc_store *store)
     vxc_buffer_free(&store->job.configuration);
     (void)pthread_cond_destroy(&store->work);
     (void)pthread_cond_destroy(&store->done);
-    (void)pthread_mutex_destroy(&store->gate);
+    (void)pthread_mutex_destroy(&store->commit_mutex);
     (void)pthread_mutex_destroy(&store->mutex);
     (void)close(store->event_fd);
     vxc_free(store->path);
@@ -517,13 +518,13 @@ int vxc_store_lock_holder(const struct vxc_store *store)
     return writer != 0 ? writer : vxc_lmdb_lock_holder(lock, VXC_LMDB_READER_MUTEX);
 }
 
-void vxc_store_condition(struct vxc_store *store, struct vxc_store_condition *condition)
+void vxc_store_health(struct vxc_store *store, struct vxc_store_health *health)
 {
-    condition->thread_id = atomic_load(&store->watch.tid);
-    condition->reader = vxc_store_oldest_reader(store);
+    health->thread_id = atomic_load(&store->watch.tid);
+    health->reader = vxc_store_oldest_reader(store);
     (void)pthread_mutex_lock(&store->mutex);
-    condition->no_space = store->stats.no_space;
-    condition->lacks_total = store->stats.lacks_total;
+    health->no_space = store->stats.no_space;
+    health->no_space_total = store->stats.no_space_total;
     (void)pthread_mutex_unlock(&store->mutex);
 }
 

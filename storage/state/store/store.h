@@ -31,9 +31,9 @@ struct vxc_store_cursor;
 /* Progress of a compaction. */
 struct vxc_store_compaction {
     bool finished;
-    uint64_t done;   /* written so far */
-    uint64_t before; /* file size before the compaction */
-    uint64_t after;  /* file size afterward; an estimate until finished */
+    uint64_t written_bytes; /* written so far */
+    uint64_t before_bytes;  /* file size before the compaction */
+    uint64_t after_bytes;   /* file size afterward; an estimate until finished */
 };
 
 struct vxc_store_options {
@@ -42,13 +42,13 @@ struct vxc_store_options {
     uint64_t first_reserve_bytes; /* the reserve until vxc_store_grow_reserve(); 0 = all of it */
     /* limit on buffered modified pages; 0 = VXC_COMMIT_PAGES_BYTES_MAX */
     uint64_t buffer_bytes_max;
-    bool read_only;   /* offline tools */
-    bool synchronous; /* commits run in the caller: tests, `--apply each`, the simulator */
-    bool compacts;    /* compact a mostly free file when opening, however long it takes */
+    bool read_only;       /* offline tools */
+    bool synchronous;     /* commits run in the caller: tests, `--apply each`, the simulator */
+    bool compact_at_open; /* compact a mostly free file when opening, however long it takes */
     /* Called on the loop thread with progress while opening, and after each compaction. May be
      * NULL. */
-    void (*on_compact)(void *data, const struct vxc_store_compaction *news);
-    void *data_of_compact;
+    void (*on_compact)(void *data, const struct vxc_store_compaction *progress);
+    void *on_compact_data;
     struct MDB_env *env; /* if read_only: a verified environment to borrow; NULL = open one */
 };
 
@@ -89,7 +89,7 @@ void vxc_store_close(struct vxc_store *store); /* waits for a running commit; ac
 
 /* Announces that the state in `path` will be closed, so that threads stop waiting for disk space to
  * write its lock file (lmdb/lock_guard.h). Any thread; harmless if it is not open. */
-void vxc_store_wait_no_more(const char *path);
+void vxc_store_cancel_space_waits(const char *path);
 
 /* Meta of the last commit (zeros when there was none). */
 const struct vxc_store_meta *vxc_store_meta(const struct vxc_store *store);
@@ -186,9 +186,9 @@ struct vxc_store_stats {
     uint64_t pinned_bytes;   /* pinned by the oldest reader in another process */
     int pinned_by_pid;       /* 0 = none */
     bool no_space;           /* the last commit attempt failed with ENOSPC or MAP_FULL */
-    uint64_t lacks_total;    /* commit attempts that ran out of space */
+    uint64_t no_space_total; /* commit attempts that ran out of space */
     bool locked_out;         /* the last attempt found lock.mdb held by another process */
-    uint64_t renewals_total; /* times that the environment was reopened */
+    uint64_t reopens_total;  /* times that the environment was reopened */
     bool garbage_left;       /* rows of cleared objects await deletion */
 };
 void vxc_store_stats(struct vxc_store *store, struct vxc_store_stats *stats);
@@ -223,9 +223,9 @@ void vxc_store_set_claimed(struct vxc_store *store, uint64_t bytes);
 void vxc_store_grow_reserve(struct vxc_store *store);
 
 /* A subset of the stats that is cheap enough to poll often. */
-struct vxc_store_condition {
+struct vxc_store_health {
     bool no_space;
-    uint64_t lacks_total;
+    uint64_t no_space_total;
     int thread_id; /* the storage thread; 0 = not started */
     /* the other process that reads the oldest state */
     struct vxc_store_reader {
@@ -233,7 +233,7 @@ struct vxc_store_condition {
         uint64_t txnid; /* the commit that it reads; changes when it advances */
     } reader;
 };
-void vxc_store_condition(struct vxc_store *store, struct vxc_store_condition *condition);
+void vxc_store_health(struct vxc_store *store, struct vxc_store_health *health);
 /* The other process whose mutex in lock.mdb can block a commit, by its thread id in its own PID
  * namespace; 0 = none. */
 int vxc_store_lock_holder(const struct vxc_store *store);

@@ -20,9 +20,9 @@
 #include <unistd.h>
 
 enum {
-    NAP_MS = 100,              /* between checks whether the thread is still needed */
-    NAPS_PER_SAMPLE = 10,      /* a sample a second */
-    COMPUTE_MS_MIN = 20,       /* CPU time per sample; a thread that only retries uses less */
+    POLL_INTERVAL_MS = 100,    /* between checks whether the thread is still needed */
+    POLLS_PER_SAMPLE = 10,     /* a sample a second */
+    CPU_MS_MIN = 20,           /* CPU time per sample; a thread that only retries uses less */
     WRITEBACK_BYTES = VXC_MIB, /* range covered by each wait */
 };
 
@@ -63,7 +63,7 @@ static uint64_t cpu_ms(const struct vxc_store *store)
 }
 
 /* How often the calling thread has blocked. */
-static long sleeps(void)
+static long voluntary_context_switches(void)
 {
     struct rusage usage;
 
@@ -91,13 +91,13 @@ static void follow_writeback(struct vxc_store *store, int fd)
     }
     for (off_t at = 0; at < file.st_size && !atomic_load(&store->watch.stopping);
          at += WRITEBACK_BYTES) {
-        const long before = sleeps();
+        const long before = voluntary_context_switches();
 
         if (sync_file_range(fd, at, WRITEBACK_BYTES, SYNC_FILE_RANGE_WAIT_BEFORE) != 0) {
             return;
         }
-        if (sleeps() != before) {
-            atomic_fetch_add(&store->watch.steps, 1);
+        if (voluntary_context_switches() != before) {
+            atomic_fetch_add(&store->watch.progress_count, 1);
         }
     }
 }
@@ -109,8 +109,8 @@ static void sample(struct vxc_store *store, uint64_t *bytes, uint64_t *used_ms)
     char path[4200];
     int fd;
 
-    if (bytes_now != *bytes || used_ms_now >= *used_ms + COMPUTE_MS_MIN) {
-        atomic_fetch_add(&store->watch.steps, 1);
+    if (bytes_now != *bytes || used_ms_now >= *used_ms + CPU_MS_MIN) {
+        atomic_fetch_add(&store->watch.progress_count, 1);
     }
     *bytes = bytes_now;
     *used_ms = used_ms_now;
@@ -129,9 +129,9 @@ static void *watch_thread(void *data)
     uint64_t used_ms = cpu_ms(store);
 
     (void)pthread_setname_np(pthread_self(), "vxc-store-watch"); /* for ps and top */
-    for (unsigned naps = 1; is_needed(store); naps++) {
-        (void)poll(NULL, 0, NAP_MS);
-        if (naps % NAPS_PER_SAMPLE == 0) {
+    for (unsigned polls = 1; is_needed(store); polls++) {
+        (void)poll(NULL, 0, POLL_INTERVAL_MS);
+        if (polls % POLLS_PER_SAMPLE == 0) {
             sample(store, &bytes, &used_ms);
         }
     }
@@ -173,7 +173,7 @@ uint64_t vxc_store_progress(struct vxc_store *store)
     uint64_t jobs;
 
     (void)pthread_mutex_lock(&store->mutex);
-    jobs = store->stats.commits_total + store->stats.lacks_total + store->stats.synced_index;
+    jobs = store->stats.commits_total + store->stats.no_space_total + store->stats.synced_index;
     (void)pthread_mutex_unlock(&store->mutex);
-    return jobs + atomic_load(&store->watch.steps);
+    return jobs + atomic_load(&store->watch.progress_count);
 }

@@ -21,7 +21,7 @@ enum {
 
 /* Whether the environment has failed (MDB_PANIC), as it does if a meta page cannot be written.
  * Nothing can then be read or committed, so a retry is pointless. */
-static bool is_given_up(const struct vxc_store *store)
+static bool is_env_failed(const struct vxc_store *store)
 {
     MDB_txn *txn;
     int rc = vxc_lmdb_begin(store->env, MDB_RDONLY, &txn);
@@ -37,7 +37,7 @@ static bool is_given_up(const struct vxc_store *store)
 static bool is_no_space(const struct vxc_store *store, int rc)
 {
     return (rc == MDB_MAP_FULL || rc == ENOSPC || rc == EDQUOT || rc == EFBIG) &&
-           !is_given_up(store);
+           !is_env_failed(store);
 }
 
 /* A synchronous store cannot wait for the other process, because its caller would hang. */
@@ -78,25 +78,26 @@ static void maintain_file(struct vxc_store *store)
     const bool was_due = store->reserve_due;
     uint64_t allocated = store->allocated_bytes;
 
-    store->reclaiming = true;
+    store->env_in_use = true;
     (void)pthread_mutex_unlock(&store->mutex);
-    allocated = vxc_store_top_up(store, allocated);
+    allocated = vxc_store_top_up_reserve(store, allocated);
     vxc_store_update_advice(store);
     (void)pthread_mutex_lock(&store->mutex);
-    store->reclaiming = false;
+    store->env_in_use = false;
     store->allocated_bytes = allocated;
     store->reserve_due = store->reserve_due && !was_due;
 }
 
 static int try_commit(struct vxc_store *store)
 {
-    return vxc_store_awaits_reader(store) ? ENOSPC : vxc_store_commit_job(store, &store->job);
+    return vxc_store_must_wait_for_reader(store) ? ENOSPC
+                                                 : vxc_store_commit_job(store, &store->job);
 }
 
 /* Returns false if it must be retried. */
 static bool reclaim(struct vxc_store *store)
 {
-    const int rc = vxc_store_awaits_reader(store) ? ENOSPC : vxc_store_commit_reclaim(store);
+    const int rc = vxc_store_must_wait_for_reader(store) ? ENOSPC : vxc_store_commit_reclaim(store);
 
     if (rc != 0 && !is_no_space(store, rc) && !is_locked_out(store, rc)) {
         vxc_fatal("%s/data.mdb: reclaim: %s", store->path, vxc_lmdb_strerror(rc));
@@ -121,16 +122,16 @@ static bool release_pages(struct vxc_store *store)
 static bool run_commit(struct vxc_store *store)
 {
     const bool was_full = store->stats.no_space;
-    const uint64_t begun = vxc_clock_now_us();
-    uint64_t took;
+    const uint64_t start_us = vxc_clock_now_us();
+    uint64_t duration_us;
     bool full;
     int rc;
 
     store->awaits_retry = false;
     (void)pthread_mutex_unlock(&store->mutex);
-    vxc_store_heed_guard();
+    vxc_store_unblock_sigbus();
     clear_dead_readers(store);
-    if (store->writer.freed_much) {
+    if (store->writer.freed_many_pages) {
         (void)reclaim(store); /* on failure, the file merely grows more */
     }
     store->writer.paused_us = 0;
@@ -146,7 +147,7 @@ static bool run_commit(struct vxc_store *store)
         vxc_fatal("%s/data.mdb: commit of entry %llu: %s", store->path,
                   (unsigned long long)store->job.meta.applied_index, vxc_lmdb_strerror(rc));
     }
-    took = vxc_clock_now_us() - begun - store->writer.paused_us;
+    duration_us = vxc_clock_now_us() - start_us - store->writer.paused_us;
     store->writer.pages_released = store->writer.pages_released && full;
     (void)pthread_mutex_lock(&store->mutex);
 
@@ -154,25 +155,25 @@ static bool run_commit(struct vxc_store *store)
     store->stats.no_space = full;
     store->stats.locked_out = is_locked_out(store, rc);
     if (rc != 0) {
-        store->stats.lacks_total += full;
+        store->stats.no_space_total += full;
         store->awaits_retry = true;
         return false;
     }
-    store->renewal_due = false;
-    if (vxc_store_wants_renewal(store)) { /* a busy store is never idle */
-        vxc_store_request_renewal(store);
+    store->reopen_due = false;
+    if (vxc_store_wants_reopen(store)) { /* a busy store is never idle */
+        vxc_store_request_reopen(store);
     }
     store->stats.kept_bytes = store->writer.kept_bytes;
     store->stats.commits_total++;
     store->stats.rows_total += store->job.changes.count;
-    vxc_latency_add(&store->stats.commits, took);
-    store->stats.commit_us_last = took;
-    if (took > store->stats.commit_us_max) {
-        store->stats.commit_us_max = took;
+    vxc_latency_add(&store->stats.commits, duration_us);
+    store->stats.commit_us_last = duration_us;
+    if (duration_us > store->stats.commit_us_max) {
+        store->stats.commit_us_max = duration_us;
     }
     store->stats.garbage_left = store->writer.garbage_left;
     store->stats.live_bytes = store->writer.live_bytes;
-    store->digest_done = store->writer.sums.total;
+    store->committed_digest = store->writer.sums.total;
     store->commit_pending = false;
     store->commit_done = true;
     signal_done(store);
@@ -199,11 +200,11 @@ static void run_sync(struct vxc_store *store)
 static void run_reclaim(struct vxc_store *store)
 {
     clear_dead_readers(store);
-    store->reclaiming = true;
+    store->env_in_use = true;
     (void)pthread_mutex_unlock(&store->mutex);
     (void)reclaim(store); /* retried later on failure */
     (void)pthread_mutex_lock(&store->mutex);
-    store->reclaiming = false;
+    store->env_in_use = false;
     store->stats.garbage_left = store->writer.garbage_left;
     store->stats.live_bytes = store->writer.live_bytes;
 }
@@ -236,15 +237,15 @@ static bool has_job(const struct vxc_store *store)
 
 /* Releases LMDB's buffers in two calls: the first has the loop thread reopen the environment, and
  * the second trims the heap. */
-static void give_back_memory(struct vxc_store *store)
+static void release_memory(struct vxc_store *store)
 {
     if (store->trim_due) {
         store->trim_due = false;
         (void)pthread_mutex_unlock(&store->mutex);
         vxc_memory_trim();
         (void)pthread_mutex_lock(&store->mutex);
-    } else if (vxc_store_wants_renewal(store)) {
-        vxc_store_request_renewal(store);
+    } else if (vxc_store_wants_reopen(store)) {
+        vxc_store_request_reopen(store);
         signal_done(store);
     }
 }
@@ -253,14 +254,14 @@ static uint64_t idle_ms(struct vxc_store *store)
 {
     return store->trim_due              ? 0
            : store->writer.garbage_left ? RECLAIM_PAUSE_MS
-           : vxc_store_keeps_much(store) || vxc_store_wants_compaction(store, true)
+           : vxc_store_has_large_buffers(store) || vxc_store_wants_compaction(store, true)
                ? READER_CHECK_MS
                : READER_IDLE_MS;
 }
 
 /* Waits for a job. If none arrives, does maintenance: reclaims garbage, clears dead readers,
  * compacts or releases memory. */
-static void be_idle(struct vxc_store *store)
+static void run_idle(struct vxc_store *store)
 {
     const bool garbage = store->writer.garbage_left;
     const bool elapsed = wait_for_work(store, idle_ms(store));
@@ -277,7 +278,7 @@ static void be_idle(struct vxc_store *store)
             maintain_file(store);
         } else {
             maintain_file(store);
-            give_back_memory(store);
+            release_memory(store);
         }
     }
 }
@@ -294,7 +295,7 @@ static void *storage_thread(void *data)
         if (store->sync_pending) { /* first, because it may free the space that a commit lacks */
             run_sync(store);
         } else if (store->commit_pending) {
-            vxc_store_close_holes(store);
+            vxc_store_compact_if_fragmented(store);
             if (run_commit(store)) {
                 if (vxc_store_wants_compaction(store, false)) {
                     vxc_store_compact(store);
@@ -312,7 +313,7 @@ static void *storage_thread(void *data)
         } else if (store->reserve_due) {
             maintain_file(store);
         } else {
-            be_idle(store);
+            run_idle(store);
         }
     }
     (void)pthread_mutex_unlock(&store->mutex);
@@ -411,7 +412,7 @@ static void adopt_meta(struct vxc_store *store)
     store->meta = store->job.meta;
     store->configuration = store->job.configuration;
     store->job.configuration = old;
-    store->digest = store->digest_done;
+    store->digest = store->committed_digest;
 }
 
 bool vxc_store_collect(struct vxc_store *store)
@@ -431,7 +432,7 @@ bool vxc_store_collect(struct vxc_store *store)
         adopt_meta(store);
         vxc_store_end_reads(store); /* the next read sees the new commit */
     }
-    vxc_store_renew(store);
+    vxc_store_reopen_if_due(store);
     (void)pthread_mutex_unlock(&store->mutex);
     return collected;
 }

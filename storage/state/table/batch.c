@@ -3,12 +3,12 @@
 
 #include "base/memory.h"
 
-enum { ROWS_FIRST = 16 };
+enum { INITIAL_CAPACITY = 16 };
 
 void vxc_rows_append(struct vxc_row ***rows, size_t *count, size_t *capacity, struct vxc_row *row)
 {
     if (*count == *capacity) {
-        *capacity = *capacity == 0 ? ROWS_FIRST : *capacity * 2;
+        *capacity = *capacity == 0 ? INITIAL_CAPACITY : *capacity * 2;
         *rows = vxc_realloc(*rows, *capacity * sizeof(struct vxc_row *));
         vxc_need_memory(*rows != NULL, "modified rows");
     }

@@ -20,7 +20,7 @@ enum {
     SHARD_BITS = 12,
     FULL_PERCENT = 82,   /* a shard grows above this load */
     SPARSE_PERCENT = 20, /* a shard shrinks at this load */
-    USUAL_PERCENT = 70,  /* load after shrinking or reserving */
+    TARGET_PERCENT = 70, /* load after shrinking or reserving */
     PREFETCH_BUCKETS = 3,
 };
 
@@ -37,18 +37,18 @@ static uint8_t tag_of(uint64_t hash)
     return tag == 0 ? 1 : tag;
 }
 
-static uint32_t home_of(const struct vxc_index_shard *shard, uint64_t hash)
+static uint32_t home_bucket(const struct vxc_index_shard *shard, uint64_t hash)
 {
     return (uint32_t)((hash >> 32) * shard->bucket_count >> 32);
 }
 
-static uint32_t next_of(const struct vxc_index_shard *shard, uint32_t at)
+static uint32_t next_bucket(const struct vxc_index_shard *shard, uint32_t at)
 {
     return at + 1 == shard->bucket_count ? 0 : at + 1;
 }
 
 /* The highest bit of byte n is set if slot n has this tag. */
-static uint64_t slots_with(const struct vxc_index_bucket *bucket, uint8_t tag)
+static uint64_t slots_with_tag(const struct vxc_index_bucket *bucket, uint8_t tag)
 {
     const uint64_t low = 0x7f7f7f7f7f7f7f7fu;
     const uint64_t x = vxc_load_u64((const uint8_t *)bucket) ^ tag * 0x0101010101010101u;
@@ -63,19 +63,19 @@ static unsigned first_slot(uint64_t slots)
 
 /* ---- shards ---- */
 
-static void place(struct vxc_index_shard *shard, struct vxc_row *row, uint64_t hash)
+static void insert_into_shard(struct vxc_index_shard *shard, struct vxc_row *row, uint64_t hash)
 {
-    for (uint32_t at = home_of(shard, hash);; at = next_of(shard, at)) {
+    for (uint32_t at = home_bucket(shard, hash);; at = next_bucket(shard, at)) {
         struct vxc_index_bucket *bucket = &shard->buckets[at];
-        const uint64_t vacant = slots_with(bucket, 0);
+        const uint64_t vacant = slots_with_tag(bucket, 0);
 
         if (vacant != 0) {
             bucket->tags[first_slot(vacant)] = tag_of(hash);
             bucket->rows[first_slot(vacant)] = row;
             return;
         }
-        if (bucket->passed < UINT8_MAX) {
-            bucket->passed++;
+        if (bucket->overflow_count < UINT8_MAX) {
+            bucket->overflow_count++;
         }
     }
 }
@@ -108,7 +108,7 @@ static void resize(const struct vxc_index *index, struct vxc_index_shard *shard,
             struct vxc_row *row = old.buckets[at].rows[slot];
 
             if (row != NULL) {
-                place(shard, row, hash_of_row(index, row));
+                insert_into_shard(shard, row, hash_of_row(index, row));
             }
         }
     }
@@ -117,10 +117,10 @@ static void resize(const struct vxc_index *index, struct vxc_index_shard *shard,
 
 static uint64_t buckets_for(uint64_t rows)
 {
-    return rows * 100 / (SLOTS * USUAL_PERCENT) + 1;
+    return rows * 100 / (SLOTS * TARGET_PERCENT) + 1;
 }
 
-static bool is_above(const struct vxc_index_shard *shard, unsigned percent)
+static bool is_load_above(const struct vxc_index_shard *shard, unsigned percent)
 {
     return shard->row_count * 100ull > (uint64_t)shard->bucket_count * SLOTS * percent;
 }
@@ -174,8 +174,8 @@ void vxc_index_prefetch_bucket(const struct vxc_index *index, uint64_t hash)
     const struct vxc_index_shard *shard = &index->shards[hash % VXC_INDEX_SHARDS];
 
     if (shard->bucket_count > 0) {
-        __builtin_prefetch(&shard->buckets[home_of(shard, hash)]);
-        __builtin_prefetch(&shard->buckets[home_of(shard, hash) + 1]);
+        __builtin_prefetch(&shard->buckets[home_bucket(shard, hash)]);
+        __builtin_prefetch(&shard->buckets[home_bucket(shard, hash) + 1]);
     }
 }
 
@@ -188,11 +188,11 @@ void vxc_index_prefetch_row(const struct vxc_index *index, uint64_t hash)
     if (shard->bucket_count == 0) {
         return;
     }
-    bucket = &shard->buckets[home_of(shard, hash)];
-    slots = slots_with(bucket, tag_of(hash));
-    if (slots == 0 && bucket->passed > 0) {
-        bucket = &shard->buckets[next_of(shard, home_of(shard, hash))];
-        slots = slots_with(bucket, tag_of(hash));
+    bucket = &shard->buckets[home_bucket(shard, hash)];
+    slots = slots_with_tag(bucket, tag_of(hash));
+    if (slots == 0 && bucket->overflow_count > 0) {
+        bucket = &shard->buckets[next_bucket(shard, home_bucket(shard, hash))];
+        slots = slots_with_tag(bucket, tag_of(hash));
     }
     if (slots != 0) {
         vxc_row_prefetch(bucket->rows[first_slot(slots)]);
@@ -208,19 +208,20 @@ static inline struct position locate(const struct vxc_index *index, struct vxc_s
                                      uint64_t hash)
 {
     const struct vxc_index_shard *shard = &index->shards[hash % VXC_INDEX_SHARDS];
-    uint32_t at = home_of(shard, hash);
+    uint32_t at = home_bucket(shard, hash);
 
-    for (uint32_t left = shard->bucket_count; left > 0; left--, at = next_of(shard, at)) {
+    for (uint32_t left = shard->bucket_count; left > 0; left--, at = next_bucket(shard, at)) {
         struct vxc_index_bucket *bucket = &shard->buckets[at];
 
-        for (uint64_t slots = slots_with(bucket, tag_of(hash)); slots != 0; slots &= slots - 1) {
+        for (uint64_t slots = slots_with_tag(bucket, tag_of(hash)); slots != 0;
+             slots &= slots - 1) {
             const struct vxc_row *row = bucket->rows[first_slot(slots)];
 
             if (row->key_size == key.size && memcmp(row->data, key.data, key.size) == 0) {
                 return (struct position){bucket, first_slot(slots)};
             }
         }
-        if (bucket->passed == 0) {
+        if (bucket->overflow_count == 0) {
             break;
         }
     }
@@ -251,14 +252,14 @@ void vxc_index_insert(struct vxc_index *index, struct vxc_row *row, uint64_t has
 
     index->row_count++;
     shard->row_count++;
-    if (is_above(shard, FULL_PERCENT)) {
+    if (is_load_above(shard, FULL_PERCENT)) {
         /* Grows by 19 to 42 %, depending on the shard, so that the shards do not all grow at
          * once. */
         const uint64_t growth = shard->bucket_count * (12 + hash % 16) / 64;
 
         resize(index, shard, shard->bucket_count + growth + 1);
     }
-    place(shard, row, hash);
+    insert_into_shard(shard, row, hash);
 }
 
 static struct position locate_row(const struct vxc_index *index, const struct vxc_row *row,
@@ -279,7 +280,7 @@ void vxc_index_replace(struct vxc_index *index, const struct vxc_row *old, struc
 }
 
 /* Returns the row's shard. */
-static struct vxc_index_shard *take_out(struct vxc_index *index, const struct vxc_row *row)
+static struct vxc_index_shard *unlink_row(struct vxc_index *index, const struct vxc_row *row)
 {
     const uint64_t hash = hash_of_row(index, row);
     const struct position found = locate_row(index, row, hash);
@@ -287,10 +288,10 @@ static struct vxc_index_shard *take_out(struct vxc_index *index, const struct vx
 
     found.bucket->tags[found.slot] = 0;
     found.bucket->rows[found.slot] = NULL;
-    for (uint32_t at = home_of(shard, hash); &shard->buckets[at] != found.bucket;
-         at = next_of(shard, at)) {
-        if (shard->buckets[at].passed < UINT8_MAX) {
-            shard->buckets[at].passed--;
+    for (uint32_t at = home_bucket(shard, hash); &shard->buckets[at] != found.bucket;
+         at = next_bucket(shard, at)) {
+        if (shard->buckets[at].overflow_count < UINT8_MAX) {
+            shard->buckets[at].overflow_count--;
         }
     }
     index->row_count--;
@@ -300,18 +301,18 @@ static struct vxc_index_shard *take_out(struct vxc_index *index, const struct vx
 
 static void shrink_if_sparse(const struct vxc_index *index, struct vxc_index_shard *shard)
 {
-    if (shard->bucket_count > 1 && !is_above(shard, SPARSE_PERCENT)) {
+    if (shard->bucket_count > 1 && !is_load_above(shard, SPARSE_PERCENT)) {
         resize(index, shard, buckets_for(shard->row_count));
     }
 }
 
 void vxc_index_remove(struct vxc_index *index, const struct vxc_row *row)
 {
-    shrink_if_sparse(index, take_out(index, row));
+    shrink_if_sparse(index, unlink_row(index, row));
 }
 
-unsigned vxc_index_sweep(struct vxc_index *index, bool (*evicts)(void *data, struct vxc_row *row),
-                         void *data)
+unsigned vxc_index_sweep(struct vxc_index *index,
+                         bool (*should_evict)(void *data, struct vxc_row *row), void *data)
 {
     struct vxc_index_shard *shard = &index->shards[index->hand.shard];
     unsigned visited = 0;
@@ -321,8 +322,8 @@ unsigned vxc_index_sweep(struct vxc_index *index, bool (*evicts)(void *data, str
         struct vxc_row *row = shard->buckets[index->hand.bucket].rows[slot];
 
         visited += row != NULL;
-        if (row != NULL && evicts(data, row)) {
-            (void)take_out(index, row);
+        if (row != NULL && should_evict(data, row)) {
+            (void)unlink_row(index, row);
             vxc_row_free(row);
         }
     }

@@ -35,14 +35,14 @@ struct vxc_row {
     uint32_t epoch;
     uint32_t value_size;
     uint16_t key_size : 14;
-    uint16_t deleted : 1; /* a tombstone */
-    uint16_t outside : 1; /* the inline buffer holds a pointer to a struct vxc_row_external */
-    uint8_t size_class;   /* encodes the size of the allocation */
-    uint8_t marks;        /* loop thread only, so it shares no byte with the other fields */
-    uint8_t data[];       /* the key, then the inline value buffer */
+    uint16_t deleted : 1;     /* a tombstone */
+    uint16_t is_external : 1; /* the inline buffer holds a pointer to a struct vxc_row_external */
+    uint8_t size_class;       /* encodes the size of the allocation */
+    uint8_t flags;            /* loop thread only, so it shares no byte with the other fields */
+    uint8_t data[];           /* the key, then the inline value buffer */
 };
 
-struct vxc_row_outside {
+struct vxc_row_external {
     size_t capacity;
     uint8_t data[];
 };
@@ -52,10 +52,10 @@ static inline struct vxc_slice vxc_row_key_of(const struct vxc_row *row)
     return vxc_slice(row->data, row->key_size);
 }
 
-uint8_t *vxc_row_room(struct vxc_row *row);
+uint8_t *vxc_row_value_buffer(struct vxc_row *row);
 static inline struct vxc_slice vxc_row_value_of(struct vxc_row *row)
 {
-    return vxc_slice(vxc_row_room(row), row->value_size);
+    return vxc_slice(vxc_row_value_buffer(row), row->value_size);
 }
 
 /* Prefetches the header, the key and the start of the value. */
@@ -71,10 +71,10 @@ struct vxc_row *vxc_row_create(struct vxc_slice key, size_t value_size);
 void vxc_row_free(struct vxc_row *row);
 bool vxc_row_fits(const struct vxc_row *row, size_t value_size);
 /* Whether a value of this size should go into a smaller row. */
-bool vxc_row_wastes(const struct vxc_row *row, size_t value_size);
+bool vxc_row_is_oversized(const struct vxc_row *row, size_t value_size);
 /* Gives the row a new external buffer for `value_size` bytes, without copying the value. The caller
  * frees *old, the previous one or NULL. */
-void vxc_row_grow(struct vxc_row *row, size_t value_size, struct vxc_row_outside **old);
+void vxc_row_grow(struct vxc_row *row, size_t value_size, struct vxc_row_external **old);
 /* Bytes of memory, including the overhead of the allocator and the index. */
 uint64_t vxc_row_bytes(struct vxc_row *row);
 
@@ -86,7 +86,7 @@ enum { VXC_INDEX_SLOTS = 7 }; /* rows per bucket */
 
 struct vxc_index_bucket {
     uint8_t tags[VXC_INDEX_SLOTS]; /* 0 = the slot is free */
-    uint8_t passed; /* rows that overflowed into later buckets; sticks at UINT8_MAX */
+    uint8_t overflow_count; /* rows that overflowed into later buckets; sticks at UINT8_MAX */
     struct vxc_row *rows[VXC_INDEX_SLOTS];
 };
 
@@ -125,8 +125,8 @@ void vxc_index_replace(struct vxc_index *index, const struct vxc_row *old, struc
                        uint64_t hash);
 /* Visits the next bucket, in a cycle over all, and frees the rows for which `should_evict` is true.
  * Returns the number of rows visited. */
-unsigned vxc_index_sweep(struct vxc_index *index, bool (*evicts)(void *data, struct vxc_row *row),
-                         void *data);
+unsigned vxc_index_sweep(struct vxc_index *index,
+                         bool (*should_evict)(void *data, struct vxc_row *row), void *data);
 
 /* ---- views (view.c) ---- */
 
@@ -145,7 +145,7 @@ struct vxc_view {
     size_t count;
     size_t capacity;
     size_t run_rows;
-    struct vxc_view_node *tower[VXC_VIEW_HEIGHT_MAX]; /* the first node of each level */
+    struct vxc_view_node *heads[VXC_VIEW_HEIGHT_MAX]; /* the first node of each level */
     unsigned height;
     uint64_t random; /* PRNG state for node heights */
     struct vxc_view_chunk *chunks;
@@ -209,7 +209,7 @@ size_t vxc_batch_add(struct vxc_batch *batch, struct vxc_row *row);
 /* ---- the table ---- */
 
 enum {
-    VXC_TABLE_EXPECTED = VXC_TABLE_EXPECT_AHEAD / 2,
+    VXC_TABLE_EXPECTED_MAX = VXC_TABLE_EXPECT_AHEAD / 2,
     VXC_TABLE_GAPS = 16,     /* ranges without live rows remembered per database */
     VXC_TABLE_GAP_ROWS = 16, /* tombstones that a scan must skip to remember a range */
 };
@@ -232,18 +232,18 @@ struct vxc_table {
     struct vxc_index index;
     /* Ring of the hashes of expected keys whose rows are not yet prefetched. The counters wrap
      * around. */
-    uint64_t expected[VXC_TABLE_EXPECTED];
+    uint64_t expected[VXC_TABLE_EXPECTED_MAX];
     unsigned expected_begin, expected_end;
     bool expects_more;       /* the last call was vxc_table_expect, not a get */
     struct vxc_batch *dirty; /* never NULL */
     /* Oldest first, with consecutive epochs. The first is in the running commit. */
     struct vxc_batch *frozen[VXC_TABLE_FROZEN_MAX];
     unsigned frozen_count;
-    struct vxc_batch *thawing; /* queue of committed batches that await cleanup; oldest first */
-    size_t thawing_next;       /* next row to clean up in the oldest committed batch */
-    uint64_t thawing_rows;     /* rows that await cleanup and were not changed again */
-    uint64_t thawing_bytes;
-    size_t cached_in_turn; /* bytes of rows that entered the cache in this turn */
+    struct vxc_batch *committed; /* queue of committed batches that await cleanup; oldest first */
+    size_t cleanup_position;     /* next row to clean up in the oldest committed batch */
+    uint64_t committed_rows;     /* rows that await cleanup and were not changed again */
+    uint64_t committed_bytes;
+    size_t cached_in_turn_bytes; /* bytes of rows that entered the cache in this turn */
     struct vxc_table_gaps gaps[VXC_DB_COUNT];
     struct vxc_table_scan *idle_scans;
     size_t open_scans;
@@ -259,7 +259,7 @@ struct vxc_table {
 };
 
 /* Measures stalls. Call it before and `after` each read of the store. */
-static inline void vxc_table_lap(struct vxc_table *table, bool after)
+static inline void vxc_table_measure_stall(struct vxc_table *table, bool after)
 {
     const uint64_t us = table->meter.lap_us != NULL ? table->meter.lap_us(&table->meter, after) : 0;
 
@@ -269,10 +269,10 @@ static inline void vxc_table_lap(struct vxc_table *table, bool after)
 }
 
 /* Records the first failure of the store. */
-void vxc_table_latch(struct vxc_table *table, const struct vxc_error *err);
+void vxc_table_latch_error(struct vxc_table *table, const struct vxc_error *err);
 
 /* Truncates the gaps that contain `key`, because a live row may now exist there. */
-void vxc_table_gaps_cut(struct vxc_table *table, enum vxc_database db, struct vxc_slice key);
+void vxc_table_gaps_truncate(struct vxc_table *table, enum vxc_database db, struct vxc_slice key);
 void vxc_table_scans_free(struct vxc_table *table);
 
 #endif

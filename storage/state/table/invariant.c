@@ -20,11 +20,11 @@ static struct vxc_row *find(const struct vxc_table *table, struct vxc_slice pack
 
 static bool is_detached(const struct vxc_row *row)
 {
-    return (row->marks & VXC_ROW_DETACHED) != 0;
+    return (row->flags & VXC_ROW_DETACHED) != 0;
 }
 
 /* The number of freezes since the batch was created. */
-static uint32_t age(const struct vxc_table *table, const struct vxc_batch *batch)
+static uint32_t batch_age(const struct vxc_table *table, const struct vxc_batch *batch)
 {
     return vxc_batch_distance(batch, table->dirty->epoch);
 }
@@ -37,16 +37,16 @@ static void check_batch_order(const struct vxc_table *table)
     vxc_check(table->dirty->epoch != 0);
     vxc_check(table->frozen_count <= VXC_TABLE_FROZEN_MAX);
     for (unsigned i = 0; i < table->frozen_count; i++) {
-        vxc_check(age(table, table->frozen[i]) == table->frozen_count - i);
+        vxc_check(batch_age(table, table->frozen[i]) == table->frozen_count - i);
         vxc_check(table->frozen[i]->meta.applied_index >= applied_index);
         applied_index = table->frozen[i]->meta.applied_index;
     }
-    for (const struct vxc_batch *batch = table->thawing; batch != NULL; batch = batch->next) {
-        vxc_check(age(table, batch) >
-                  (batch->next != NULL ? age(table, batch->next) : table->frozen_count));
+    for (const struct vxc_batch *batch = table->committed; batch != NULL; batch = batch->next) {
+        vxc_check(batch_age(table, batch) >
+                  (batch->next != NULL ? batch_age(table, batch->next) : table->frozen_count));
     }
-    vxc_check(table->thawing != NULL || table->thawing_rows == 0);
-    vxc_check(table->thawing == NULL || table->thawing_next <= table->thawing->count);
+    vxc_check(table->committed != NULL || table->committed_rows == 0);
+    vxc_check(table->committed == NULL || table->cleanup_position <= table->committed->count);
 }
 
 /* A scan would skip a live row in a gap. */
@@ -73,7 +73,7 @@ static struct sum sum_batch(const struct vxc_table *table, const struct vxc_batc
         struct vxc_row *row = batch->rows[i];
 
         vxc_check(row->epoch != 0);
-        vxc_check(vxc_batch_distance(batch, row->epoch) <= age(table, batch));
+        vxc_check(vxc_batch_distance(batch, row->epoch) <= batch_age(table, batch));
         if (row->epoch == batch->epoch) {
             vxc_check(is_detached(row) == (find(table, vxc_row_key_of(row)) != row));
             add_row(&sum, row);
@@ -86,7 +86,7 @@ static struct sum sum_batch(const struct vxc_table *table, const struct vxc_batc
 /* Returns the number of rows in the index that are not clean. */
 static uint64_t check_batches(const struct vxc_table *table)
 {
-    struct sum thawing = {0};
+    struct sum committed = {0};
     uint64_t indexed = 0;
     const struct sum dirty = sum_batch(table, table->dirty, 0, &indexed);
 
@@ -99,15 +99,15 @@ static uint64_t check_batches(const struct vxc_table *table)
         vxc_check(frozen.rows == table->frozen[i]->count);
         vxc_check(frozen.bytes == table->frozen[i]->bytes);
     }
-    for (const struct vxc_batch *batch = table->thawing; batch != NULL; batch = batch->next) {
-        const size_t first = batch == table->thawing ? table->thawing_next : 0;
+    for (const struct vxc_batch *batch = table->committed; batch != NULL; batch = batch->next) {
+        const size_t first = batch == table->committed ? table->cleanup_position : 0;
         const struct sum sum = sum_batch(table, batch, first, &indexed);
 
-        thawing.rows += sum.rows;
-        thawing.bytes += sum.bytes;
+        committed.rows += sum.rows;
+        committed.bytes += sum.bytes;
     }
-    vxc_check(thawing.rows == table->thawing_rows);
-    vxc_check(thawing.bytes == table->thawing_bytes);
+    vxc_check(committed.rows == table->committed_rows);
+    vxc_check(committed.bytes == table->committed_bytes);
     return indexed;
 }
 

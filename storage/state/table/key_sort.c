@@ -5,13 +5,13 @@
 #include <string.h>
 
 enum {
-    WORD_BYTES = 7,       /* key bytes per word; the eighth byte counts them */
-    WORD_MORE = 8,        /* value of the count byte if the key continues */
-    INSERTION_MAX = 16,   /* insertion sort is faster up to this many items */
-    RADIX_MIN = 1024,     /* radix sort is faster from this many items */
-    RADIX = 256,          /* values of a byte */
-    PREFETCH = 16,        /* prefetch distance, in keys */
-    STACK_DEPTH_MAX = 256 /* deferred ranges; see quick_sort() */
+    WORD_BYTES = 7,         /* key bytes per word; the eighth byte counts them */
+    WORD_MORE = 8,          /* value of the count byte if the key continues */
+    INSERTION_MAX = 16,     /* insertion sort is faster up to this many items */
+    RADIX_MIN = 1024,       /* radix sort is faster from this many items */
+    RADIX = 256,            /* values of a byte */
+    PREFETCH_DISTANCE = 16, /* prefetch distance, in keys */
+    STACK_DEPTH_MAX = 256   /* deferred ranges; see quick_sort() */
 };
 
 struct range {
@@ -43,8 +43,8 @@ static uint64_t word_at(const struct vxc_key_sort_item *item, uint32_t depth)
 static void load_words(const struct range *r)
 {
     for (size_t i = 0; i < r->count; i++) {
-        if (i + PREFETCH < r->count) {
-            __builtin_prefetch(r->items[i + PREFETCH].key + r->depth);
+        if (i + PREFETCH_DISTANCE < r->count) {
+            __builtin_prefetch(r->items[i + PREFETCH_DISTANCE].key + r->depth);
         }
         r->items[i].word = word_at(&r->items[i], r->depth);
     }
@@ -197,11 +197,11 @@ static void scatter(const struct vxc_key_sort_item *from, struct vxc_key_sort_it
 
 /* Sorts a range by its words alone (LSD radix sort). Skips bytes that are equal in all words. */
 __attribute__((noinline)) static void sort_words(const struct range *r,
-                                                 struct vxc_key_sort_item *spare)
+                                                 struct vxc_key_sort_item *scratch)
 {
     size_t counts[8][RADIX];
     struct vxc_key_sort_item *from = r->items;
-    struct vxc_key_sort_item *to = spare;
+    struct vxc_key_sort_item *to = scratch;
 
     memset(counts, 0, sizeof counts);
     for (size_t i = 0; i < r->count; i++) {
@@ -225,13 +225,13 @@ __attribute__((noinline)) static void sort_words(const struct range *r,
 
 /* Sorts by words, and recurses into runs of equal words: once per seven key bytes, at most 73
  * levels. The two sorts are not inlined, to keep this stack frame small. */
-static void sort_range(struct range r, struct vxc_key_sort_item *spare)
+static void sort_range(struct range r, struct vxc_key_sort_item *scratch)
 {
-    if (r.count < RADIX_MIN || spare == NULL) {
+    if (r.count < RADIX_MIN || scratch == NULL) {
         quick_sort(r);
         return;
     }
-    sort_words(&r, spare);
+    sort_words(&r, scratch);
     for (size_t begin = 0, end; begin < r.count; begin = end) {
         uint64_t word = r.items[begin].word;
 
@@ -246,7 +246,7 @@ static void sort_range(struct range r, struct vxc_key_sort_item *spare)
             if (run.count <= INSERTION_MAX) { /* the usual case: avoids the large stack frames */
                 insertion_sort(&run);
             } else {
-                sort_range(run, spare);
+                sort_range(run, scratch);
             }
         }
     }
@@ -254,10 +254,11 @@ static void sort_range(struct range r, struct vxc_key_sort_item *spare)
 
 void vxc_key_sort(struct vxc_key_sort_item *items, size_t count)
 {
-    struct vxc_key_sort_item *spare = count < RADIX_MIN ? NULL : vxc_malloc(count * sizeof *spare);
+    struct vxc_key_sort_item *scratch =
+        count < RADIX_MIN ? NULL : vxc_malloc(count * sizeof *scratch);
     struct range r = {items, count, 0};
 
     load_words(&r);
-    sort_range(r, spare); /* without scratch memory it is only slower */
-    vxc_free(spare);
+    sort_range(r, scratch); /* without scratch memory it is only slower */
+    vxc_free(scratch);
 }

@@ -30,14 +30,14 @@ struct vxc_table_scan {
     uintptr_t stored_page;  /* the page where the last stored row ends; 0 = none */
     struct vxc_row_key low; /* start of the current range without live rows, if low_known */
     bool low_known;
-    bool low_gap; /* `low` is from a known gap, which a single tombstone extends */
+    bool low_from_gap; /* `low` is from a known gap, which a single tombstone extends */
     /* a scan over whole objects skips elements of old generations */
     bool whole_objects;
     bool header_known;
     bool header_live;
     uint64_t header_id;
     uint64_t header_generation;
-    struct vxc_buffer copy; /* copy of a header read from the store */
+    struct vxc_buffer header_copy; /* copy of a header read from the store */
     struct vxc_error err; /* set by a failed step; a field, so that steps need not initialize one */
 };
 
@@ -81,7 +81,7 @@ static void key_after_prefix(struct vxc_row_key *key, struct vxc_slice prefix)
     }
 }
 
-static bool gap_holds(const struct vxc_table_gap *gap, struct vxc_slice key)
+static bool gap_contains(const struct vxc_table_gap *gap, struct vxc_slice key)
 {
     return vxc_slice_compare(vxc_row_key_slice(&gap->low), key) <= 0 &&
            vxc_slice_compare(key, vxc_row_key_slice(&gap->high)) < 0;
@@ -90,21 +90,21 @@ static bool gap_holds(const struct vxc_table_gap *gap, struct vxc_slice key)
 static struct vxc_table_gap *find_gap(struct vxc_table_gaps *gaps, struct vxc_slice key)
 {
     for (unsigned i = 0; i < gaps->count; i++) {
-        if (gap_holds(&gaps->gaps[i], key)) {
+        if (gap_contains(&gaps->gaps[i], key)) {
             return &gaps->gaps[i];
         }
     }
     return NULL;
 }
 
-void vxc_table_gaps_cut(struct vxc_table *table, enum vxc_database db, struct vxc_slice key)
+void vxc_table_gaps_truncate(struct vxc_table *table, enum vxc_database db, struct vxc_slice key)
 {
     struct vxc_table_gaps *gaps = &table->gaps[db];
 
     for (unsigned i = 0; i < gaps->count; i++) {
         struct vxc_table_gap *gap = &gaps->gaps[i];
 
-        if (!gap_holds(gap, key)) {
+        if (!gap_contains(gap, key)) {
             continue;
         }
         copy_key(&gap->high, key);
@@ -148,7 +148,7 @@ static void remember_gap(struct vxc_table *table, enum vxc_database db,
 static void note_gap(struct vxc_table_scan *scan, size_t dead_rows, struct vxc_slice high)
 {
     if (scan->low_known && !scan->whole_objects &&
-        dead_rows >= (scan->low_gap ? 1 : VXC_TABLE_GAP_ROWS)) {
+        dead_rows >= (scan->low_from_gap ? 1 : VXC_TABLE_GAP_ROWS)) {
         remember_gap(scan->table, scan->db, &scan->low, high);
     }
 }
@@ -156,7 +156,7 @@ static void note_gap(struct vxc_table_scan *scan, size_t dead_rows, struct vxc_s
 /* The range after a live key begins with that key and a zero byte. */
 static void begin_range_after(struct vxc_table_scan *scan, struct vxc_slice key)
 {
-    scan->low_gap = false;
+    scan->low_from_gap = false;
     scan->low_known = key.size < VXC_ROW_KEY_SIZE_MAX;
     if (scan->low_known) {
         copy_key(&scan->low, key);
@@ -177,13 +177,13 @@ static bool skip_known_gap(struct vxc_table_scan *scan)
         } else {
             scan->low = scan->from;
             scan->low_known = true;
-            scan->low_gap = false;
+            scan->low_from_gap = false;
         }
         return true;
     }
     scan->low = gap->low;
     scan->low_known = true;
-    scan->low_gap = true;
+    scan->low_from_gap = true;
     scan->from = gap->high;
     scan->after = false;
     return begins_with_prefix(scan, vxc_row_key_slice(&scan->from));
@@ -221,10 +221,10 @@ static void open_sources(struct vxc_table_scan *scan)
         table->work += vxc_view_seek(&batch->views[scan->db], bound, &scan->batches[i]);
     }
     scan->stored_page = 0;
-    vxc_table_lap(table, false);
+    vxc_table_measure_stall(table, false);
     if (vxc_store_cursor_open(table->store, scan->db, prefix, from, &scan->stored, &scan->err) !=
         0) {
-        vxc_table_latch(table, &scan->err);
+        vxc_table_latch_error(table, &scan->err);
         scan->stored = NULL;
         scan->stored_ended = true;
     }
@@ -277,7 +277,7 @@ void vxc_table_scans_free(struct vxc_table *table)
         for (unsigned i = 0; i <= VXC_TABLE_FROZEN_MAX; i++) {
             vxc_view_cursor_deinit(&scan->batches[i]);
         }
-        vxc_buffer_free(&scan->copy);
+        vxc_buffer_free(&scan->header_copy);
         vxc_free(scan);
     }
     for (int db = 0; db < VXC_DB_COUNT; db++) {
@@ -301,13 +301,13 @@ static void load_stored(struct vxc_table_scan *scan)
                 : ((uintptr_t)scan->stored_body.data + scan->stored_body.size - 1) / PAGE_SIZE_MIN;
 
     if (page == 0 || page != scan->stored_page) {
-        vxc_table_lap(scan->table, true);
+        vxc_table_measure_stall(scan->table, true);
     }
     scan->stored_page = page;
     scan->stored_loaded = rv == 0;
     scan->stored_ended = rv != 0;
     if (rv != 0 && rv != VXC_ENOTFOUND) {
-        vxc_table_latch(scan->table, &scan->err);
+        vxc_table_latch_error(scan->table, &scan->err);
     }
 }
 
@@ -386,7 +386,7 @@ static void note_header(struct vxc_table_scan *scan, uint64_t id, bool live, str
 }
 
 /* Whether the row is an element of an old generation or of a deleted object. */
-static bool is_left_behind(struct vxc_table_scan *scan, const struct candidate *row)
+static bool is_stale_element(struct vxc_table_scan *scan, const struct candidate *row)
 {
     uint64_t id;
 
@@ -428,13 +428,13 @@ static struct vxc_slice without_digest(struct vxc_table_scan *scan, const struct
     if (!row->from_store || !vxc_row_is_header(scan->db, row->key)) {
         return row->body;
     }
-    vxc_buffer_clear(&scan->copy);
-    if (vxc_buffer_append(&scan->copy, row->body.data, row->body.size) != 0) {
+    vxc_buffer_clear(&scan->header_copy);
+    if (vxc_buffer_append(&scan->header_copy, row->body.data, row->body.size) != 0) {
         vxc_fatal("out of memory for a scan");
     }
-    memset(scan->copy.data + VXC_ROW_DIGEST_OFFSET, 0,
+    memset(scan->header_copy.data + VXC_ROW_DIGEST_OFFSET, 0,
            VXC_ROW_HEADER_SIZE_MIN - VXC_ROW_DIGEST_OFFSET);
-    return vxc_buffer_slice(&scan->copy);
+    return vxc_buffer_slice(&scan->header_copy);
 }
 
 bool vxc_table_scan_next(struct vxc_table_scan *scan, struct vxc_slice *key, struct vxc_slice *body)
@@ -447,7 +447,7 @@ bool vxc_table_scan_next(struct vxc_table_scan *scan, struct vxc_slice *key, str
         if (scan->after && vxc_slice_equal(row.key, vxc_row_key_slice(&scan->from))) {
             continue;
         }
-        if (scan->whole_objects && is_left_behind(scan, &row)) {
+        if (scan->whole_objects && is_stale_element(scan, &row)) {
             skip_generation(scan, row.key);
             continue;
         }

@@ -18,10 +18,10 @@ uint64_t vxc_stall_faults(void)
 static uint64_t lap_us(struct vxc_stall_meter *meter, bool after)
 {
     const uint64_t now_us = vxc_clock_now_us();
-    const uint64_t took_us = now_us - meter->lap_begun_us;
+    const uint64_t took_us = now_us - meter->lap_start_us;
     const uint64_t faults = meter->faults;
 
-    meter->lap_begun_us = now_us;
+    meter->lap_start_us = now_us;
     if (!after || took_us < STALL_US_MIN) {
         return 0;
     }

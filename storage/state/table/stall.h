@@ -14,7 +14,7 @@ struct vxc_stall_meter {
     uint64_t (*lap_us)(struct vxc_stall_meter *meter, bool after);
 
     /* private to the system's meter */
-    uint64_t lap_begun_us;
+    uint64_t lap_start_us;
     uint64_t faults;
 };
 

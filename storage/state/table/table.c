@@ -4,14 +4,15 @@
 #include "base/planted.h"
 
 enum {
-    MISS_WORK = 4,          /* units of work for a read from LMDB */
-    SETTLE_PER_TURN = 2048, /* committed rows cleaned up at the end of a turn */
-    SETTLE_PER_CHANGE = 2,  /* rows cleaned up per put or del, to finish before the next freeze */
+    MISS_WORK = 4,                /* units of work for a read from LMDB */
+    CLEANUP_ROWS_PER_TURN = 2048, /* committed rows cleaned up at the end of a turn */
+    CLEANUP_ROWS_PER_CHANGE =
+        2, /* rows cleaned up per put or del, to finish before the next freeze */
     EVICT_STEPS_PER_TURN = 8192, /* a bucket is one step, and each row in it two */
     EVICT_BYTES_PER_STEP = 16,   /* one extra step per this many bytes cached in the turn */
-    EVICT_URGENT_TIMES = 8,      /* multiplies the steps while the cache is far above its limit */
+    EVICT_URGENT_FACTOR = 8,     /* multiplies the steps while the cache is far above its limit */
     ROW_BYTES_MIN = 64,          /* a typical small row with its overhead */
-    PREFETCH = 16,               /* prefetch distance, in rows */
+    PREFETCH_DISTANCE = 16,      /* prefetch distance, in rows */
     CACHED_VALUE_MAX = VXC_MIB   /* bytes; larger values are read from the store each time */
 };
 
@@ -38,7 +39,7 @@ static void free_detached(struct vxc_batch *batch, size_t from)
     for (size_t i = from; batch != NULL && i < batch->count; i++) {
         struct vxc_row *row = batch->rows[i];
 
-        if (row->epoch == batch->epoch && (row->marks & VXC_ROW_DETACHED) != 0) {
+        if (row->epoch == batch->epoch && (row->flags & VXC_ROW_DETACHED) != 0) {
             vxc_row_free(row);
         }
     }
@@ -54,12 +55,12 @@ void vxc_table_free(struct vxc_table *table)
     if (table->frozen_count > 0) {
         vxc_store_abandon(table->store); /* the storage thread reads the frozen rows */
     }
-    while (table->thawing != NULL) { /* oldest first, see clean_up_row() */
-        struct vxc_batch *next = table->thawing->next;
+    while (table->committed != NULL) { /* oldest first, see clean_up_row() */
+        struct vxc_batch *next = table->committed->next;
 
-        free_detached(table->thawing, table->thawing_next);
-        table->thawing = next;
-        table->thawing_next = 0;
+        free_detached(table->committed, table->cleanup_position);
+        table->committed = next;
+        table->cleanup_position = 0;
     }
     for (unsigned i = 0; i < table->frozen_count; i++) {
         free_detached(table->frozen[i], 0);
@@ -72,7 +73,7 @@ void vxc_table_free(struct vxc_table *table)
 
 /* ---- errors of the store ---- */
 
-void vxc_table_latch(struct vxc_table *table, const struct vxc_error *err)
+void vxc_table_latch_error(struct vxc_table *table, const struct vxc_error *err)
 {
     if (table->error.code == 0) {
         table->error = *err;
@@ -102,53 +103,53 @@ static bool is_frozen(const struct vxc_table *table, const struct vxc_row *row)
 
 /* Whether a committed value is too large to keep: a small cache needs that memory for the next
  * large write. */
-static bool crowds_cache(const struct vxc_table *table, const struct vxc_row *row)
+static bool is_too_large_to_cache(const struct vxc_table *table, const struct vxc_row *row)
 {
     return row->value_size > CACHED_VALUE_MAX && row->value_size > table->clean_bytes_max / 64;
 }
 
 /* Makes a row of a committed batch clean, or frees it. A row that was changed again belongs to a
  * later batch, which alone may free it, so batches are cleaned up in order. */
-static void settle_row(struct vxc_table *table, uint32_t epoch, struct vxc_row *row)
+static void clean_up_row(struct vxc_table *table, uint32_t epoch, struct vxc_row *row)
 {
     if (row->epoch != epoch) {
         return;
     }
-    table->thawing_rows--;
-    table->thawing_bytes -= vxc_row_bytes(row);
-    if ((row->marks & VXC_ROW_DETACHED) != 0) {
+    table->committed_rows--;
+    table->committed_bytes -= vxc_row_bytes(row);
+    if ((row->flags & VXC_ROW_DETACHED) != 0) {
         vxc_row_free(row);
         return;
     }
     row->epoch = 0;
-    if (row->deleted || crowds_cache(table, row)) {
+    if (row->deleted || is_too_large_to_cache(table, row)) {
         vxc_index_remove(&table->index, row);
         vxc_row_free(row);
     } else {
         table->clean_rows++;
         table->clean_bytes += vxc_row_bytes(row);
-        table->cached_in_turn += vxc_row_bytes(row);
+        table->cached_in_turn_bytes += vxc_row_bytes(row);
     }
 }
 
-static void settle(struct vxc_table *table, size_t budget)
+static void clean_up_committed(struct vxc_table *table, size_t budget)
 {
-    while (table->thawing != NULL) {
-        struct vxc_batch *batch = table->thawing;
+    while (table->committed != NULL) {
+        struct vxc_batch *batch = table->committed;
 
-        if (table->thawing_next == batch->count) {
-            table->thawing = batch->next;
-            table->thawing_next = 0;
+        if (table->cleanup_position == batch->count) {
+            table->committed = batch->next;
+            table->cleanup_position = 0;
             vxc_batch_free(batch);
             continue;
         }
         if (budget-- == 0) {
             return;
         }
-        if (table->thawing_next + PREFETCH < batch->count) {
-            __builtin_prefetch(batch->rows[table->thawing_next + PREFETCH]);
+        if (table->cleanup_position + PREFETCH_DISTANCE < batch->count) {
+            __builtin_prefetch(batch->rows[table->cleanup_position + PREFETCH_DISTANCE]);
         }
-        settle_row(table, batch->epoch, batch->rows[table->thawing_next++]);
+        clean_up_row(table, batch->epoch, batch->rows[table->cleanup_position++]);
     }
 }
 
@@ -168,14 +169,14 @@ static struct vxc_row *copy_stored(struct vxc_slice packed, struct vxc_slice key
     struct vxc_row *row = vxc_row_create(packed, stored.size);
 
     if (stored.size != 0) {
-        memcpy(vxc_row_room(row), stored.data, stored.size);
+        memcpy(vxc_row_value_buffer(row), stored.data, stored.size);
     }
-    clear_digest(vxc_packed_database(packed), key, vxc_row_room(row), stored.size);
+    clear_digest(vxc_packed_database(packed), key, vxc_row_value_buffer(row), stored.size);
     return row;
 }
 
 /* Adds a row from the store to the cache. */
-static void keep(struct vxc_table *table, struct vxc_row *row, uint64_t hash)
+static void cache_row(struct vxc_table *table, struct vxc_row *row, uint64_t hash)
 {
     vxc_index_insert(&table->index, row, hash);
     table->clean_rows++;
@@ -186,8 +187,8 @@ static void keep(struct vxc_table *table, struct vxc_row *row, uint64_t hash)
 static void preload_database(struct vxc_table *table, enum vxc_database db)
 {
     const struct vxc_slice all = vxc_slice(NULL, 0);
-    struct vxc_row *waiting[PREFETCH] = {NULL};
-    uint64_t hashes[PREFETCH] = {0};
+    struct vxc_row *waiting[PREFETCH_DISTANCE] = {NULL};
+    uint64_t hashes[PREFETCH_DISTANCE] = {0};
     struct vxc_store_cursor *cursor;
     struct vxc_error err;
     struct vxc_slice key, stored;
@@ -202,23 +203,23 @@ static void preload_database(struct vxc_table *table, enum vxc_database db)
         VXC_UNINITIALIZED struct vxc_packed_key buffer;
         const struct vxc_slice packed = vxc_key_pack(db, key, &buffer);
         const uint64_t hash = vxc_index_hash(&table->index, db, key);
-        struct vxc_row **slot = &waiting[count % PREFETCH];
+        struct vxc_row **slot = &waiting[count % PREFETCH_DISTANCE];
 
         if (stored.size > CACHED_VALUE_MAX) {
             continue;
         }
         if (*slot != NULL) {
-            keep(table, *slot, hashes[count % PREFETCH]);
+            cache_row(table, *slot, hashes[count % PREFETCH_DISTANCE]);
         }
         vxc_index_prefetch_bucket(&table->index, hash);
         *slot = copy_stored(packed, key, stored);
-        hashes[count % PREFETCH] = hash;
+        hashes[count % PREFETCH_DISTANCE] = hash;
         bytes += vxc_row_bytes(*slot);
         count++;
     }
-    for (size_t i = 0; i < PREFETCH; i++) {
+    for (size_t i = 0; i < PREFETCH_DISTANCE; i++) {
         if (waiting[i] != NULL) {
-            keep(table, waiting[i], hashes[i]);
+            cache_row(table, waiting[i], hashes[i]);
         }
     }
     vxc_store_cursor_close(cursor);
@@ -226,10 +227,10 @@ static void preload_database(struct vxc_table *table, enum vxc_database db)
 
 void vxc_table_preload(struct vxc_table *table, uint64_t rows)
 {
-    const uint64_t rows_most = table->clean_bytes_max / ROW_BYTES_MIN;
+    const uint64_t rows_max = table->clean_bytes_max / ROW_BYTES_MIN;
 
     vxc_check(table->index.row_count == 0);
-    vxc_index_reserve(&table->index, (size_t)(rows < rows_most ? rows : rows_most));
+    vxc_index_reserve(&table->index, (size_t)(rows < rows_max ? rows : rows_max));
     for (int db = 0; db < VXC_DB_COUNT; db++) {
         if (db != VXC_DB_META && db != VXC_DB_GARBAGE) { /* few rows, mostly the store's own */
             preload_database(table, (enum vxc_database)db);
@@ -238,8 +239,8 @@ void vxc_table_preload(struct vxc_table *table, uint64_t rows)
     vxc_store_end_reads(table->store);
 }
 
-static int load(struct vxc_table *table, struct vxc_slice packed, struct vxc_slice key,
-                uint64_t hash, struct vxc_slice *body)
+static int load_from_store(struct vxc_table *table, struct vxc_slice packed, struct vxc_slice key,
+                           uint64_t hash, struct vxc_slice *body)
 {
     struct vxc_error err;
     struct vxc_slice stored;
@@ -250,12 +251,12 @@ static int load(struct vxc_table *table, struct vxc_slice packed, struct vxc_sli
     err.text[0] = '\0';
     table->misses_total++;
     table->work += MISS_WORK;
-    vxc_table_lap(table, false);
+    vxc_table_measure_stall(table, false);
     rv = vxc_store_get(table->store, vxc_packed_database(packed), key, &stored, &err);
-    vxc_table_lap(table, true);
+    vxc_table_measure_stall(table, true);
     if (rv != 0) {
         if (rv != VXC_ENOTFOUND) {
-            vxc_table_latch(table, &err);
+            vxc_table_latch_error(table, &err);
         }
         return VXC_ENOTFOUND;
     }
@@ -265,9 +266,9 @@ static int load(struct vxc_table *table, struct vxc_slice packed, struct vxc_sli
         return 0;
     }
     row = copy_stored(packed, key, stored);
-    keep(table, row, hash);
-    row->marks |= VXC_ROW_REFERENCED;
-    table->cached_in_turn += vxc_row_bytes(row);
+    cache_row(table, row, hash);
+    row->flags |= VXC_ROW_REFERENCED;
+    table->cached_in_turn_bytes += vxc_row_bytes(row);
     *body = vxc_row_value_of(row);
     return 0;
 }
@@ -275,15 +276,15 @@ static int load(struct vxc_table *table, struct vxc_slice packed, struct vxc_sli
 static void prefetch_oldest(struct vxc_table *table)
 {
     vxc_index_prefetch_row(&table->index,
-                           table->expected[table->expected_begin++ % VXC_TABLE_EXPECTED]);
+                           table->expected[table->expected_begin++ % VXC_TABLE_EXPECTED_MAX]);
 }
 
 /* The shards do not fit the first-level cache, so a key's bucket is fetched one call later. */
 static void prefetch_newest(struct vxc_table *table)
 {
     if (table->expects_more) {
-        vxc_index_prefetch_bucket(&table->index,
-                                  table->expected[(table->expected_end - 1) % VXC_TABLE_EXPECTED]);
+        vxc_index_prefetch_bucket(
+            &table->index, table->expected[(table->expected_end - 1) % VXC_TABLE_EXPECTED_MAX]);
     }
 }
 
@@ -293,10 +294,10 @@ void vxc_table_expect(struct vxc_table *table, enum vxc_database db, struct vxc_
 
     vxc_index_prefetch_shard(&table->index, hash);
     prefetch_newest(table);
-    if (table->expected_end - table->expected_begin == VXC_TABLE_EXPECTED) {
+    if (table->expected_end - table->expected_begin == VXC_TABLE_EXPECTED_MAX) {
         prefetch_oldest(table);
     }
-    table->expected[table->expected_end++ % VXC_TABLE_EXPECTED] = hash;
+    table->expected[table->expected_end++ % VXC_TABLE_EXPECTED_MAX] = hash;
     table->expects_more = true;
 }
 
@@ -315,15 +316,15 @@ int vxc_table_get(struct vxc_table *table, enum vxc_database db, struct vxc_slic
     table->expects_more = false;
     row = vxc_index_find(&table->index, packed, hash);
     if (row == NULL) {
-        return load(table, packed, key, hash, body);
+        return load_from_store(table, packed, key, hash, body);
     }
     table->hits_total++;
     table->work += 1 + row->value_size / VXC_WORK_UNIT_BYTES;
     if (row->deleted) {
         return VXC_ENOTFOUND;
     }
-    if ((row->marks & VXC_ROW_REFERENCED) == 0) {
-        row->marks |= VXC_ROW_REFERENCED;
+    if ((row->flags & VXC_ROW_REFERENCED) == 0) {
+        row->flags |= VXC_ROW_REFERENCED;
     }
     *body = vxc_row_value_of(row);
     return 0;
@@ -332,7 +333,7 @@ int vxc_table_get(struct vxc_table *table, enum vxc_database db, struct vxc_slic
 /* ---- put and del ---- */
 
 /* Subtracts the row from the memory counters of its current state. */
-static void uncount(struct vxc_table *table, struct vxc_row *row)
+static void subtract_from_counters(struct vxc_table *table, struct vxc_row *row)
 {
     if (row->epoch == 0) {
         table->clean_rows--;
@@ -341,8 +342,8 @@ static void uncount(struct vxc_table *table, struct vxc_row *row)
         table->dirty->bytes -= vxc_row_bytes(row);
     } else {
         vxc_check(!is_frozen(table, row));
-        table->thawing_rows--;
-        table->thawing_bytes -= vxc_row_bytes(row);
+        table->committed_rows--;
+        table->committed_bytes -= vxc_row_bytes(row);
     }
 }
 
@@ -354,26 +355,27 @@ static void make_dirty(struct vxc_table *table, struct vxc_row *row)
 
 /* Releases a row that was replaced in the index. A clean row is returned in *to_free, so that its
  * value stays readable. A frozen or committed row is freed when its batch is cleaned up. */
-static void give_up(struct vxc_table *table, struct vxc_row *row, struct vxc_row **graveyard)
+static void release_replaced_row(struct vxc_table *table, struct vxc_row *row,
+                                 struct vxc_row **to_free)
 {
     if (row->epoch != 0) {
-        row->marks |= VXC_ROW_DETACHED;
+        row->flags |= VXC_ROW_DETACHED;
     } else {
-        uncount(table, row);
-        *graveyard = row;
+        subtract_from_counters(table, row);
+        *to_free = row;
     }
 }
 
 /* Writes the body from its two parts. `tail` may overlap the row's old value. */
 static void fill_body(struct vxc_row *row, struct vxc_slice head, struct vxc_slice tail)
 {
-    uint8_t *room = vxc_row_room(row);
+    uint8_t *buffer = vxc_row_value_buffer(row);
 
     if (tail.size != 0) {
-        memmove(room + head.size, tail.data, tail.size);
+        memmove(buffer + head.size, tail.data, tail.size);
     }
     if (head.size != 0) {
-        memmove(room, head.data, head.size);
+        memmove(buffer, head.data, head.size);
     }
     row->value_size = (uint32_t)(head.size + tail.size);
 }
@@ -392,21 +394,21 @@ static void check_header(enum vxc_database db, struct vxc_slice key, struct vxc_
  * until the caller frees *to_free and *old_buffer. */
 static struct vxc_row *row_for_write(struct vxc_table *table, struct vxc_row *row,
                                      struct vxc_slice packed, uint64_t hash, size_t size,
-                                     struct vxc_row **graveyard, struct vxc_row_outside **outside)
+                                     struct vxc_row **to_free, struct vxc_row_external **old_buffer)
 {
     struct vxc_row *fresh;
 
     if (row != NULL && row->epoch == table->dirty->epoch) {
         if (!vxc_row_fits(row, size)) {
-            uncount(table, row);
-            vxc_row_grow(row, size, outside);
+            subtract_from_counters(table, row);
+            vxc_row_grow(row, size, old_buffer);
             table->dirty->bytes += vxc_row_bytes(row);
         }
         return row;
     }
     if (row != NULL && !is_frozen(table, row) && vxc_row_fits(row, size) &&
-        !vxc_row_wastes(row, size)) {
-        uncount(table, row);
+        !vxc_row_is_oversized(row, size)) {
+        subtract_from_counters(table, row);
         make_dirty(table, row);
         return row;
     }
@@ -415,7 +417,7 @@ static struct vxc_row *row_for_write(struct vxc_table *table, struct vxc_row *ro
         vxc_index_insert(&table->index, fresh, hash);
     } else {
         vxc_index_replace(&table->index, row, fresh, hash);
-        give_up(table, row, graveyard);
+        release_replaced_row(table, row, to_free);
     }
     make_dirty(table, fresh);
     return fresh;
@@ -427,24 +429,24 @@ void vxc_table_put(struct vxc_table *table, enum vxc_database db, struct vxc_sli
     VXC_UNINITIALIZED struct vxc_packed_key buffer;
     const struct vxc_slice packed = vxc_key_pack(db, key, &buffer);
     const uint64_t hash = vxc_index_hash(&table->index, db, key);
-    struct vxc_row_outside *outside = NULL;
-    struct vxc_row *graveyard = NULL;
+    struct vxc_row_external *old_buffer = NULL;
+    struct vxc_row *to_free = NULL;
     struct vxc_row *row;
 
     table->work += 1 + (head.size + tail.size) / VXC_WORK_UNIT_BYTES;
-    settle(table, SETTLE_PER_CHANGE);
+    clean_up_committed(table, CLEANUP_ROWS_PER_CHANGE);
     row = vxc_index_find(&table->index, packed, hash);
     if (row == NULL || row->deleted) {
-        vxc_table_gaps_cut(table, db, key);
+        vxc_table_gaps_truncate(table, db, key);
     }
-    row = row_for_write(table, row, packed, hash, head.size + tail.size, &graveyard, &outside);
+    row = row_for_write(table, row, packed, hash, head.size + tail.size, &to_free, &old_buffer);
     fill_body(row, head, tail);
     row->deleted = 0;
-    row->marks |= VXC_ROW_REFERENCED;
+    row->flags |= VXC_ROW_REFERENCED;
     check_header(db, key, row);
-    vxc_free(outside);
-    if (graveyard != NULL) {
-        vxc_row_free(graveyard);
+    vxc_free(old_buffer);
+    if (to_free != NULL) {
+        vxc_row_free(to_free);
     }
 }
 
@@ -453,22 +455,22 @@ void vxc_table_del(struct vxc_table *table, enum vxc_database db, struct vxc_sli
     VXC_UNINITIALIZED struct vxc_packed_key buffer;
     const struct vxc_slice packed = vxc_key_pack(db, key, &buffer);
     const uint64_t hash = vxc_index_hash(&table->index, db, key);
-    struct vxc_row_outside *outside = NULL;
-    struct vxc_row *graveyard = NULL;
+    struct vxc_row_external *old_buffer = NULL;
+    struct vxc_row *to_free = NULL;
     struct vxc_row *row;
 
     table->work++;
-    settle(table, SETTLE_PER_CHANGE);
+    clean_up_committed(table, CLEANUP_ROWS_PER_CHANGE);
     row = vxc_index_find(&table->index, packed, hash);
     if (row != NULL && row->deleted) {
         return;
     }
-    row = row_for_write(table, row, packed, hash, 0, &graveyard, &outside);
+    row = row_for_write(table, row, packed, hash, 0, &to_free, &old_buffer);
     row->value_size = 0;
     row->deleted = 1;
-    vxc_free(outside);
-    if (graveyard != NULL) {
-        vxc_row_free(graveyard);
+    vxc_free(old_buffer);
+    if (to_free != NULL) {
+        vxc_row_free(to_free);
     }
 }
 
@@ -493,8 +495,8 @@ static struct vxc_store_change get_change(void *data, size_t at, struct vxc_row_
     const struct vxc_batch *batch = data;
     struct vxc_row *row = batch->sorted[at];
 
-    if (at + PREFETCH < batch->count) {
-        vxc_row_prefetch(batch->sorted[at + PREFETCH]);
+    if (at + PREFETCH_DISTANCE < batch->count) {
+        vxc_row_prefetch(batch->sorted[at + PREFETCH_DISTANCE]);
     }
     return (struct vxc_store_change){
         .db = vxc_packed_database(vxc_row_key_of(row)),
@@ -546,7 +548,7 @@ void vxc_table_freeze(struct vxc_table *table, const struct vxc_store_meta *meta
     }
 }
 
-bool vxc_table_freezing(const struct vxc_table *table)
+bool vxc_table_has_frozen_batch(const struct vxc_table *table)
 {
     return table->frozen_count > 0;
 }
@@ -556,9 +558,9 @@ unsigned vxc_table_frozen_batches(const struct vxc_table *table)
     return table->frozen_count;
 }
 
-void vxc_table_thaw(struct vxc_table *table)
+void vxc_table_finish_commit(struct vxc_table *table)
 {
-    struct vxc_batch **last = &table->thawing;
+    struct vxc_batch **last = &table->committed;
     struct vxc_batch *batch = table->frozen[0];
 
     vxc_check(table->frozen_count > 0);
@@ -568,8 +570,8 @@ void vxc_table_thaw(struct vxc_table *table)
         last = &(*last)->next;
     }
     *last = batch;
-    table->thawing_rows += batch->count;
-    table->thawing_bytes += batch->bytes;
+    table->committed_rows += batch->count;
+    table->committed_bytes += batch->bytes;
     table->frozen_count--;
     for (unsigned i = 0; i < table->frozen_count; i++) {
         table->frozen[i] = table->frozen[i + 1];
@@ -585,12 +587,12 @@ bool vxc_table_unfreeze(struct vxc_table *table)
     if (table->frozen_count == 0 || !vxc_store_withdraw(table->store)) {
         return false;
     }
-    settle(table, SIZE_MAX); /* a committed batch may list rows that are freed here */
+    clean_up_committed(table, SIZE_MAX); /* a committed batch may list rows that are freed here */
     for (unsigned i = 0; i < table->frozen_count; i++) {
         struct vxc_batch *batch = table->frozen[i];
 
         for (size_t at = 0; at < batch->count; at++) {
-            if ((batch->rows[at]->marks & VXC_ROW_DETACHED) != 0) {
+            if ((batch->rows[at]->flags & VXC_ROW_DETACHED) != 0) {
                 vxc_row_free(batch->rows[at]);
             } else {
                 make_dirty(table, batch->rows[at]);
@@ -604,9 +606,9 @@ bool vxc_table_unfreeze(struct vxc_table *table)
 
 /* ---- the end of a turn ---- */
 
-bool vxc_table_is_settling(const struct vxc_table *table)
+bool vxc_table_needs_cleanup(const struct vxc_table *table)
 {
-    return table->thawing != NULL;
+    return table->committed != NULL;
 }
 
 void vxc_table_limit_cache(struct vxc_table *table, uint64_t clean_bytes_max)
@@ -617,41 +619,41 @@ void vxc_table_limit_cache(struct vxc_table *table, uint64_t clean_bytes_max)
 bool vxc_table_is_evicting(const struct vxc_table *table)
 {
     return table->clean_rows > 0 &&
-           table->clean_bytes + table->thawing_bytes > table->clean_bytes_max;
+           table->clean_bytes + table->committed_bytes > table->clean_bytes_max;
 }
 
-static bool evicts(void *data, struct vxc_row *row)
+static bool should_evict(void *data, struct vxc_row *row)
 {
     if (row->epoch != 0) {
         return false;
     }
-    if ((row->marks & VXC_ROW_REFERENCED) != 0) {
-        row->marks &= (uint8_t)~VXC_ROW_REFERENCED;
+    if ((row->flags & VXC_ROW_REFERENCED) != 0) {
+        row->flags &= (uint8_t)~VXC_ROW_REFERENCED;
         return false;
     }
-    uncount(data, row);
+    subtract_from_counters(data, row);
     return true;
 }
 
 /* CLOCK eviction: the hand sweeps the buckets and frees clean rows not used since its last pass. */
 static void evict(struct vxc_table *table)
 {
-    size_t budget = EVICT_STEPS_PER_TURN + table->cached_in_turn / EVICT_BYTES_PER_STEP;
+    size_t budget = EVICT_STEPS_PER_TURN + table->cached_in_turn_bytes / EVICT_BYTES_PER_STEP;
 
     if (table->clean_bytes > table->clean_bytes_max + table->clean_bytes_max / 8) {
-        budget *= EVICT_URGENT_TIMES;
+        budget *= EVICT_URGENT_FACTOR;
     }
     for (size_t steps = 0; vxc_table_is_evicting(table) && steps < budget;) {
-        steps += 1 + 2 * vxc_index_sweep(&table->index, evicts, table);
+        steps += 1 + 2 * vxc_index_sweep(&table->index, should_evict, table);
     }
 }
 
 void vxc_table_end_turn(struct vxc_table *table)
 {
     vxc_check(table->open_scans == 0);
-    settle(table, SETTLE_PER_TURN);
+    clean_up_committed(table, CLEANUP_ROWS_PER_TURN);
     evict(table);
-    table->cached_in_turn = 0;
+    table->cached_in_turn_bytes = 0;
     vxc_store_end_reads(table->store);
 }
 
@@ -682,8 +684,8 @@ void vxc_table_stats(const struct vxc_table *table, struct vxc_table_stats *stat
     *stats = (struct vxc_table_stats){
         .dirty_rows = table->dirty->count,
         .dirty_bytes = table->dirty->bytes,
-        .clean_rows = table->clean_rows + table->thawing_rows, /* effectively clean */
-        .clean_bytes = table->clean_bytes + table->thawing_bytes,
+        .clean_rows = table->clean_rows + table->committed_rows, /* effectively clean */
+        .clean_bytes = table->clean_bytes + table->committed_bytes,
         .hits_total = table->hits_total,
         .misses_total = table->misses_total,
         .stalls_total = table->stalls_total,

@@ -72,12 +72,12 @@ enum { VXC_TABLE_FROZEN_MAX = 4 };
  * running. Without dirty rows, it commits only if `meta` has changed. Precondition: fewer than
  * VXC_TABLE_FROZEN_MAX batches are frozen. */
 void vxc_table_freeze(struct vxc_table *table, const struct vxc_store_meta *meta);
-bool vxc_table_freezing(const struct vxc_table *table);
+bool vxc_table_has_frozen_batch(const struct vxc_table *table);
 unsigned vxc_table_frozen_batches(const struct vxc_table *table);
 
 /* Call when vxc_store_collect() has returned true. The commit's rows become clean, and the next
  * queued commit starts. */
-void vxc_table_thaw(struct vxc_table *table);
+void vxc_table_finish_commit(struct vxc_table *table);
 
 /* Makes all frozen rows dirty again if their commit can be withdrawn (vxc_store_withdraw). The next
  * commit then omits the rows that were deleted or cleared since. */
@@ -86,7 +86,7 @@ bool vxc_table_unfreeze(struct vxc_table *table);
 /* Call at the end of a turn. Ends the store's reads, and evicts clean rows above the limit. */
 void vxc_table_end_turn(struct vxc_table *table);
 /* True while further turns are needed to free the deleted and replaced rows of past commits. */
-bool vxc_table_is_settling(const struct vxc_table *table);
+bool vxc_table_needs_cleanup(const struct vxc_table *table);
 
 /* Changes clean_bytes_max. A smaller one takes effect over the next turns. */
 void vxc_table_limit_cache(struct vxc_table *table, uint64_t clean_bytes_max);

@@ -13,7 +13,7 @@ enum {
     CHUNK_SIZE = 64 * 1024,  /* bytes of nodes per allocation */
     CHUNK_SIZE_FIRST = 1024, /* the first chunk is small, for batches with few rows */
     BULK_MIN = 32,           /* from this many pending rows, sorting them first is faster */
-    PREFETCH = 16,           /* prefetch distance, in rows */
+    PREFETCH_DISTANCE = 16,  /* prefetch distance, in rows */
     HEIGHT_BITS = 2          /* each level has a quarter of the nodes of the one below */
 };
 
@@ -36,8 +36,8 @@ void vxc_rows_sort(struct vxc_row **rows, size_t count)
 
     vxc_need_memory(items != NULL, "modified rows");
     for (size_t i = 0; i < count; i++) {
-        if (i + PREFETCH < count) {
-            __builtin_prefetch(rows[i + PREFETCH]);
+        if (i + PREFETCH_DISTANCE < count) {
+            __builtin_prefetch(rows[i + PREFETCH_DISTANCE]);
         }
         items[i] = (struct vxc_key_sort_item){.key = rows[i]->data, .size = rows[i]->key_size};
     }
@@ -113,7 +113,7 @@ static unsigned random_height(struct vxc_view *view)
 static void find_links(struct vxc_view *view, struct vxc_slice key, uint64_t word,
                        struct vxc_view_node **links[VXC_VIEW_HEIGHT_MAX])
 {
-    struct vxc_view_node **nexts = view->tower;
+    struct vxc_view_node **nexts = view->heads;
 
     for (unsigned level = VXC_VIEW_HEIGHT_MAX; level-- > 0;) {
         if (level < view->height) {
@@ -162,11 +162,11 @@ static void insert_many(struct vxc_view *view, struct vxc_row **rows, size_t cou
 
     vxc_rows_sort(rows, count);
     for (unsigned level = 0; level < VXC_VIEW_HEIGHT_MAX; level++) {
-        links[level] = &view->tower[level];
+        links[level] = &view->heads[level];
     }
     for (size_t i = 0; i < count; i++) {
-        if (i + PREFETCH < count) {
-            __builtin_prefetch(rows[i + PREFETCH]);
+        if (i + PREFETCH_DISTANCE < count) {
+            __builtin_prefetch(rows[i + PREFETCH_DISTANCE]);
         }
         if (empty) {
             link_node(view, rows[i], links);
@@ -176,7 +176,7 @@ static void insert_many(struct vxc_view *view, struct vxc_row **rows, size_t cou
     }
 }
 
-static void take_in(struct vxc_view *view)
+static void insert_pending_rows(struct vxc_view *view)
 {
     const size_t pending = view->count - view->run_rows;
 
@@ -263,7 +263,7 @@ static void seek_in_run(struct vxc_view_cursor *cursor, size_t low, struct vxc_s
     }
 }
 
-static void choose_row(struct vxc_view_cursor *cursor)
+static void select_smallest_row(struct vxc_view_cursor *cursor)
 {
     struct vxc_row *linked = cursor->node == NULL ? NULL : cursor->node->row;
     struct vxc_row *listed = cursor->heap_count == 0 ? NULL : cursor->view->rows[cursor->heap[0]];
@@ -277,7 +277,7 @@ size_t vxc_view_seek(struct vxc_view *view, struct vxc_slice from, struct vxc_vi
     const size_t runs = view->run_rows / VXC_VIEW_RUN_ROWS;
     struct vxc_view_node **links[VXC_VIEW_HEIGHT_MAX];
 
-    take_in(view);
+    insert_pending_rows(view);
     find_links(view, from, word_of(from), links);
     if (runs > cursor->heap_capacity) {
         cursor->heap = vxc_realloc(cursor->heap, runs * sizeof *cursor->heap);
@@ -293,7 +293,7 @@ size_t vxc_view_seek(struct vxc_view *view, struct vxc_slice from, struct vxc_vi
     for (size_t at = cursor->heap_count / 2; at-- > 0;) {
         sift_down(cursor, at);
     }
-    choose_row(cursor);
+    select_smallest_row(cursor);
     return runs;
 }
 
@@ -307,7 +307,7 @@ void vxc_view_step(struct vxc_view_cursor *cursor)
         }
         sift_down(cursor, 0);
     }
-    choose_row(cursor);
+    select_smallest_row(cursor);
 }
 
 void vxc_view_cursor_deinit(struct vxc_view_cursor *cursor)

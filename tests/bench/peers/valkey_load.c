@@ -143,7 +143,7 @@ static void refill(struct load *l, struct connection *c)
     }
     if (c->tls != NULL && out->size > 0) {
         vxc_buffer_clear(&l->encrypted);
-        check_tls(l, vxc_tls_seal(c->tls, vxc_buffer_slice(out), &l->encrypted, &l->error));
+        check_tls(l, vxc_tls_encrypt(c->tls, vxc_buffer_slice(out), &l->encrypted, &l->error));
         out = &l->encrypted;
     }
     load_send(c->fd, out->data, out->size);
@@ -203,7 +203,7 @@ static void consume_encrypted(struct load *l, struct connection *c, struct vxc_s
     size_t size;
 
     do {
-        check_tls(l, vxc_tls_open(c->tls, &in, l->decrypted, READ_SIZE, &size, &l->error));
+        check_tls(l, vxc_tls_decrypt(c->tls, &in, l->decrypted, READ_SIZE, &size, &l->error));
         consume(l, c, l->decrypted, size);
     } while (size == READ_SIZE);
 }

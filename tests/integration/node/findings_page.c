@@ -24,8 +24,8 @@ static json_t *describe_table(void)
                              (r->flags & VXC_RULE_ON_PRIMARY) != 0, "split",
                              (r->flags & VXC_RULE_SPLIT) != 0));
     }
-    for (const struct check *c = vxc_checks; c->name != NULL; c++) {
-        (void)json_object_set_new(checks, c->name, json_boolean(c->is_of_readiness));
+    for (const struct health_check *c = vxc_checks; c->name != NULL; c++) {
+        (void)json_object_set_new(checks, c->name, json_boolean(c->has_readiness_rules));
     }
 #define ADD(name) (void)json_object_set_new(thresholds, #name, json_integer(VXC_HEALTH_##name))
     ADD(BEHIND_ENTRIES);

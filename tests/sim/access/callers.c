@@ -221,7 +221,7 @@ static struct node *choose_node(struct caller *caller)
     return NULL;
 }
 
-static void show_certificate(unsigned number, struct vxc_certificate_shown *shown)
+static void show_certificate(unsigned number, struct vxc_client_certificate *shown)
 {
     const struct certificate *certificate = &certificates[number];
     const char *second = certificate->names[1];
@@ -410,7 +410,7 @@ static void on_plan_change(struct world *world, void *subject, uint64_t number)
 
 /* ---- the workload ---- */
 
-static bool certificate_of(void *data, struct vxc_conn *conn, struct vxc_certificate_shown *shown)
+static bool certificate_of(void *data, struct vxc_conn *conn, struct vxc_client_certificate *shown)
 {
     (void)data;
     if (conn_certificate(conn) != NULL) {
@@ -427,7 +427,7 @@ void access_configure(const struct world *world, struct vxc_gateway_options *opt
     options->admin_name = ADMIN_NAME;
     options->client_name = CLIENT_NAME;
     options->node_name = NODE_NAME;
-    options->refuses_strangers = chosen->is_public || chosen->require_auth;
+    options->refuses_anonymous = chosen->is_public || chosen->require_auth;
     options->require_auth = chosen->require_auth;
 }
 

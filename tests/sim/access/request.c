@@ -322,7 +322,7 @@ static struct vxc_slice refusal_name(struct draft *d, unsigned certificate)
     char hex[HEX_SIZE];
 
     certificate_fingerprint(certificate, hex);
-    return text(d, VXC_USER_REFUSED "%s", hex);
+    return text(d, VXC_USER_REVOKED_PREFIX "%s", hex);
 }
 
 static void fill_refusal(struct draft *d, struct vxc_msg_user_set *set)
@@ -333,7 +333,7 @@ static void fill_refusal(struct draft *d, struct vxc_msg_user_set *set)
     set->name = refusal_name(d, certificate);
     if (percent(d, 70)) {
         certificate_key(certificate, hex);
-        add_item(&d->lists[2], &set->certificates, text(d, VXC_USER_KEY "%s", hex));
+        add_item(&d->lists[2], &set->certificates, text(d, VXC_USER_KEY_PREFIX "%s", hex));
     }
 }
 

@@ -46,7 +46,7 @@ struct request {
 struct connection {
     struct caller *caller;
     struct vxc_conn *conn;
-    struct vxc_certificate_shown certificate;
+    struct vxc_client_certificate certificate;
     uint64_t opened_index; /* the node had applied at least this when it accepted the connection */
     struct credential credential;
     struct credential sent_credential; /* as of the requests that were sent */

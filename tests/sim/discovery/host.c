@@ -105,7 +105,7 @@ static bool respond_as_member(struct host *host, struct exchange *x)
     struct enrollment_call call = {.host = host, .exchange = x};
 
     x->response = (struct vxc_discovery_response){.incarnation = record->incarnation,
-                                                  .life = host->life,
+                                                  .run_id = host->life,
                                                   .node_id = record->node_id,
                                                   .has_cluster_id = true};
     memcpy(x->response.cluster_id, record->cluster_id, VXC_CLUSTER_ID_SIZE);
@@ -125,7 +125,8 @@ static bool respond_as_member(struct host *host, struct exchange *x)
     return host_survives_step(host);
 }
 
-/* As vxc_cluster_announce(): the primary records itself and the members that are connected. */
+/* As vxc_cluster_record_members(): the primary records itself and the members that are
+ * connected. */
 static void announce(struct node *node, void *data)
 {
     struct discovery *d = data;
@@ -369,7 +370,7 @@ void host_start(struct host *host)
     host->seen = 0;
     host->referral[0] = '\0';
     *f = (struct vxc_formation){.expect = d->expect,
-                                .life = sim_between(&host->node->chance, 1, UINT64_MAX - 1)};
+                                .run_id = sim_between(&host->node->chance, 1, UINT64_MAX - 1)};
     (void)snprintf(f->address, sizeof f->address, "%s", host->directory->address);
     if (file->size == 0) {
         f->record.incarnation = sim_between(&host->node->chance, 1, UINT64_MAX - 1);

@@ -300,11 +300,12 @@ static void check_row(void *data, const struct vxc_member_view *row)
     struct discovery *d = rows->discovery;
 
     rows->count++;
-    rows->gone += row->gone;
+    rows->gone += row->is_removed;
     if (row->incarnation != 0) {
         set_owner(d, rows->cluster, row->id, directory_of(d, row->incarnation));
     }
-    if (row->gone && rows->cluster->was_member[row->id] && !rows->cluster->is_removed[row->id]) {
+    if (row->is_removed && rows->cluster->was_member[row->id] &&
+        !rows->cluster->is_removed[row->id]) {
         sim_violation(d->world, "member %" PRIu64 " is forgotten without an operator", row->id);
     }
 }

@@ -89,7 +89,7 @@ static bool has_recovered(const struct client *client, uint64_t since_ns)
 
     return vxc_core_state(core) == VXC_CORE_READY && !core->session.doubtful &&
            is_live(client->world, core->session.id) &&
-           client_world_ns(client, vxc_core_heard_ms(core)) > since_ns &&
+           client_world_ns(client, vxc_core_last_contact_ms(core)) > since_ns &&
            vxc_core_doubt_ms(core) + ROUND_TRIP_MS_MAX > client_now_ms(client) + left_ms;
 }
 

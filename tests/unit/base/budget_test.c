@@ -39,9 +39,9 @@ static void much_memory_has_the_usual_bounds(void **state)
     struct vxc_budget budget = vxc_budget_of(64ull << 30);
 
     (void)state;
-    budget.all = vxc_budget_usual.all;
-    budget.clean = vxc_budget_usual.clean;
-    assert_memory_equal(&budget, &vxc_budget_usual, sizeof budget);
+    budget.all = vxc_budget_default.all;
+    budget.clean = vxc_budget_default.clean;
+    assert_memory_equal(&budget, &vxc_budget_default, sizeof budget);
 }
 
 int main(void)

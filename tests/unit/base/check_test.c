@@ -61,14 +61,14 @@ static void say(void *data)
 static void fail_with_wishes(void)
 {
     char words[3][8] = {"first\n", "second\n", "third\n"};
-    struct vxc_last_wish first = {.run = say, .data = words[0]};
-    struct vxc_last_wish second = {.run = say, .data = words[1]};
-    struct vxc_last_wish third = {.run = say, .data = words[2]};
+    struct vxc_fatal_hook first = {.run = say, .data = words[0]};
+    struct vxc_fatal_hook second = {.run = say, .data = words[1]};
+    struct vxc_fatal_hook third = {.run = say, .data = words[2]};
 
-    vxc_last_wish_add(&first);
-    vxc_last_wish_add(&second);
-    vxc_last_wish_add(&third);
-    vxc_last_wish_withdraw(&second);
+    vxc_fatal_hook_add(&first);
+    vxc_fatal_hook_add(&second);
+    vxc_fatal_hook_add(&third);
+    vxc_fatal_hook_remove(&second);
     vxc_fatal("flush failed");
 }
 

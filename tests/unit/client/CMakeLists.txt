@@ -35,7 +35,7 @@ vxc_test(client connection/probe LINK vxc_client)
 vxc_test(client connection/search LINK vxc_client)
 vxc_test(client connection/search_scenario NO_TSAN SOURCES network.c LINK vxc_client
     -Wl,--wrap=vxc_clock_system,--wrap=vxc_address_connect,--wrap=vxc_connect_result
-    -Wl,--wrap=vxc_lookup_begin,--wrap=vxc_lookup_is_over,--wrap=vxc_lookup_end)
+    -Wl,--wrap=vxc_lookup_begin,--wrap=vxc_lookup_is_done,--wrap=vxc_lookup_end)
 if(TARGET client_connection_search_scenario_test)
     target_compile_definitions(client_connection_search_scenario_test PRIVATE
         VXC_TESTS_SCENARIOS="${PROJECT_SOURCE_DIR}/tests/scenarios/search")

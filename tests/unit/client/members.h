@@ -59,7 +59,7 @@ static inline void link_send(const struct link *link, const struct vxc_message *
     struct vxc_buffer frame = {0}, sealed = {0};
 
     assert_int_equal(vxc_message_frame(m, flags, id, &frame), 0);
-    assert_int_equal(vxc_tls_seal(link->stream, vxc_buffer_slice(&frame), &sealed, NULL), 0);
+    assert_int_equal(vxc_tls_encrypt(link->stream, vxc_buffer_slice(&frame), &sealed, NULL), 0);
     link_write(link, &sealed);
     vxc_buffer_free(&frame);
 }
@@ -130,7 +130,7 @@ static inline void member_read(struct world *w, struct member *member, struct li
         link_write(link, &out);
     }
     if (link->is_established) {
-        assert_int_equal(vxc_tls_open(link->stream, &in, plain, sizeof plain, &size, NULL), 0);
+        assert_int_equal(vxc_tls_decrypt(link->stream, &in, plain, sizeof plain, &size, NULL), 0);
     }
     link->received_bytes += size;
     for (size_t at = 0; at < size; at += frame.size) {

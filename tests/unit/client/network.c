@@ -72,7 +72,7 @@ static void link_send(const struct link *link, const struct vxc_message *m, uint
 
     assert_int_equal(vxc_message_frame(m, flags, id, &frame), 0);
     if (link->stream != NULL) {
-        assert_int_equal(vxc_tls_seal(link->stream, vxc_buffer_slice(&frame), &sealed, NULL), 0);
+        assert_int_equal(vxc_tls_encrypt(link->stream, vxc_buffer_slice(&frame), &sealed, NULL), 0);
         vxc_buffer_free(&frame);
     }
     link_write(link, link->stream != NULL ? &sealed : &frame);
@@ -189,7 +189,7 @@ static size_t decrypt(struct link *link, struct vxc_slice in, uint8_t *plain, si
         link_write(link, &out);
     }
     if (link->is_encrypted) {
-        assert_int_equal(vxc_tls_open(link->stream, &in, plain, capacity, &size, NULL), 0);
+        assert_int_equal(vxc_tls_decrypt(link->stream, &in, plain, capacity, &size, NULL), 0);
     }
     return size;
 }
@@ -277,8 +277,8 @@ void network_start_client(const char *endpoints, bool wants_session)
                          0);
     }
     if (wants_session) {
-        assert_int_equal(vxc_core_want_session(world.client->core, 0, vxc_slice(NULL, 0), 1, 10000,
-                                               vxc_slice(NULL, 0), NULL, NULL),
+        assert_int_equal(vxc_core_establish_session(world.client->core, 0, vxc_slice(NULL, 0), 1,
+                                                    10000, vxc_slice(NULL, 0), NULL, NULL),
                          0);
     }
     world.is_woken = true;
@@ -388,7 +388,7 @@ void network_free(void)
 
 const struct vxc_clock *__wrap_vxc_clock_system(void);
 int __wrap_vxc_lookup_begin(struct vxc_lookup *lookup, const char *host, struct vxc_error *err);
-bool __wrap_vxc_lookup_is_over(const struct vxc_lookup *lookup);
+bool __wrap_vxc_lookup_is_done(const struct vxc_lookup *lookup);
 int __wrap_vxc_lookup_end(struct vxc_lookup *lookup, struct vxc_addresses *found,
                           struct vxc_error *err);
 int __wrap_vxc_address_connect(const union vxc_address *address, const char *port);
@@ -432,23 +432,23 @@ int __wrap_vxc_lookup_begin(struct vxc_lookup *lookup, const char *host, struct 
                                                           : 0;
 
     (void)err;
-    *lookup = (struct vxc_lookup){.fd = -1, .waits = node->name == NAME_SILENT};
+    *lookup = (struct vxc_lookup){.fd = -1, .is_waiting = node->name == NAME_SILENT};
     if (node->name != NAME_NONE) {
-        lookup->fd = eventfd(!lookup->waits, EFD_CLOEXEC);
+        lookup->fd = eventfd(!lookup->is_waiting, EFD_CLOEXEC);
         assert_true(lookup->fd >= 0);
     }
     for (unsigned n = 1; n <= network.node_count; n++) {
         if ((addresses >> n & 1) != 0) {
-            lookup->found.list[lookup->found.count++].four =
+            lookup->found.list[lookup->found.count++].ipv4 =
                 (struct sockaddr_in){.sin_family = AF_INET, .sin_addr = {htonl(10u << 24 | n)}};
         }
     }
     return 0;
 }
 
-bool __wrap_vxc_lookup_is_over(const struct vxc_lookup *lookup)
+bool __wrap_vxc_lookup_is_done(const struct vxc_lookup *lookup)
 {
-    return !lookup->waits;
+    return !lookup->is_waiting;
 }
 
 int __wrap_vxc_lookup_end(struct vxc_lookup *lookup, struct vxc_addresses *found,
@@ -469,7 +469,7 @@ int __wrap_vxc_lookup_end(struct vxc_lookup *lookup, struct vxc_addresses *found
 
 int __wrap_vxc_address_connect(const union vxc_address *address, const char *port)
 {
-    const unsigned front = ntohl(address->four.sin_addr.s_addr) & 0xff;
+    const unsigned front = ntohl(address->ipv4.sin_addr.s_addr) & 0xff;
     struct link *link = world.links, *previous;
     int fds[2];
 

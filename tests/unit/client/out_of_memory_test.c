@@ -159,8 +159,8 @@ static void talk(struct world *w)
         vxc_core_on_disconnected(w->core, "test");
         return;
     }
-    w->wanted_session = vxc_core_want_session(w->core, 0, vxc_slice(NULL, 0), 1, 9000,
-                                              vxc_slice_of_string("test"), w, on_session) == 0;
+    w->wanted_session = vxc_core_establish_session(w->core, 0, vxc_slice(NULL, 0), 1, 9000,
+                                                   vxc_slice_of_string("test"), w, on_session) == 0;
     if (serve(w) != 0) {
         vxc_core_on_disconnected(w->core, "test");
         return;

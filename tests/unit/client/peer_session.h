@@ -24,8 +24,8 @@ static inline void open_session(struct peer *p, struct session_done *done)
     struct vxc_message m;
 
     *done = (struct session_done){0};
-    assert_int_equal(vxc_core_want_session(p->core, 0, vxc_slice(NULL, 0), 1, 9000,
-                                           vxc_slice_of_string("test"), done, on_session_done),
+    assert_int_equal(vxc_core_establish_session(p->core, 0, vxc_slice(NULL, 0), 1, 9000,
+                                                vxc_slice_of_string("test"), done, on_session_done),
                      0);
     peer_hello(p);
     assert_true(peer_next(p, &frame, &m));

@@ -1,10 +1,10 @@
 vxc_test(cluster cluster_spec LINK vxc_cluster)
 vxc_test(cluster cluster_message LINK vxc_cluster)
 vxc_test(cluster cluster_refusal LINK vxc_cluster)
-vxc_test(cluster cluster_identity LINK vxc_cluster -Wl,--wrap=vxc_link_end,--wrap=vxc_replica_status)
+vxc_test(cluster cluster_identity LINK vxc_cluster -Wl,--wrap=vxc_link_close,--wrap=vxc_replica_status)
 vxc_test(cluster cluster_version LINK vxc_cluster)
-vxc_test(cluster cluster_handshake LINK vxc_cluster -Wl,--wrap=vxc_link_send,--wrap=vxc_link_end
-    -Wl,--wrap=vxc_link_opened,--wrap=vxc_conn_address,--wrap=vxc_cluster_admit,--wrap=vxc_peer_send_error)
+vxc_test(cluster cluster_handshake LINK vxc_cluster -Wl,--wrap=vxc_link_send,--wrap=vxc_link_close
+    -Wl,--wrap=vxc_link_opened,--wrap=vxc_conn_address,--wrap=vxc_cluster_check_membership,--wrap=vxc_peer_send_error)
 vxc_test(cluster compression LINK vxc_cluster)
 vxc_test(cluster snapshot/source LINK vxc_cluster)
 vxc_test(cluster discovery/enrollment SOURCES ../consensus/cluster.c ../consensus/world.c LINK vxc_cluster)
@@ -20,6 +20,6 @@ vxc_test(cluster snapshot/fetch LINK vxc_cluster -Wl,--wrap=vxc_disk_trickle)
 vxc_test(cluster snapshot/sender SOURCES ../node/embedded_fixture.c
     LINK vxc_node Threads::Threads -Wl,--wrap=vxc_log_bytes_after
     -Wl,--wrap=vxc_replica_is_remote_standby,--wrap=vxc_replica_is_low_on_space
-    -Wl,--wrap=vxc_replica_members,--wrap=vxc_replica_can_do_without,--wrap=vxc_fsm_work
+    -Wl,--wrap=vxc_replica_members,--wrap=vxc_replica_member_is_redundant,--wrap=vxc_fsm_work
     -Wl,--wrap=vxc_replica_offer_snapshot)
 vxc_test(cluster snapshot/jobs SOURCES ../node/embedded_fixture.c LINK vxc_node Threads::Threads)

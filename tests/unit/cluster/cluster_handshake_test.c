@@ -38,11 +38,11 @@ static struct said {
 int __wrap_vxc_link_send(struct link *link, const struct vxc_message *m, uint8_t flags);
 void __wrap_vxc_peer_send_error(struct vxc_conn *conn, uint32_t request_id, int code,
                                 const char *text);
-void __wrap_vxc_link_end(struct link *link, int code, const char *reason, bool flush);
+void __wrap_vxc_link_close(struct link *link, int code, const char *reason, bool flush);
 void __wrap_vxc_link_opened(struct link *link);
 const char *__wrap_vxc_conn_address(const struct vxc_conn *conn);
-int __wrap_vxc_cluster_admit(struct vxc_cluster *c, const struct introduction *who, bool incoming,
-                             struct vxc_error *err);
+int __wrap_vxc_cluster_check_membership(struct vxc_cluster *c, const struct peer_identity *who,
+                                        bool incoming, struct vxc_error *err);
 
 static struct side *side_of(const struct link *link)
 {
@@ -71,7 +71,7 @@ void __wrap_vxc_peer_send_error(struct vxc_conn *conn, uint32_t request_id, int 
     assert_int_equal(__wrap_vxc_link_send(&acceptor.link, &m, 0), 0);
 }
 
-void __wrap_vxc_link_end(struct link *link, int code, const char *reason, bool flush)
+void __wrap_vxc_link_close(struct link *link, int code, const char *reason, bool flush)
 {
     (void)reason;
     (void)flush;
@@ -89,8 +89,8 @@ const char *__wrap_vxc_conn_address(const struct vxc_conn *conn)
     return "127.0.0.1:1";
 }
 
-int __wrap_vxc_cluster_admit(struct vxc_cluster *c, const struct introduction *who, bool incoming,
-                             struct vxc_error *err)
+int __wrap_vxc_cluster_check_membership(struct vxc_cluster *c, const struct peer_identity *who,
+                                        bool incoming, struct vxc_error *err)
 {
     (void)c;
     (void)who;
@@ -125,9 +125,9 @@ static void drop_line(void *data, enum vxc_log_level level, const char *line)
 static const struct vxc_clock CLOCK = {.monotonic_ns = monotonic_ns, .random = count_up};
 static const struct vxc_logger LOGGER = {.level = VXC_LOG_INFO, .sink = drop_line};
 
-static void know(struct side *s, enum vxc_secret_of which, const char *secret)
+static void know(struct side *s, enum vxc_secret_slot which, const char *secret)
 {
-    struct vxc_buffer *bytes = &s->cluster->secrets.of[which].bytes;
+    struct vxc_buffer *bytes = &s->cluster->secrets.slots[which].bytes;
 
     vxc_buffer_clear(bytes);
     assert_int_equal(vxc_buffer_append(bytes, secret, strlen(secret)), 0);
@@ -153,7 +153,7 @@ static void begin_side(struct side *s, uint64_t id, uint8_t binding)
     assert_non_null(s->cluster);
     s->cluster->node_id = id;
     s->cluster->incarnation = id;
-    s->cluster->life = 1;
+    s->cluster->run_id = 1;
     s->cluster->cluster_id = no_cluster_id;
     s->cluster->clock = &CLOCK;
     s->cluster->logger = &LOGGER;
@@ -201,7 +201,7 @@ static void pass_on(void)
 
 static bool meet(void)
 {
-    vxc_link_greet(&dialer.link);
+    vxc_link_send_hello(&dialer.link);
     while (said.by != NULL) {
         pass_on();
     }
@@ -247,7 +247,7 @@ static void version_1_is_not_spoken_on_an_encrypted_connection(void **state)
     (void)state;
     for (uint8_t binding = 0; binding < 2; binding++) {
         begin(binding, binding);
-        vxc_link_greet(&dialer.link);
+        vxc_link_send_hello(&dialer.link);
         assert_int_equal(said.payload.data[0], binding == 0 ? 1 : 2);
         change(0, 1);
         change(1, 1);
@@ -257,7 +257,7 @@ static void version_1_is_not_spoken_on_an_encrypted_connection(void **state)
         end();
 
         begin(binding, binding);
-        vxc_link_greet(&dialer.link);
+        vxc_link_send_hello(&dialer.link);
         pass_on();
         change(0, 1);
         pass_on();
@@ -276,7 +276,7 @@ static void nodes_one_step_apart_understand_each_other(void **state)
     for (size_t i = 0; i < 4; i++) {
         for (size_t k = 0; k < 4; k++) {
             begin(0, 0);
-            for (enum vxc_secret_of which = 0; which < VXC_SECRET_COUNT; which++) {
+            for (enum vxc_secret_slot which = 0; which < VXC_SECRET_COUNT; which++) {
                 know(&dialer, which, steps[i][which]);
                 know(&acceptor, which, steps[k][which]);
             }
@@ -310,7 +310,7 @@ static void earlier_versions_prove_the_untrimmed_secret(void **state)
     (void)state;
     begin(0, 0);
     know(&acceptor, VXC_SECRET_OWN, marked);
-    vxc_link_greet(&dialer.link);
+    vxc_link_send_hello(&dialer.link);
     change(1, 3);
     pass_on();
     assert_int_equal(vxc_message_decode(said.kind, vxc_buffer_slice(&said.payload), &m), 0);
@@ -329,7 +329,7 @@ static void a_refusal_before_any_proof_raises_no_conflict(void **state)
     (void)state;
     begin(0, 0);
     dialer.cluster->cluster_id = some_cluster_id;
-    vxc_link_greet(&dialer.link);
+    vxc_link_send_hello(&dialer.link);
     assert_int_equal(__wrap_vxc_link_send(&acceptor.link, &m, 0), 0);
     pass_on();
     assert_int_equal(dialer.ended, VXC_EFOREIGN);

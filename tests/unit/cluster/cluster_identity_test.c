@@ -19,10 +19,10 @@ static struct vxc_cluster *c; /* node 1, without a cluster id */
 static struct link links[2];  /* open, to nodes 2 and 3, which have none either */
 static struct vxc_error err;
 
-void __wrap_vxc_link_end(struct link *link, int code, const char *reason, bool flush);
+void __wrap_vxc_link_close(struct link *link, int code, const char *reason, bool flush);
 void __wrap_vxc_replica_status(struct vxc_replica *replica, struct vxc_replica_status *status);
 
-void __wrap_vxc_link_end(struct link *link, int code, const char *reason, bool flush)
+void __wrap_vxc_link_close(struct link *link, int code, const char *reason, bool flush)
 {
     (void)code, (void)reason, (void)flush;
     link->state = LINK_CLOSING;
@@ -108,7 +108,7 @@ static struct vxc_configuration voters(uint32_t count)
 static int meet_founder(uint64_t id, uint32_t count)
 {
     const struct vxc_configuration founders = voters(count);
-    const struct introduction who = {.id = id};
+    const struct peer_identity who = {.id = id};
     struct vxc_buffer encoded = {0};
     int rv;
 
@@ -140,7 +140,7 @@ static void a_conflict_blocks_elections_until_it_expires(void **state)
 static void an_anonymous_dialer_neither_stops_a_founder_nor_blocks_it(void **state)
 {
     const struct vxc_configuration founders = voters(5);
-    struct introduction who = {.id = 4, .is_anonymous = true, .has_cluster_id = true};
+    struct peer_identity who = {.id = 4, .is_anonymous = true, .has_cluster_id = true};
     struct vxc_buffer encoded = {0};
 
     (void)state;
@@ -156,22 +156,24 @@ static void an_anonymous_dialer_neither_stops_a_founder_nor_blocks_it(void **sta
     assert_int_equal(vxc_cluster_check_founders(c, &who, vxc_buffer_slice(&encoded), &err),
                      VXC_EINVAL);
     assert_non_null(vxc_cluster_refused(c));
-    vxc_cluster_report_dialer(c, &(struct introduction){.id = 4, .is_anonymous = true}, "a reason");
+    vxc_cluster_report_dialer_conflict(c, &(struct peer_identity){.id = 4, .is_anonymous = true},
+                                       "a reason");
     assert_true(vxc_link_blocks_election(&links[0], VXC_KIND_PEER_VOTE_RESULT));
     vxc_buffer_free(&encoded);
 }
 
 static void an_anonymous_peer_needs_the_cluster_id_to_stop_a_member(void **state)
 {
-    struct link link = {.cluster = c, .outgoing = true, .proved = true, .other.is_anonymous = true};
+    struct link link = {
+        .cluster = c, .outgoing = true, .proof_accepted = true, .other.is_anonymous = true};
 
     (void)state;
     assert_true(vxc_link_may_stop_node(&link));
     own_id(ID_A);
     assert_false(vxc_link_may_stop_node(&link));
-    vxc_introduce_cluster(&link.other, vxc_slice(ID_A, sizeof ID_A));
+    vxc_peer_identity_set_cluster_id(&link.other, vxc_slice(ID_A, sizeof ID_A));
     assert_true(vxc_link_may_stop_node(&link));
-    link.proved = false;
+    link.proof_accepted = false;
     assert_false(vxc_link_may_stop_node(&link));
 }
 
@@ -191,7 +193,7 @@ static void conflicts_are_bounded_and_never_block_an_existing_cluster(void **sta
 static void an_empty_founder_cannot_win_against_a_member_with_data(void **state)
 {
     (void)state;
-    vxc_link_take_cluster_id(&links[0], vxc_slice(ID_A, sizeof ID_A));
+    vxc_link_on_cluster_id(&links[0], vxc_slice(ID_A, sizeof ID_A));
     assert_false(vxc_link_blocks_election(&links[0], VXC_KIND_PEER_VOTE));
     assert_true(vxc_link_blocks_election(&links[1], VXC_KIND_PEER_VOTE_RESULT));
     last_index = 3; /* it has the entries of a primary, and only has not applied them */
@@ -203,7 +205,7 @@ static void a_pinned_node_votes_only_for_its_cluster(void **state)
     (void)state;
     c->is_pinned = true;
     memcpy(c->pinned_id, ID_A, sizeof ID_A);
-    vxc_link_take_cluster_id(&links[0], vxc_slice(ID_A, sizeof ID_A));
+    vxc_link_on_cluster_id(&links[0], vxc_slice(ID_A, sizeof ID_A));
     assert_false(vxc_link_blocks_election(&links[0], VXC_KIND_PEER_VOTE));
     assert_true(vxc_link_blocks_election(&links[1], VXC_KIND_PEER_VOTE));
 }
@@ -212,8 +214,8 @@ static void a_pinned_node_votes_only_for_its_cluster(void **state)
 static void open_links_never_serve_two_clusters(void **state)
 {
     (void)state;
-    vxc_link_take_cluster_id(&links[0], vxc_slice(ID_A, sizeof ID_A));
-    vxc_link_take_cluster_id(&links[1], vxc_slice(ID_B, sizeof ID_B));
+    vxc_link_on_cluster_id(&links[0], vxc_slice(ID_A, sizeof ID_A));
+    vxc_link_on_cluster_id(&links[1], vxc_slice(ID_B, sizeof ID_B));
     assert_int_equal(links[0].state, LINK_OPEN);
     assert_int_equal(links[1].state, LINK_CLOSING);
     own_id(ID_B);
@@ -224,7 +226,7 @@ static void open_links_never_serve_two_clusters(void **state)
 
 static void without_entry_1_only_members_may_be_founders(void **state)
 {
-    const struct introduction who = {.id = 2};
+    const struct peer_identity who = {.id = 2};
 
     (void)state;
     own_id(ID_A);

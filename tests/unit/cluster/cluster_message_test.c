@@ -82,16 +82,16 @@ static void every_message_arrives_as_it_was_sent(void **state)
     assert_int_equal(got.engine.timeout_now.last_term, 8);
 
     m = engine_message(VXC_ENGINE_SNAPSHOT);
-    m.engine.image = (struct vxc_log_base){.index = 400,
-                                           .term = 6,
-                                           .configuration_index = 1,
-                                           .configuration = vxc_slice_of_string("who")};
+    m.engine.snapshot = (struct vxc_log_base){.index = 400,
+                                              .term = 6,
+                                              .configuration_index = 1,
+                                              .configuration = vxc_slice_of_string("who")};
     got = carried(&m, &out);
     assert_int_equal(got.engine.type, VXC_ENGINE_SNAPSHOT);
-    assert_int_equal(got.engine.image.index, 400);
-    assert_int_equal(got.engine.image.term, 6);
-    assert_int_equal(got.engine.image.configuration_index, 1);
-    assert_true(vxc_slice_equal(got.engine.image.configuration, vxc_slice_of_string("who")));
+    assert_int_equal(got.engine.snapshot.index, 400);
+    assert_int_equal(got.engine.snapshot.term, 6);
+    assert_int_equal(got.engine.snapshot.configuration_index, 1);
+    assert_true(vxc_slice_equal(got.engine.snapshot.configuration, vxc_slice_of_string("who")));
 
     m = (struct vxc_peer_message){.type = VXC_PEER_PROBE, .probe = {.round = 4, .term = 3}};
     got = carried(&m, &out);

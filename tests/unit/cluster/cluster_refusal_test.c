@@ -89,11 +89,11 @@ static void every_new_code_is_told(void **state)
 {
     struct vxc_cluster *c = *state;
 
-    for (int code = -1; code >= -2 * REFUSALS; code--) {
+    for (int code = -1; code >= -2 * REFUSAL_CODES_MAX; code--) {
         vxc_cluster_log_refusal(c, &c->peers[0], VXC_LOGGED_PEER_REFUSED, code, "a:1", "no");
         now_ms++;
     }
-    assert_int_equal(lines, 2 * REFUSALS);
+    assert_int_equal(lines, 2 * REFUSAL_CODES_MAX);
 }
 
 int main(void)

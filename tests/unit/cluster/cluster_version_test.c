@@ -11,12 +11,12 @@
 
 static void member(struct vxc_cluster *c, uint64_t id, uint8_t version)
 {
-    c->stand_in.members.members[c->stand_in.members.count++].id = id;
+    c->log_summary.members.members[c->log_summary.members.count++].id = id;
     if (version != 0) {
         struct peer *peer = vxc_cluster_add_peer(c, id);
 
         assert_non_null(peer);
-        peer->said = (struct introduction){.id = id, .incarnation = 1, .version = version};
+        peer->identity = (struct peer_identity){.id = id, .incarnation = 1, .version = version};
     }
 }
 
@@ -50,7 +50,7 @@ static void only_members_count(void **state)
     c->node_id = 1;
     member(c, 1, 0);
     member(c, 2, 1);
-    c->stand_in.members.count--;
+    c->log_summary.members.count--;
     assert_int_equal(vxc_cluster_version(c), VXC_PEER_VERSION_MAX);
     free(c);
 }

@@ -57,18 +57,18 @@ static void put(const char *path, const char *text, mode_t mode)
     assert_int_equal(rename(aside, path), 0);
 }
 
-static int look(enum vxc_secret_of which)
+static int look(enum vxc_secret_slot which)
 {
     err = (struct vxc_error){0};
-    return vxc_secrets_look(&secrets, which, &changed, &err);
+    return vxc_secrets_reload(&secrets, which, &changed, &err);
 }
 
-static void expect(enum vxc_secret_of which, bool is_new, const char *text)
+static void expect(enum vxc_secret_slot which, bool is_new, const char *text)
 {
     assert_int_equal(look(which), 0);
     assert_int_equal(changed, is_new);
     assert_true(
-        vxc_slice_equal(vxc_buffer_slice(&secrets.of[which].bytes), vxc_slice_of_string(text)));
+        vxc_slice_equal(vxc_buffer_slice(&secrets.slots[which].bytes), vxc_slice_of_string(text)));
 }
 
 static void the_files_are_followed(void **state)
@@ -98,7 +98,7 @@ static void a_file_that_does_not_fit_changes_nothing_and_is_told_once(void **sta
     (void)state;
     put(file, OLD, 0600);
     expect(VXC_SECRET_OWN, true, OLD);
-    for (enum vxc_secret_of which = 0; which < VXC_SECRET_COUNT; which++) {
+    for (enum vxc_secret_slot which = 0; which < VXC_SECRET_COUNT; which++) {
         const char *path = which == VXC_SECRET_OWN ? file : other;
         const char *before = which == VXC_SECRET_OWN ? OLD : "";
 

@@ -38,4 +38,4 @@ vxc_test(consensus replica/topology SOURCES cluster.c world.c LINK vxc_consensus
 vxc_test(consensus disk/state_stall SOURCES cluster.c world.c LINK vxc_consensus
     -Wl,--wrap=vxc_store_collect)
 vxc_test(consensus replica COST 20 SOAK VXC_CRASH_ROUNDS=200 SOURCES world.c
-    LINK vxc_consensus -Wl,--wrap=vxc_log_append -Wl,--wrap=vxc_table_freezing)
+    LINK vxc_consensus -Wl,--wrap=vxc_log_append -Wl,--wrap=vxc_table_has_frozen_batch)

@@ -80,7 +80,7 @@ void carry(struct cluster *c, uint64_t from, uint64_t to)
 {
     struct vxc_peer_message message;
 
-    while (vxc_replica_next(c->worlds[from].replica, to, c->frame_bytes, &message)) {
+    while (vxc_replica_next_message(c->worlds[from].replica, to, c->frame_bytes, &message)) {
         assert_int_equal(message.peer, to);
         check_size(&message, c->frame_bytes);
         c->carried[message.type]++;
@@ -196,7 +196,7 @@ void crash(struct cluster *c, uint64_t id)
     c->up[id] = false;
     for (uint64_t other = 1; other <= c->count; other++) {
         if (other != id && c->up[other]) {
-            vxc_replica_disconnected(c->worlds[other].replica, id);
+            vxc_replica_on_disconnect(c->worlds[other].replica, id);
         }
     }
 }

@@ -286,7 +286,7 @@ static void open_parts(struct world *world, struct vxc_vote *vote)
         vxc_vote_open(world->folder, 1, node_id(world), &world->vote, vote, &world->err), 0);
     assert_int_equal(vxc_log_open(entries, &log, &world->log, &world->err), 0);
     assert_int_equal(vxc_store_open(state, &store, &world->store, &world->err), 0);
-    assert_int_equal(vxc_table_create(world->store, VXC_CLEAN_BYTES_USUAL, &world->table), 0);
+    assert_int_equal(vxc_table_create(world->store, VXC_CLEAN_BYTES_DEFAULT, &world->table), 0);
     assert_int_equal(vxc_fsm_create(world->table, &world->fsm, &world->err), 0);
     free(state);
     free(entries);
@@ -325,15 +325,15 @@ int world_start(struct world *world)
         .has_backups = world->options.has_backups,
         .inflight_bytes = world->options.inflight_bytes,
         .data = world,
-        .options_of = options_of,
+        .get_member_options = options_of,
         .on_result = count_result,
         .on_event = count_event,
         .on_role = count_role,
         .on_reads = note_reads,
-        .on_image_wanted = want_image,
+        .on_snapshot_needed = want_image,
         .on_install = install,
         .on_discard = discard,
-        .on_damaged = note_damage,
+        .on_corrupt_state = note_damage,
         .on_failover = note_failover,
     };
     static struct vxc_logger logger;
@@ -450,7 +450,7 @@ void world_destroy(struct world *world)
 /* Entries that wait for the time record stay in memory. */
 static void sync_log(struct world *world)
 {
-    if (!world->record_is_pending || !vxc_replica_awaits_record(world->replica)) {
+    if (!world->record_is_pending || !vxc_replica_awaits_time_record(world->replica)) {
         vxc_log_sync(world->log);
     }
 }
@@ -600,7 +600,7 @@ int64_t world_count(struct world *world, const char *counter)
 
 uint64_t world_digest(struct world *world)
 {
-    vxc_replica_settle(world->replica);
+    vxc_replica_commit_and_wait(world->replica);
     assert_int_equal(vxc_store_meta(world->store)->applied_index,
                      vxc_fsm_applied_index(world->fsm));
     return vxc_store_digest(world->store);

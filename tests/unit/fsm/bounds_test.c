@@ -62,7 +62,7 @@ static void withdraw_owner(struct bounds_state *s)
 
 static void spare_owner(struct bounds_state *s)
 {
-    bulk_expire_session(&s->bulk, s->owner, VXC_COMMAND_SPARE_HOLDER);
+    bulk_expire_session(&s->bulk, s->owner, VXC_COMMAND_WITHDRAW_IF_HOLDER);
 }
 
 static void expire_both(struct bounds_state *s)
@@ -199,7 +199,7 @@ static void set_site(struct bounds_state *s)
 
 static void set_topology(struct bounds_state *s)
 {
-    struct vxc_intended intended = {.voters = 1};
+    struct vxc_intended_topology intended = {.voters = 1};
     struct vxc_buffer value = {0};
 
     vxc_intended_add_voter(&intended, "a");
@@ -531,7 +531,8 @@ static struct vxc_command query_for(const struct bounds_state *s, uint16_t op)
     query.namespace_id = s->bulk.namespace_id;
     query.session = s->rival;
     query.a = op == VXC_OP_SESSION_GET ? (int64_t)s->rival : VXC_SCAN_KEYS;
-    if (vxc_op_does(op, VXC_EFFECT_GET) || op == VXC_OP_MULTIMAP_GET) { /* else it is a cursor */
+    if (vxc_op_has_effect(op, VXC_EFFECT_GET) ||
+        op == VXC_OP_MULTIMAP_GET) { /* else it is a cursor */
         query.key = text(op == VXC_OP_NODE_GET ? "rival" : "k");
     }
     if (op == VXC_OP_MULTIMAP_CONTAINS_VALUE || op == VXC_OP_MULTIMAP_CONTAINS_ENTRY) {

@@ -117,7 +117,7 @@ void fixture_open(struct fixture *f)
     assert_non_null(mkdtemp(f->folder));
     open_state(f);
     f->fsm->format = (uint8_t)fixture_format; /* an empty state needs no migration */
-    f->fsm->flagged_id = fixture_format >= VXC_FORMAT_MARKS ? 0 : f->fsm->flagged_id;
+    f->fsm->first_flagged_id = fixture_format >= VXC_FORMAT_MARKS ? 0 : f->fsm->first_flagged_id;
 }
 
 static int remove_one(const char *path, const struct stat *info, int type, struct FTW *ftw)
@@ -161,7 +161,7 @@ void fixture_commit(struct fixture *f)
     vxc_table_freeze(f->table, &meta);
     vxc_store_wait(f->store);
     if (vxc_store_collect(f->store)) {
-        vxc_table_thaw(f->table);
+        vxc_table_finish_commit(f->table);
     }
     vxc_table_end_turn(f->table);
 }

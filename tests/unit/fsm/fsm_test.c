@@ -21,7 +21,7 @@ static void a_cluster_is_bootstrapped_once(void **state)
     fixture_restart(f);
     assert_true(vxc_fsm_bootstrapped(f->fsm));
     assert_memory_equal(vxc_fsm_cluster_id(f->fsm), id, 16);
-    assert_int_equal(vxc_fsm_take_token(f->fsm), 1234567);
+    assert_int_equal(vxc_fsm_allocate_token(f->fsm), 1234567);
 }
 
 static int apply(struct fixture *f, struct vxc_error *err)
@@ -137,7 +137,7 @@ static void entries_of_the_engine_move_the_index_only(void **state)
     struct fixture *f = *state;
 
     fixture_pass_time(f, 5);
-    vxc_fsm_pass(f->fsm, f->index++, 2);
+    vxc_fsm_skip_entry(f->fsm, f->index++, 2);
     assert_int_equal(vxc_fsm_applied_index(f->fsm), 2);
     fixture_restart(f);
     assert_int_equal(vxc_store_meta(f->store)->applied_index, 2);

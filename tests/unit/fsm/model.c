@@ -507,8 +507,8 @@ static void carry_out(struct model *m, const struct vxc_command *c, const struct
         if (session == NULL || (c->b != 0 && session->heard_index > c->b)) {
             break;
         }
-        if (c->flags == VXC_COMMAND_WITHDRAW ||
-            (c->flags == VXC_COMMAND_SPARE_HOLDER && model_first_held(m, session->id) != NULL)) {
+        if (c->flags == VXC_COMMAND_WITHDRAW || (c->flags == VXC_COMMAND_WITHDRAW_IF_HOLDER &&
+                                                 model_first_held(m, session->id) != NULL)) {
             model_drop_registrations_of(m, session->id);
         } else {
             out->result.found = true;

@@ -85,9 +85,9 @@ void model_apply_user(struct model *m, const struct vxc_command *c, struct model
         if (out->result.found) {
             m->users[at] = m->users[--m->user_count];
         }
-    } else if (at < m->user_count && (c->a & VXC_USER_NEW) != 0) {
+    } else if (at < m->user_count && (c->a & VXC_USER_MUST_BE_NEW) != 0) {
         out->result.code = VXC_EEXISTS;
-    } else if (at == m->user_count && (c->a & VXC_USER_KNOWN) != 0) {
+    } else if (at == m->user_count && (c->a & VXC_USER_MUST_EXIST) != 0) {
         out->result.code = VXC_ENOTFOUND;
     } else {
         vxc_check(at < USERS_MAX);

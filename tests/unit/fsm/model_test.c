@@ -170,10 +170,10 @@ static void compare_digest(struct node *node)
 
 static void node_collect(struct node *node)
 {
-    if (vxc_table_freezing(node->table)) {
+    if (vxc_table_has_frozen_batch(node->table)) {
         vxc_store_wait(node->store);
         assert_true(vxc_store_collect(node->store));
-        vxc_table_thaw(node->table);
+        vxc_table_finish_commit(node->table);
         compare_digest(node);
     }
     vxc_table_end_turn(node->table);
@@ -374,7 +374,7 @@ static void fill_member(struct world *w, struct vxc_command *c)
 /* Each has one grant, so that what is kept shows. */
 static void fill_user(struct world *w, struct vxc_command *c, struct vxc_buffer *value)
 {
-    static const int64_t flags[] = {0, VXC_USER_NEW, VXC_USER_KNOWN};
+    static const int64_t flags[] = {0, VXC_USER_MUST_BE_NEW, VXC_USER_MUST_EXIST};
     const struct vxc_grant grant = {
         one_in(w, 2) ? VXC_LEVEL_READ : VXC_LEVEL_WRITE, one_letter(w, "pqr"), {NULL, 0}};
     struct vxc_buffer item = {0};
@@ -830,7 +830,7 @@ static void check_members(struct world *w, struct node *node)
         assert_int_equal(vxc_fsm_member(node->fsm, expected->id, &view), 0);
         assert_true(view.incarnation == expected->incarnation);
         assert_true(view.life == expected->life);
-        assert_int_equal(view.gone, expected->gone);
+        assert_int_equal(view.is_removed, expected->gone);
         assert_true(vxc_slice_equal(view.address, expected->address));
     }
 }

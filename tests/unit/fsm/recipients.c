@@ -8,7 +8,7 @@
 static void give(struct vxc_fsm *fsm, const struct vxc_event *e, const struct vxc_watch *watch,
                  void *data, recipient_cb *each)
 {
-    const bool has_view = vxc_watch_is_of_state(e->kind);
+    const bool has_view = vxc_watch_has_stored_events(e->kind);
     struct vxc_buffer view = {0};
     const struct received_event received = {
         .type = e->type,
@@ -37,7 +37,7 @@ static bool concerns(const struct vxc_event *e, const struct vxc_watch *watch)
     const struct vxc_topic *object = topic->object != NULL ? topic->object : topic;
 
     return !watch->muted && topic->kind == e->kind && topic->namespace_id == e->namespace_id &&
-           (vxc_watch_is_of_state(e->kind) || vxc_slice_equal(object->name, e->name)) &&
+           (vxc_watch_has_stored_events(e->kind) || vxc_slice_equal(object->name, e->name)) &&
            (topic == object || vxc_event_concerns_all_keys(e) ||
             vxc_slice_equal(topic->name, e->kind == VXC_WATCH_REGISTRATIONS ? e->name : e->key));
 }
@@ -81,7 +81,7 @@ int recipients_replay(struct vxc_fsm *fsm, uint64_t session, uint64_t last_index
     struct vxc_replay *replay = NULL;
     int rv = VXC_ESESSION;
 
-    if (vxc_session_live(fsm, session)) {
+    if (vxc_session_is_live(fsm, session)) {
         rv = vxc_replay_create(fsm, vxc_session_find(fsm, session), session, last_index, &replay);
     }
     while (replay != NULL && status != VXC_FEED_EMPTY) {

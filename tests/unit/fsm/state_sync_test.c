@@ -244,20 +244,20 @@ static void the_last_ids_are_kept_and_the_oldest_go(void **state)
     struct harness *h = *state;
     struct list list = {0};
 
-    for (uint64_t id = 1; id <= VXC_STATE_SYNCS_KEPT + 3; id++) {
+    for (uint64_t id = 1; id <= VXC_STATE_SYNC_IDS_MAX + 3; id++) {
         append(&list, add("c", 1));
         assert_true(send_list(h, id, &list)->found);
     }
-    assert_int_equal(count_rows(h, VXC_DB_CLUSTER, "s"), VXC_STATE_SYNCS_KEPT);
+    assert_int_equal(count_rows(h, VXC_DB_CLUSTER, "s"), VXC_STATE_SYNC_IDS_MAX);
     for (int i = 0; i < 2; i++) {
         assert_true(send_list(h, 4, &list)->replayed);
-        assert_true(send_list(h, VXC_STATE_SYNCS_KEPT + 3, &list)->replayed);
+        assert_true(send_list(h, VXC_STATE_SYNC_IDS_MAX + 3, &list)->replayed);
         harness_restart(h);
     }
     assert_true(send_list(h, 3, &list)->found);
     assert_true(send_list(h, 4, &list)->found); /* went when 3 came in */
     assert_true(send_list(h, 6, &list)->replayed);
-    assert_int_equal(count_rows(h, VXC_DB_CLUSTER, "s"), VXC_STATE_SYNCS_KEPT);
+    assert_int_equal(count_rows(h, VXC_DB_CLUSTER, "s"), VXC_STATE_SYNC_IDS_MAX);
 }
 
 static void operations_are_of_the_namespace_of_the_sync(void **state)

@@ -2,8 +2,8 @@ vxc_test(gateway requests/route LINK vxc_gateway)
 # The gateway over a real state machine and a replica that the test plays.
 set(PUPPET)
 foreach(function propose read is_primary is_ready status members add_standby promote remove transfer
-        checkpoint ask_commit prepares_successor successor epoch lag_ms write_must_wait
-        queue_space queue_bytes await_queue withheld_round advances overdue_ms)
+        checkpoint request_commit prepares_remote_transfer remote_transferee epoch lag_ms write_must_wait
+        queue_space queue_bytes note_queue_wait withheld_round can_make_progress overdue_ms)
     list(APPEND PUPPET -Wl,--wrap=vxc_replica_${function})
 endforeach()
 foreach(name gateway requests/follower requests/membership requests/round requests/sync sessions/session)
@@ -12,10 +12,10 @@ foreach(name gateway requests/follower requests/membership requests/round reques
 endforeach()
 vxc_test(gateway events/delivery SOURCES gateway_fixture.c user_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
     LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshot_jobs_forget
-    -Wl,--wrap=vxc_conn_output_space -Wl,--wrap=vxc_conn_await_room)
+    -Wl,--wrap=vxc_conn_output_space -Wl,--wrap=vxc_conn_await_writable)
 vxc_test(gateway sessions/renewal SOURCES gateway_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
     LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshot_jobs_forget
-    -Wl,--wrap=vxc_conn_output_space -Wl,--wrap=vxc_conn_await_room -Wl,--wrap=vxc_conn_acknowledged_bytes)
+    -Wl,--wrap=vxc_conn_output_space -Wl,--wrap=vxc_conn_await_writable -Wl,--wrap=vxc_conn_acknowledged_bytes)
 foreach(name auth/permission auth/revocation requests/inspection sessions/namespace)
     vxc_test(gateway ${name} SOURCES gateway_fixture.c user_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
         LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshot_jobs_forget)
@@ -33,7 +33,7 @@ vxc_test(gateway sessions/resume SOURCES gateway_fixture.c ${PROJECT_SOURCE_DIR}
     LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshot_jobs_forget)
 vxc_test(gateway invariant SOURCES gateway_fixture.c user_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
     LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshot_jobs_forget -Wl,--wrap=vxc_check_failed)
-set(STUBS conn_is_local conn_is_read conn_is_choked conn_is_stalled replica_is_primary replica_status
+set(STUBS conn_is_local conn_is_reading conn_has_backpressure conn_is_stalled replica_is_primary replica_status
     replica_note_clients)
 list(TRANSFORM STUBS PREPEND -Wl,--wrap=vxc_)
 vxc_test(gateway sessions/reach LINK vxc_gateway ${STUBS})

@@ -29,16 +29,16 @@ int __wrap_vxc_replica_remove(struct vxc_replica *r, uint64_t id, struct vxc_pro
                               struct vxc_error *err);
 int __wrap_vxc_replica_transfer(struct vxc_replica *r, uint64_t id, struct vxc_error *err);
 int __wrap_vxc_replica_checkpoint(struct vxc_replica *r, struct vxc_proposal *proposal);
-uint64_t __wrap_vxc_replica_ask_commit(struct vxc_replica *r);
-bool __wrap_vxc_replica_prepares_successor(const struct vxc_replica *r);
+uint64_t __wrap_vxc_replica_request_commit(struct vxc_replica *r);
+bool __wrap_vxc_replica_prepares_remote_transfer(const struct vxc_replica *r);
 __typeof__(vxc_replica_write_must_wait) __wrap_vxc_replica_write_must_wait;
 __typeof__(vxc_replica_queue_space) __wrap_vxc_replica_queue_space;
 __typeof__(vxc_replica_queue_bytes) __wrap_vxc_replica_queue_bytes;
-__typeof__(vxc_replica_await_queue) __wrap_vxc_replica_await_queue;
-uint64_t __wrap_vxc_replica_successor(const struct vxc_replica *r);
+__typeof__(vxc_replica_note_queue_wait) __wrap_vxc_replica_note_queue_wait;
+uint64_t __wrap_vxc_replica_remote_transferee(const struct vxc_replica *r);
 uint64_t __wrap_vxc_replica_withheld_round(const struct vxc_replica *r);
 uint64_t __wrap_vxc_replica_overdue_ms(const struct vxc_replica *r);
-bool __wrap_vxc_replica_advances(const struct vxc_replica *r);
+bool __wrap_vxc_replica_can_make_progress(const struct vxc_replica *r);
 uint64_t __wrap_vxc_replica_epoch(const struct vxc_replica *r);
 uint64_t __wrap_vxc_replica_lag_ms(const struct vxc_replica *r);
 void __wrap_vxc_snapshot_jobs_forget(struct vxc_snapshot_jobs *snapshots, const void *owner);
@@ -102,7 +102,7 @@ uint64_t __wrap_vxc_replica_queue_space(const struct vxc_replica *r,
     return limit == 0 ? UINT64_MAX : limit > bytes ? limit - bytes : 0;
 }
 
-void __wrap_vxc_replica_await_queue(struct vxc_replica *r)
+void __wrap_vxc_replica_note_queue_wait(struct vxc_replica *r)
 {
     (void)r;
 }
@@ -148,7 +148,7 @@ uint64_t __wrap_vxc_replica_overdue_ms(const struct vxc_replica *r)
     return r->overdue_ms;
 }
 
-bool __wrap_vxc_replica_advances(const struct vxc_replica *r)
+bool __wrap_vxc_replica_can_make_progress(const struct vxc_replica *r)
 {
     return r->primary && r->ready && !r->cannot_store;
 }
@@ -170,7 +170,7 @@ int __wrap_vxc_replica_add_standby(struct vxc_replica *r, uint64_t id,
 
     if (rv == 0) {
         r->members[r->member_count++] = (struct vxc_replica_member){
-            .id = id, .role = VXC_MEMBER_STANDBY, .heard_ms = UINT64_MAX};
+            .id = id, .role = VXC_MEMBER_STANDBY, .since_contact_ms = UINT64_MAX};
     }
     return rv;
 }
@@ -199,12 +199,12 @@ int __wrap_vxc_replica_transfer(struct vxc_replica *r, uint64_t id, struct vxc_e
     return change(r, id, &r->transferred, NULL, err);
 }
 
-bool __wrap_vxc_replica_prepares_successor(const struct vxc_replica *r)
+bool __wrap_vxc_replica_prepares_remote_transfer(const struct vxc_replica *r)
 {
     return r->prepares_successor;
 }
 
-uint64_t __wrap_vxc_replica_successor(const struct vxc_replica *r)
+uint64_t __wrap_vxc_replica_remote_transferee(const struct vxc_replica *r)
 {
     return r->successor;
 }
@@ -214,7 +214,7 @@ int __wrap_vxc_replica_checkpoint(struct vxc_replica *r, struct vxc_proposal *pr
     return enqueue(r, NULL, proposal);
 }
 
-uint64_t __wrap_vxc_replica_ask_commit(struct vxc_replica *r)
+uint64_t __wrap_vxc_replica_request_commit(struct vxc_replica *r)
 {
     (void)r;
     return 0;
@@ -252,7 +252,7 @@ static void apply(struct world *w, const struct puppet_proposal *p)
     if (p->command.size == 0) {
         const struct vxc_result done = {.index = f->index++};
 
-        vxc_fsm_pass(f->fsm, done.index, 1);
+        vxc_fsm_skip_entry(f->fsm, done.index, 1);
         vxc_gateway_on_result(w->gateway, p->proposal, &done);
         return;
     }
@@ -393,11 +393,11 @@ static void on_peer(void *data, struct vxc_conn *conn, const struct vxc_frame *f
     hooks.data = w;
     w->peer = conn;
     w->peer_hellos++;
-    vxc_conn_hand_over(conn, &hooks, w);
+    vxc_conn_set_owner(conn, &hooks, w);
 }
 
 /* The fingerprint is that of the names: their length. */
-static bool certificate_of(void *data, struct vxc_conn *conn, struct vxc_certificate_shown *shown)
+static bool certificate_of(void *data, struct vxc_conn *conn, struct vxc_client_certificate *shown)
 {
     const struct world *w = data;
     const char *names = w->certificate != NULL ? w->certificate : "";
@@ -421,7 +421,7 @@ int world_setup(void **state)
     fixture_open(&w->state);
     vxc_fsm_set_hooks(w->state.fsm, &(struct vxc_fsm_hooks){w, on_result, on_event});
     w->now_ms = 1000;
-    w->budget = vxc_budget_usual;
+    w->budget = vxc_budget_default;
     w->clock = (struct vxc_clock){w, monotonic_ns, wall_us, not_so_random, monotonic_ns};
     w->replica = (struct vxc_replica){.term = 1,
                                       .added = UINT64_MAX,
@@ -449,8 +449,8 @@ int world_setup(void **state)
     listening.hooks = (struct vxc_conn_hooks){.data = w->gateway,
                                               .on_open = vxc_gateway_on_open,
                                               .on_frame = vxc_gateway_on_frame,
-                                              .on_ahead = vxc_gateway_on_ahead,
-                                              .on_room = vxc_gateway_on_room,
+                                              .on_prefetch = vxc_gateway_on_prefetch,
+                                              .on_writable = vxc_gateway_on_writable,
                                               .on_close = vxc_gateway_on_close};
     assert_int_equal(vxc_loop_create(&w->loop, NULL), 0);
     assert_int_equal(vxc_listener_open(w->loop, &listening, &w->listener, NULL), 0);
@@ -509,7 +509,7 @@ void client_open(struct world *w, struct client *c)
 {
     const struct vxc_conn_peer peer = {.data = c,
                                        .on_frame = on_peer_frame,
-                                       .on_want = on_want,
+                                       .on_can_feed = on_want,
                                        .on_close = on_close,
                                        .source = w->source};
 
@@ -521,7 +521,7 @@ void client_open(struct world *w, struct client *c)
 void client_close(struct client *c)
 {
     if (c->conn != NULL) {
-        vxc_conn_cut(c->conn, VXC_ECLOSED, "the test is over", false);
+        vxc_conn_disconnect(c->conn, VXC_ECLOSED, "the test is over", false);
         world_settle(c->world);
     }
     assert_null(c->conn);
@@ -543,7 +543,7 @@ void world_settle(struct world *w)
 
 static void feed(struct client *c)
 {
-    if (c->conn != NULL && vxc_conn_is_read(c->conn)) {
+    if (c->conn != NULL && vxc_conn_is_reading(c->conn)) {
         vxc_conn_feed(c->conn, vxc_buffer_slice(&c->out));
         vxc_buffer_clear(&c->out);
     }

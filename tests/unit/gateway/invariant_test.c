@@ -79,7 +79,7 @@ static void corrupt_lists_and_leases_are_detected(void **state)
 {
     (void)state;
     assert_detects(c->awaits_round = true, "awaits_round");
-    assert_detects(LIST_INSERT_HEAD(&g->backlog.producers, c, of_producers), "produced_bytes");
+    assert_detects(LIST_INSERT_HEAD(&g->backlog.producers, c, producers_link), "produced_bytes");
     assert_detects(c->lease->callers = NULL, "attached");
     assert_detects(c->lease->closed_ms = 1, "closed_ms");
     assert_detects(c->lease->unsettled.count = 2, "unsettled");

@@ -54,9 +54,9 @@ static bool is_let_in(struct server *s, struct vxc_conn *conn, const struct vxc_
 {
     if (frame->payload.size == MEMBER) {
         s->guests_apart += vxc_conn_is_guest(conn);
-        vxc_conn_set_apart(conn);
-    } else if (vxc_conn_is_guest(conn) && !vxc_conn_take_place(conn)) {
-        vxc_conn_cut(conn, VXC_ELIMIT, "full", false);
+        vxc_conn_exempt_from_limit(conn);
+    } else if (vxc_conn_is_guest(conn) && !vxc_conn_take_slot(conn)) {
+        vxc_conn_disconnect(conn, VXC_ELIMIT, "full", false);
         return false;
     }
     return true;
@@ -80,7 +80,7 @@ static void on_frame(void *data, struct vxc_conn *conn, const struct vxc_frame *
     s->payload_bytes += frame->payload.size;
     at = vxc_frame_begin(vxc_conn_out(conn), VXC_FRAME_RESPONSE, frame->kind, frame->request_id);
     assert_int_equal(vxc_frame_finish(vxc_conn_out(conn), at), 0);
-    vxc_conn_touch(conn);
+    vxc_conn_mark_dirty(conn);
     if (s->pause_every != 0 && s->frames % s->pause_every == 0) {
         vxc_conn_pause(conn);
         s->paused = conn;
@@ -472,13 +472,13 @@ static uint64_t on_peer_turn(void *data)
     size_t left = p->out.size - p->fed;
 
     (void)on_turn(&p->server);
-    if (p->closes == 0 && left > 0 && vxc_conn_is_read(p->conn)) {
+    if (p->closes == 0 && left > 0 && vxc_conn_is_reading(p->conn)) {
         size_t size = left < p->piece ? left : p->piece;
         assert_true(p->wanted);
         vxc_conn_feed(p->conn, vxc_slice(p->out.data + p->fed, size));
         p->fed += size;
     } else if (p->frames == p->expected && p->closes == 0) {
-        vxc_conn_cut(p->conn, VXC_ECLOSED, "done", false);
+        vxc_conn_disconnect(p->conn, VXC_ECLOSED, "done", false);
     }
     return 0;
 }
@@ -493,8 +493,10 @@ static void attach(struct peer *p, uint32_t connections_max)
                   .on_frame = on_frame,
                   .on_close = on_close},
     };
-    const struct vxc_conn_peer peer = {
-        .data = p, .on_frame = on_peer_frame, .on_want = on_peer_want, .on_close = on_peer_close};
+    const struct vxc_conn_peer peer = {.data = p,
+                                       .on_frame = on_peer_frame,
+                                       .on_can_feed = on_peer_want,
+                                       .on_close = on_peer_close};
     struct vxc_conn *second;
 
     p->server.in_order = true;

@@ -56,7 +56,7 @@ static void on_frame(void *data, struct vxc_conn *conn, const struct vxc_frame *
     assert_ptr_equal(vxc_conn_user(conn), s);
     s->frames++;
     if (s->heir != NULL) {
-        vxc_conn_hand_over(conn, s->heir, s->heir->data);
+        vxc_conn_set_owner(conn, s->heir, s->heir->data);
     }
 }
 
@@ -141,7 +141,7 @@ static void send_frame(struct vxc_conn *conn, size_t payload)
     assert_true(payload <= sizeof zeros);
     assert_int_equal(vxc_buffer_append(out, zeros, payload), 0);
     assert_int_equal(vxc_frame_finish(out, at), 0);
-    vxc_conn_touch(conn);
+    vxc_conn_mark_dirty(conn);
 }
 
 static bool both_are_open(struct world *w)
@@ -171,7 +171,7 @@ static void frames_go_both_ways(struct world *w)
     send_frame(w->dialed.conn, 10);
     send_frame(w->accepted.conn, 4000);
     until(w, both_have_frames);
-    vxc_conn_cut(w->dialed.conn, VXC_ECLOSED, "done", false);
+    vxc_conn_disconnect(w->dialed.conn, VXC_ECLOSED, "done", false);
     until(w, accepted_is_closed);
     assert_int_equal(w->dialed.closes, 1);
     assert_string_equal(w->dialed.reason, "done");
@@ -251,7 +251,7 @@ static void a_connection_that_is_cut_before_it_is_there_ends_once(void **state)
         (void)snprintf(address, sizeof address, by_name ? "localhost:%u" : "127.0.0.1:%u",
                        vxc_listener_port(w.listener));
         dial(&w, address);
-        vxc_conn_cut(w.dialed.conn, VXC_ECANCELED, "changed my mind", true);
+        vxc_conn_disconnect(w.dialed.conn, VXC_ECANCELED, "changed my mind", true);
         until(&w, dialed_is_closed);
         end(&w);
         assert_int_equal(w.dialed.opens, 0);
@@ -395,7 +395,7 @@ static void what_is_handed_over_has_another_owner_from_the_next_frame_on(void **
     until(&w, heir_has_two);
     assert_int_equal(w.accepted.frames, 1);
     assert_int_equal(w.heir.opens, 0);
-    vxc_conn_cut(w.dialed.conn, VXC_ECLOSED, "done", false);
+    vxc_conn_disconnect(w.dialed.conn, VXC_ECLOSED, "done", false);
     until(&w, accepted_is_closed);
     end(&w);
     assert_int_equal(w.accepted.closes, 0);
@@ -433,13 +433,13 @@ static void clients_that_are_not_admitted_do_not_stop_who_was_dialed(void **stat
     begin(&w);
     dial(&w, w.address);
     until(&w, both_are_open);
-    vxc_listener_admit(w.listener, false);
-    assert_false(vxc_conn_is_read(w.accepted.conn));
-    assert_true(vxc_conn_is_read(w.dialed.conn));
+    vxc_listener_set_reading(w.listener, false);
+    assert_false(vxc_conn_is_reading(w.accepted.conn));
+    assert_true(vxc_conn_is_reading(w.dialed.conn));
     send_frame(w.accepted.conn, 10);
     until(&w, dialed_has_one);
-    vxc_conn_hand_over(w.accepted.conn, &w.heir_hooks, &w.heir);
-    assert_true(vxc_conn_is_read(w.accepted.conn));
+    vxc_conn_set_owner(w.accepted.conn, &w.heir_hooks, &w.heir);
+    assert_true(vxc_conn_is_reading(w.accepted.conn));
     end(&w);
     assert_int_equal(w.heir.closes, 1);
     assert_int_equal(w.accepted.closes, 0);

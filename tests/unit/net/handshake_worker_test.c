@@ -76,7 +76,7 @@ static void turn(struct world *w)
 
 static bool is_queued(const struct vxc_conn *conn)
 {
-    return conn != NULL && conn->shake != NULL && conn->shake->place != HANDSHAKE_IDLE;
+    return conn != NULL && conn->handshake != NULL && conn->handshake->state != HANDSHAKE_IDLE;
 }
 
 /* Sends a real ClientHello with this last byte. 'm' is a member's. */
@@ -150,7 +150,7 @@ static int world_setup(void **state)
         vxc_tls_context_create(folder_at(&w->folder, "node"), VXC_TLS_SERVER, &w->tls, NULL), 0);
     assert_int_equal(vxc_loop_create(&w->loop, NULL), 0);
     assert_int_equal(vxc_listener_open(w->loop, &options, &w->listener, NULL), 0);
-    return vxc_listener_secure(w->listener, &(struct vxc_listener_tls){.server = w->tls}, NULL);
+    return vxc_listener_enable_tls(w->listener, &(struct vxc_listener_tls){.server = w->tls}, NULL);
 }
 
 static int world_teardown(void **state)

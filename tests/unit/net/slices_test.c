@@ -110,7 +110,7 @@ static void an_urgent_frame_overtakes_a_large_one(void **state)
         add_frame(&sent, VXC_KIND_VALUE_REPLY, sizes[i]);
     }
     assert_int_equal(vxc_buffer_append(vxc_conn_out(conn), sent.data, sent.size), 0);
-    vxc_conn_touch(conn);
+    vxc_conn_mark_dirty(conn);
     add_frame(vxc_conn_urgent_out(conn), VXC_KIND_EVENT_RENEWAL, 40); /* it is replaced */
     add_frame(vxc_conn_urgent_out(conn), VXC_KIND_EVENT_RENEWAL, 50);
     while (joined.size < sent.size) {
@@ -152,9 +152,9 @@ static void expect_restarted_timeout(void)
     conn->swept_in = conn->swept_out = 0; /* the listener's own sweep may have run */
     vxc_conn_sweep(conn, late_ms);
     vxc_conn_sweep(conn, late_ms + VXC_CONN_FRAME_MS);
-    assert_int_equal(conn->life, CONN_OPEN);
+    assert_int_equal(conn->state, CONN_OPEN);
     vxc_conn_sweep(conn, late_ms + VXC_CONN_FRAME_MS + 1);
-    assert_int_equal(conn->life, CONN_CLOSING);
+    assert_int_equal(conn->state, CONN_CLOSING);
 }
 
 static void an_upload_times_out_only_without_progress(void **state)
@@ -174,7 +174,7 @@ static void a_download_times_out_only_without_progress(void **state)
 
     (void)state;
     add_frame(vxc_conn_out(conn), VXC_KIND_VALUE_REPLY, VXC_FRAME_SIZE_MAX);
-    vxc_conn_touch(conn);
+    vxc_conn_mark_dirty(conn);
     while (in.size < VXC_CONN_SLICE_BYTES) {
         download(&in);
     }

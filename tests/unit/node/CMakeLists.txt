@@ -23,7 +23,7 @@ vxc_test(node embedded/host NO_TSAN SOURCES embedded_fixture.c LINK vxc_node vxc
 vxc_test(node data/reopen SOURCES embedded_fixture.c LINK vxc_node Threads::Threads -Wl,--wrap=vxc_vote_store)
 vxc_test(node data/restore_cluster SOURCES embedded_fixture.c LINK vxc_node Threads::Threads)
 vxc_test(node backup/directory SOURCES backup_fixture.c LINK vxc_node)
-vxc_test(node backup/retention SOURCES backup_fixture.c LINK vxc_node -Wl,--wrap=vxc_backup_dir_check_room)
+vxc_test(node backup/retention SOURCES backup_fixture.c LINK vxc_node -Wl,--wrap=vxc_backup_dir_check_space)
 vxc_test(node backup/schedule LINK vxc_node)
 vxc_test(node local/local_client SOURCES embedded_fixture.c LINK vxc_node Threads::Threads)
 vxc_test(node data/lost_writes SOURCES ../fsm/fixture.c LINK vxc_node fsm_recipients)

@@ -15,7 +15,7 @@ static void expect_try(struct peer *peer, const char *address, uint64_t now_ms)
 {
     assert_string_equal(vxc_peer_next_address(peer), address);
     vxc_address_copy(peer->address, vxc_slice_of_string(address));
-    vxc_peer_was_tried(peer, VXC_ETIMEOUT, now_ms);
+    vxc_peer_record_dial_result(peer, VXC_ETIMEOUT, now_ms);
 }
 
 static void every_place_is_tried_and_the_newest_word_first(void **state)
@@ -24,24 +24,24 @@ static void every_place_is_tried_and_the_newest_word_first(void **state)
 
     (void)state;
     assert_string_equal(vxc_peer_next_address(&peer), "");
-    vxc_peer_place(&peer, PLACE_STORED, "10.0.0.2:7400");
-    vxc_peer_place(&peer, PLACE_LISTED, "10.0.1.2:7400");
-    vxc_peer_place(&peer, PLACE_TOLD, "10.0.2.2:7400");
+    vxc_peer_set_address(&peer, ADDRESS_STORED, "10.0.0.2:7400");
+    vxc_peer_set_address(&peer, ADDRESS_LISTED, "10.0.1.2:7400");
+    vxc_peer_set_address(&peer, ADDRESS_RELAYED, "10.0.2.2:7400");
     expect_try(&peer, "10.0.2.2:7400", 10);
     expect_try(&peer, "10.0.1.2:7400", 20);
     expect_try(&peer, "10.0.0.2:7400", 30);
     expect_try(&peer, "10.0.2.2:7400", 40); /* and round again */
-    vxc_peer_place(&peer, PLACE_STORED, "10.0.3.2:7400");
+    vxc_peer_set_address(&peer, ADDRESS_STORED, "10.0.3.2:7400");
     assert_string_equal(vxc_peer_next_address(&peer), "10.0.3.2:7400"); /* somebody found it */
     vxc_address_copy(peer.address, vxc_slice_of_string("10.0.3.2:7400"));
-    vxc_peer_was_tried(&peer, 0, 0);
+    vxc_peer_record_dial_result(&peer, 0, 0);
     assert_string_equal(vxc_peer_next_address(&peer), "10.0.3.2:7400");
 }
 
 static void say(struct peer *peer, const char *address, const char *from)
 {
-    vxc_address_copy(peer->said.address, vxc_slice_of_string(address));
-    vxc_peer_said(peer, from);
+    vxc_address_copy(peer->identity.address, vxc_slice_of_string(address));
+    vxc_peer_record_hello_address(peer, from);
 }
 
 static void a_name_comes_before_a_number_of_the_same_port(void **state)
@@ -49,17 +49,17 @@ static void a_name_comes_before_a_number_of_the_same_port(void **state)
     struct peer peer = {.used = true, .id = 2};
 
     (void)state;
-    vxc_peer_place(&peer, PLACE_SAID, "10.0.0.2:7400");
-    vxc_peer_place(&peer, PLACE_STORED, "node-b:7400");
+    vxc_peer_set_address(&peer, ADDRESS_ADVERTISED, "10.0.0.2:7400");
+    vxc_peer_set_address(&peer, ADDRESS_STORED, "node-b:7400");
     expect_try(&peer, "node-b:7400", 10);
     expect_try(&peer, "10.0.0.2:7400", 20);
     vxc_address_copy(peer.address, vxc_slice_of_string("node-b:7400"));
     say(&peer, "10.0.0.2:7400", "10.0.0.2:40000");
     assert_string_equal(vxc_peer_next_address(&peer), "10.0.0.2:7400");
-    vxc_peer_was_tried(&peer, VXC_ECLOSED, 30); /* it was down, and is back now */
+    vxc_peer_record_dial_result(&peer, VXC_ECLOSED, 30); /* it was down, and is back now */
     say(&peer, "10.0.0.2:7400", "10.0.0.2:40000");
     assert_string_equal(vxc_peer_next_address(&peer), "node-b:7400");
-    vxc_peer_place(&peer, PLACE_SAID, "10.0.0.2:7500");
+    vxc_peer_set_address(&peer, ADDRESS_ADVERTISED, "10.0.0.2:7500");
     assert_string_equal(vxc_peer_next_address(&peer), "10.0.0.2:7500");
 }
 
@@ -69,16 +69,16 @@ static void who_says_that_it_moved_is_followed(void **state)
 
     (void)state;
     say(&peer, "10.0.0.2:7400", "10.0.0.2:40000");
-    assert_false(vxc_peer_is_elsewhere(&peer));
+    assert_false(vxc_peer_has_moved(&peer));
     say(&peer, "10.0.0.9:7400", "10.0.0.9:40000");
-    assert_true(vxc_peer_is_elsewhere(&peer));
+    assert_true(vxc_peer_has_moved(&peer));
     say(&peer, "node-b:7400", "10.0.0.9:40000");
-    assert_true(vxc_peer_is_elsewhere(&peer));
+    assert_true(vxc_peer_has_moved(&peer));
     say(&peer, "127.0.0.1:7400", "127.0.0.1:40000"); /* which is no better */
-    assert_false(vxc_peer_is_elsewhere(&peer));
+    assert_false(vxc_peer_has_moved(&peer));
     vxc_address_copy(peer.address, vxc_slice_of_string("node-b:7400"));
     say(&peer, "10.0.0.9:7400", "10.0.0.9:40000"); /* the name leads there as well */
-    assert_false(vxc_peer_is_elsewhere(&peer));
+    assert_false(vxc_peer_has_moved(&peer));
 }
 
 static void where_a_connection_comes_from_is_a_place_too(void **state)

@@ -21,7 +21,7 @@ void init(struct fixture *f)
     assert_int_equal(vxc_store_open(state, &options, &f->store, &f->err), 0);
     assert_int_equal(vxc_backup_history_add(&f->history, NODE_ID, INCARNATION), 0);
     memcpy(f->writer.cluster_id, f->history.cluster_id, sizeof f->writer.cluster_id);
-    f->dir = (struct vxc_backup_dir){.path = f->path, .history = &f->history, .lock = -1};
+    f->dir = (struct vxc_backup_dir){.path = f->path, .history = &f->history, .lock_fd = -1};
 }
 
 void deinit(struct fixture *f)
@@ -44,7 +44,7 @@ void save(struct fixture *f, uint64_t unix_ms, uint64_t index, char name[VXC_BAC
         commit_array(f->store, NULL, 0, &meta);
         assert_true(vxc_store_collect(f->store));
     }
-    vxc_backup_dir_write_name(&f->dir, unix_ms, index, name);
+    vxc_backup_dir_format_name(&f->dir, unix_ms, index, name);
     (void)snprintf(path, sizeof path, "%s/%s", f->path, name);
     assert_int_equal(vxc_snapshot_write(f->store, path, &f->writer, NULL, NULL, &f->err), 0);
 }

@@ -193,15 +193,15 @@ static int write_and_verify(void *data)
 static int compare(void *data)
 {
     struct image_world *w = data;
-    struct vxc_snapshot_state before = {0};
-    struct vxc_snapshot_state after = {0};
+    struct vxc_snapshot_unpacked before = {0};
+    struct vxc_snapshot_unpacked after = {0};
     struct vxc_error err = {0};
-    int rv = vxc_snapshot_state_open(w->first, w->d.folder, NULL, &before, &err);
+    int rv = vxc_snapshot_unpacked_open(w->first, w->d.folder, NULL, &before, &err);
 
-    rv = rv != 0 ? rv : vxc_snapshot_state_open(w->first, w->d.folder, NULL, &after, &err);
+    rv = rv != 0 ? rv : vxc_snapshot_unpacked_open(w->first, w->d.folder, NULL, &after, &err);
     rv = rv != 0 ? rv : vxc_snapshot_diff(before.store, after.store, NULL, ignore_difference, &err);
-    vxc_snapshot_state_close(&before);
-    vxc_snapshot_state_close(&after);
+    vxc_snapshot_unpacked_close(&before);
+    vxc_snapshot_unpacked_close(&after);
     return rv;
 }
 

@@ -405,7 +405,7 @@ static inline void driver_freeze(struct driver *d)
 /* After a collected commit: the store must hold what was frozen. */
 static inline void driver_thaw(struct driver *d)
 {
-    vxc_table_thaw(d->table);
+    vxc_table_finish_commit(d->table);
     model_copy(&d->committed, &d->frozen[0]);
     memcpy(d->generations_committed, d->generations_frozen[0], sizeof d->generations);
     for (unsigned i = 0; i < vxc_table_frozen_batches(d->table); i++) {
@@ -417,7 +417,7 @@ static inline void driver_thaw(struct driver *d)
 
 static inline void driver_finish_commit(struct driver *d)
 {
-    while (vxc_table_freezing(d->table)) {
+    while (vxc_table_has_frozen_batch(d->table)) {
         vxc_store_wait(d->store);
         assert_true(vxc_store_collect(d->store));
         driver_thaw(d);

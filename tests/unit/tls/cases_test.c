@@ -97,7 +97,7 @@ static void run_server(const struct row *row)
 
 /* As the admin port does it, where another library moves the bytes. */
 static void verify_externally(const struct row *row, const struct vxc_tls_context *server,
-                              struct vxc_tls_shown *shown)
+                              struct vxc_tls_peer_certificate *shown)
 {
     struct vxc_tls_context *client = must_open(row, VXC_TLS_CLIENT);
     SSL *ssl = vxc_tls_external_create(server);
@@ -128,8 +128,8 @@ static void run_client(const struct row *row)
     struct vxc_tls_context *server = must_open(row, VXC_TLS_SERVER);
     struct pair p = connect_to(row, server, VXC_TLS_NODE_NAME);
     const char *problem = vxc_tls_stream_problem(p.server);
-    struct vxc_tls_shown shown = {.key = ""};
-    char key[VXC_TLS_FINGERPRINT_TEXT];
+    struct vxc_tls_peer_certificate shown = {.key = ""};
+    char key[VXC_TLS_FINGERPRINT_TEXT_SIZE];
     char names[256];
 
     assert_int_equal(p.server_says, 0);
@@ -139,7 +139,7 @@ static void run_client(const struct row *row)
     expect(row,
            shown.problem[0] == '\0' && strcmp(shown.names, row->name) == 0 ? "accept" : "reject",
            shown.problem);
-    assert_true(vxc_tls_stream_key(p.server, key));
+    assert_true(vxc_tls_stream_key_fingerprint(p.server, key));
     assert_string_equal(shown.key, key);
     free_pair(&p);
     vxc_tls_context_free(server);

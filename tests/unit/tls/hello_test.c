@@ -11,9 +11,9 @@
 
 #include <cmocka.h>
 
-static enum vxc_tls_beginning look(const void *bytes, size_t size)
+static enum vxc_tls_detection look(const void *bytes, size_t size)
 {
-    return vxc_tls_look(vxc_slice(bytes, size));
+    return vxc_tls_detect(vxc_slice(bytes, size));
 }
 
 /* The last column of a line: the whole frame as hex. */
@@ -43,7 +43,7 @@ static void golden_frames_are_frames(void **state)
         const size_t size = line[0] == '#' ? 0 : read_frame(line, frame, sizeof frame);
 
         if (size >= VXC_FRAME_HEADER_SIZE) {
-            assert_int_equal(look(frame, size), VXC_TLS_IS_NONE);
+            assert_int_equal(look(frame, size), VXC_TLS_IS_PLAINTEXT);
             frames++;
         }
     }
@@ -70,7 +70,7 @@ static void frames_that_begin_like_a_record_are_frames(void **state)
         assert_int_equal(vxc_frame_finish(&frame, at), 0);
         vxc_store_u32(frame.data + 4, (uint32_t)size);
         memcpy(frame.data, "\x16\x03\x01", 3);
-        assert_int_equal(look(frame.data, frame.size), VXC_TLS_IS_NONE);
+        assert_int_equal(look(frame.data, frame.size), VXC_TLS_IS_PLAINTEXT);
         vxc_buffer_free(&frame);
     }
 }
@@ -93,7 +93,7 @@ static void hellos_are_hellos_and_no_frames(void **state)
         assert_int_not_equal(
             vxc_frame_decode(vxc_slice(heads[i], 16), VXC_FRAME_SIZE_MAX, &frame, &need), 0);
         for (size_t size = 0; size < VXC_TLS_HELLO_HEAD_SIZE; size++) {
-            assert_int_equal(look(heads[i], size), VXC_TLS_IS_UNSURE);
+            assert_int_equal(look(heads[i], size), VXC_TLS_IS_UNDECIDED);
         }
     }
 }

@@ -58,7 +58,7 @@ static void carry(struct vxc_tls_stream *from, struct vxc_tls_stream *to, size_t
     for (; plain.size < size; plain.size++) {
         plain.data[plain.size] = (uint8_t)(plain.size * 7 + plain.size / 251);
     }
-    assert_int_equal(vxc_tls_seal(from, vxc_buffer_slice(&plain), &sealed, &err), 0);
+    assert_int_equal(vxc_tls_encrypt(from, vxc_buffer_slice(&plain), &sealed, &err), 0);
     for (size_t at = 0; at < sealed.size; at += piece) {
         const size_t left = sealed.size - at;
         struct vxc_slice in = vxc_slice(sealed.data + at, left < piece ? left : piece);
@@ -66,7 +66,8 @@ static void carry(struct vxc_tls_stream *from, struct vxc_tls_stream *to, size_t
 
         do {
             assert_int_equal(vxc_buffer_reserve(&opened, 5000), 0);
-            assert_int_equal(vxc_tls_open(to, &in, opened.data + opened.size, 5000, &got, &err), 0);
+            assert_int_equal(vxc_tls_decrypt(to, &in, opened.data + opened.size, 5000, &got, &err),
+                             0);
             opened.size += got;
         } while (got > 0);
         assert_int_equal(in.size, 0); /* nothing readable is left behind */
@@ -190,8 +191,8 @@ static void keys_are_renewed(void **state)
     struct pair p = pair_of("client", "node", VXC_TLS_NODE_NAME);
 
     (void)state;
-    vxc_tls_stream_renew_after(p.client, 10);
-    vxc_tls_stream_renew_after(p.server, 7);
+    vxc_tls_stream_rekey_after(p.client, 10);
+    vxc_tls_stream_rekey_after(p.server, 7);
     for (int i = 0; i < 500; i++) {
         carry(p.client, p.server, 100, 64);
         carry(p.server, p.client, 20000, 30000);
@@ -209,11 +210,11 @@ static void what_is_no_tls_has_a_reason(void **state)
     (void)state;
     assert_int_equal(vxc_tls_handshake(client, &in, &out, &err), VXC_EPROTO);
     assert_string_equal(err.text, "the remote side does not use TLS");
-    assert_int_equal(vxc_tls_look(vxc_buffer_slice(&out)), VXC_TLS_IS_HELLO);
+    assert_int_equal(vxc_tls_detect(vxc_buffer_slice(&out)), VXC_TLS_IS_HELLO);
     vxc_tls_stream_free(client);
 
     client = stream_of("client", VXC_TLS_CLIENT, VXC_TLS_NODE_NAME);
-    in = vxc_tls_refusal;
+    in = vxc_tls_version_alert;
     assert_int_equal(vxc_tls_handshake(client, &in, &out, &err), VXC_EPROTO);
     assert_non_null(strstr(err.text, "does not use TLS"));
     vxc_tls_stream_free(client);
@@ -254,21 +255,21 @@ static void buffers_are_released_only_between_records(void **state)
     size_t got = 0;
 
     (void)state;
-    assert_true(vxc_tls_stream_rest(p.server));
-    assert_int_equal(vxc_tls_seal(p.client, vxc_slice(text, sizeof text), &p.up, &err), 0);
+    assert_true(vxc_tls_stream_release_buffers(p.server));
+    assert_int_equal(vxc_tls_encrypt(p.client, vxc_slice(text, sizeof text), &p.up, &err), 0);
     for (size_t at = 0; at < p.up.size;
          at++) { /* part of the header, all of it, part of the body */
         in = vxc_slice(p.up.data + at, 1);
-        assert_int_equal(vxc_tls_open(p.server, &in, opened, 4, &got, &err), 0);
-        assert_false(vxc_tls_stream_rest(p.server));
+        assert_int_equal(vxc_tls_decrypt(p.server, &in, opened, 4, &got, &err), 0);
+        assert_false(vxc_tls_stream_release_buffers(p.server));
     }
     assert_int_equal(got, 4); /* the record is complete, but read in part */
-    assert_int_equal(vxc_tls_open(p.server, &in, opened + 4, sizeof opened - 4, &got, &err), 0);
+    assert_int_equal(vxc_tls_decrypt(p.server, &in, opened + 4, sizeof opened - 4, &got, &err), 0);
     assert_string_equal(opened, text);
-    assert_true(vxc_tls_stream_rest(p.server));
+    assert_true(vxc_tls_stream_release_buffers(p.server));
     carry(p.client, p.server, 40000, 1000);
     carry(p.server, p.client, 40000, 1000);
-    assert_true(vxc_tls_stream_rest(p.server));
+    assert_true(vxc_tls_stream_release_buffers(p.server));
     free_pair(&p);
 }
 

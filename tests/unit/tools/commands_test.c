@@ -82,8 +82,8 @@ static const struct vxc_cli_command *parse_example(const char *text)
     enum { LINE_SIZE = 128 };
     char line[LINE_SIZE] = "";
     char *arguments[LINE_SIZE];
-    struct vxc_given given[LINE_SIZE];
-    struct vxc_cli cli = {.argv = arguments, .all = given};
+    struct vxc_given_option given[LINE_SIZE];
+    struct vxc_cli cli = {.argv = arguments, .given_options = given};
     struct vxc_words words = {0};
     char quote = 0;
 
@@ -99,7 +99,7 @@ static const struct vxc_cli_command *parse_example(const char *text)
             line[i] = '_';
         }
     }
-    if (vxc_words_split(line, &words) != VXC_WORDS_WHOLE ||
+    if (vxc_words_split(line, &words) != VXC_WORDS_COMPLETE ||
         vxc_cli_parse(&cli, (int)words.count, words.list) != 0 || cli.command == NULL) {
         fail_msg("invalid example: %s", line);
     }

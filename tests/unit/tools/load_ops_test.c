@@ -163,7 +163,7 @@ static int judge(enum vxc_load_op op, uint64_t nth, const struct vxc_message *m,
     assert_int_equal(vxc_message_frame(m, flags, 1, &out), 0);
     assert_int_equal(vxc_frame_decode(vxc_buffer_slice(&out), VXC_FRAME_SIZE_MAX, &frame, &need),
                      0);
-    code = vxc_load_judge(&ops, 3, nth, &frame);
+    code = vxc_load_check_reply(&ops, 3, nth, &frame);
     vxc_buffer_free(&out);
     vxc_load_ops_deinit(&ops);
     return code;

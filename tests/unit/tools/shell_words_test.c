@@ -13,7 +13,7 @@
 #include "lib/environment.h"
 
 /* The words between bars: "|a|b|". */
-static void check_words(const char *line, enum vxc_words_end end, const char *expected)
+static void check_words(const char *line, enum vxc_words_result end, const char *expected)
 {
     struct vxc_words words;
     char text[256] = "|";
@@ -30,14 +30,14 @@ static void check_words(const char *line, enum vxc_words_end end, const char *ex
 static void words_are_those_of_sh(void **state)
 {
     (void)state;
-    check_words("", VXC_WORDS_WHOLE, "|");
-    check_words("  a  b\tc ", VXC_WORDS_WHOLE, "|a|b|c|");
-    check_words("a'b c'\"d \\\" e\"f '' # g", VXC_WORDS_WHOLE, "|ab cd \" ef||");
-    check_words("a#b \\# c\\ d \"\\e\" $ \"$\"", VXC_WORDS_WHOLE, "|a#b|#|c d|\\e|$|$|");
-    check_words("a\\\nb \"c\\\nd\"", VXC_WORDS_WHOLE, "|ab|cd|");
-    check_words("a 'b", VXC_WORDS_OPEN, "|a|b|");
-    check_words("a \"b\\\"", VXC_WORDS_OPEN, "|a|b\"|");
-    check_words("a \\", VXC_WORDS_OPEN, "|a||");
+    check_words("", VXC_WORDS_COMPLETE, "|");
+    check_words("  a  b\tc ", VXC_WORDS_COMPLETE, "|a|b|c|");
+    check_words("a'b c'\"d \\\" e\"f '' # g", VXC_WORDS_COMPLETE, "|ab cd \" ef||");
+    check_words("a#b \\# c\\ d \"\\e\" $ \"$\"", VXC_WORDS_COMPLETE, "|a#b|#|c d|\\e|$|$|");
+    check_words("a\\\nb \"c\\\nd\"", VXC_WORDS_COMPLETE, "|ab|cd|");
+    check_words("a 'b", VXC_WORDS_INCOMPLETE, "|a|b|");
+    check_words("a \"b\\\"", VXC_WORDS_INCOMPLETE, "|a|b\"|");
+    check_words("a \\", VXC_WORDS_INCOMPLETE, "|a||");
 }
 
 static void what_sh_would_do_is_refused(void **state)
@@ -48,7 +48,7 @@ static void what_sh_would_do_is_refused(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof lines / sizeof lines[0]; i++) {
         struct vxc_words words;
-        assert_int_equal(vxc_words_split(lines[i], &words), VXC_WORDS_REFUSED);
+        assert_int_equal(vxc_words_split(lines[i], &words), VXC_WORDS_REJECTED);
         assert_true(strlen(words.why) > 0);
         vxc_words_free(&words);
     }
@@ -72,7 +72,7 @@ static void any_text_that_is_quoted_is_one_word(void **state)
         text[size] = '\0';
         assert_int_equal(vxc_words_quote(&quoted, text), VXC_OK);
         assert_int_equal(vxc_buffer_put_u8(&quoted, 0), VXC_OK);
-        assert_int_equal(vxc_words_split((const char *)quoted.data, &words), VXC_WORDS_WHOLE);
+        assert_int_equal(vxc_words_split((const char *)quoted.data, &words), VXC_WORDS_COMPLETE);
         assert_int_equal(words.count, 1);
         assert_string_equal(words.list[0], text);
         vxc_words_free(&words);

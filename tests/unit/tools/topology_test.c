@@ -210,12 +210,12 @@ static void trouble_keeps_its_released_words(void **state)
         (void)vxc_status_poll_add(&f->census, id, "127.0.0.1:7400");
     }
     (void)site_b(f);
-    assert_string_equal(f->diagnosis.troubles[0],
+    assert_string_equal(f->diagnosis.problems[0],
                         "cluster conflict; no space; slow disk: 1.0 s a flush; no backups; "
                         "holds state format 4");
-    assert_string_equal(f->diagnosis.troubles[1], "no answer");
-    assert_string_equal(f->diagnosis.troubles[2], "silent for 7 s");
-    assert_string_equal(f->diagnosis.troubles[3], "no answer");
+    assert_string_equal(f->diagnosis.problems[1], "no answer");
+    assert_string_equal(f->diagnosis.problems[2], "silent for 7 s");
+    assert_string_equal(f->diagnosis.problems[3], "no answer");
 }
 
 static void a_full_list_of_findings_keeps_the_critical_ones(void **state)

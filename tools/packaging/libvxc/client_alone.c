@@ -15,7 +15,7 @@ const char *vxc_greeting(void)
     return "vertx-cluster " VXC_VERSION ", protocol version 1";
 }
 
-void vxc_async_output_last(const char *text, size_t size)
+void vxc_async_output_write_fatal(const char *text, size_t size)
 {
     if (write(STDERR_FILENO, text, size) < 0) {
         return; /* the failure cannot be reported */

@@ -17,7 +17,7 @@ static void fail(const char *what)
 static bool is_section_new; /* the current section has only its title so far */
 
 /* Starts a paragraph or line with `macro`, unless a title has just done so. */
-static void begin(FILE *page, const char *macro)
+static void begin_block(FILE *page, const char *macro)
 {
     if (!is_section_new) {
         (void)fprintf(page, ".%s\n", macro);
@@ -49,7 +49,7 @@ static size_t put_character(FILE *page, const char *text)
 }
 
 /* roff would treat a line that begins with "." as a request. */
-static void guard(FILE *page, const char *line)
+static void escape_leading_dot(FILE *page, const char *line)
 {
     if (line[0] == '.') {
         (void)fputs("\\&", page);
@@ -57,13 +57,13 @@ static void guard(FILE *page, const char *line)
 }
 
 /* Writes escaped text without wrapping. */
-static void put(FILE *page, const char *text)
+static void put_verbatim(FILE *page, const char *text)
 {
-    guard(page, text);
+    escape_leading_dot(page, text);
     while (*text != '\0') {
         text += put_character(page, text);
         if (text[-1] == '\n') {
-            guard(page, text);
+            escape_leading_dot(page, text);
         }
     }
 }
@@ -74,17 +74,17 @@ static void put_text(FILE *page, const char *text)
     enum { COLUMNS = 72 };
     size_t column = 0;
 
-    guard(page, text);
+    escape_leading_dot(page, text);
     while (text[strspn(text, " ")] != '\0') {
         if (*text == '\n') {
             (void)fputs("\n.PP\n", page);
-            guard(page, ++text);
+            escape_leading_dot(page, ++text);
             column = 0;
             continue;
         }
         if (*text == ' ' && column + strcspn(text + 1, " ") > COLUMNS) {
             (void)fputc('\n', page);
-            guard(page, ++text);
+            escape_leading_dot(page, ++text);
             column = 0;
         }
         column += *text == '-' ? 2 : strchr("'`", *text) != NULL ? 4 : 1; /* width after escaping */
@@ -137,7 +137,7 @@ void roff_section(FILE *page, const char *title)
 void roff_subsection(FILE *page, const char *title)
 {
     (void)fprintf(page, ".SS ");
-    put(page, title);
+    put_verbatim(page, title);
     (void)fputc('\n', page);
     is_section_new = true;
 }
@@ -146,27 +146,27 @@ void roff_name(FILE *page, const char *name, const char *help)
 {
     roff_section(page, "NAME");
     (void)fprintf(page, "%s \\- ", name); /* the format that whatis(1) expects */
-    put(page, help);
+    put_verbatim(page, help);
     (void)fputc('\n', page);
 }
 
 void roff_paragraph(FILE *page, const char *text)
 {
-    begin(page, "PP");
+    begin_block(page, "PP");
     put_text(page, text);
 }
 
 void roff_line(FILE *page, const char *text)
 {
-    begin(page, "br");
+    begin_block(page, "br");
     put_text(page, text);
 }
 
 void roff_example(FILE *page, const char *text)
 {
-    begin(page, "PP");
+    begin_block(page, "PP");
     (void)fprintf(page, ".in +4\n.nf\n");
-    put(page, text);
+    put_verbatim(page, text);
     (void)fprintf(page, "\n.fi\n.in\n");
 }
 
@@ -174,11 +174,11 @@ void roff_term(FILE *page, const char *term, const char *argument, const char *t
 {
     is_section_new = false;
     (void)fprintf(page, ".TP\n\\fB");
-    put(page, term);
+    put_verbatim(page, term);
     (void)fprintf(page, "\\fR");
     if (argument != NULL && argument[0] != '\0') {
         (void)fprintf(page, " \\fI");
-        put(page, argument);
+        put_verbatim(page, argument);
         (void)fprintf(page, "\\fR");
     }
     (void)fputc('\n', page);
@@ -194,12 +194,12 @@ void roff_exit_statuses(FILE *page, const char *program)
 
         if (e->topic == VXC_TOPIC_EXIT && strcmp(e->name, program) == 0) {
             (void)snprintf(number, sizeof number, "%d", e->number);
-            roff_term(page, number, NULL, e->means);
+            roff_term(page, number, NULL, e->meaning);
         }
     }
 }
 
-void roff_see(FILE *page, const char *const *pages)
+void roff_see_also(FILE *page, const char *const *pages)
 {
     roff_section(page, "SEE ALSO");
     for (; *pages != NULL; pages++) {

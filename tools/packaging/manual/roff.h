@@ -29,6 +29,6 @@ void roff_term(FILE *page, const char *term, const char *argument, const char *t
 /* The section EXIT STATUS of "vxc" or "vxcd", from base/exit.def. */
 void roff_exit_statuses(FILE *page, const char *program);
 /* Writes SEE ALSO from a NULL-terminated array of names such as "vxcd(8)". */
-void roff_see(FILE *page, const char *const *pages);
+void roff_see_also(FILE *page, const char *const *pages);
 
 #endif

@@ -86,7 +86,7 @@ static void put_commands(FILE *page, const struct vxc_family *family)
     roff_paragraph(page, "See vxc(1).");
 }
 
-static void write_family(const struct roff *r, const struct vxc_family *family)
+static void write_family_page(const struct roff *r, const struct vxc_family *family)
 {
     static const char *const others[] = {"vxc(1)", "vxcd(8)", NULL};
     char text[TEXT_MAX];
@@ -105,13 +105,13 @@ static void write_family(const struct roff *r, const struct vxc_family *family)
     } else {
         put_commands(page, family);
     }
-    roff_see(page, others);
+    roff_see_also(page, others);
     roff_close(page);
 }
 
 /* ---- vxc itself ---- */
 
-static void put_surroundings(FILE *page)
+static void put_environment_and_files(FILE *page)
 {
     roff_section(page, "ENVIRONMENT");
     roff_term(page, "VERTX_CLUSTER_ENDPOINTS", NULL, "default for --endpoints");
@@ -149,7 +149,7 @@ static void put_families(FILE *page)
     }
 }
 
-static void write_program(const struct roff *r)
+static void write_program_page(const struct roff *r)
 {
     static const char *const others[] = {"vxcd(8)", "vxcd.conf(5)", NULL};
     FILE *page = roff_open(r, "vxc", 1);
@@ -167,14 +167,14 @@ static void write_program(const struct roff *r)
     roff_section(page, "OPTIONS");
     roff_paragraph(page, "Global options go before or after the command; -- ends the options.");
     put_options(page, NULL);
-    put_surroundings(page);
+    put_environment_and_files(page);
     roff_exit_statuses(page, "vxc");
     roff_section(page, "EXAMPLES");
     roff_example(page, "vxc status\n"
                        "vxc map put greetings hello world\n"
                        "vxc lock run deploy -- ./deploy.sh\n"
                        "vxc snapshot save backup.snap");
-    roff_see(page, others);
+    roff_see_also(page, others);
     roff_close(page);
 }
 
@@ -186,9 +186,9 @@ int main(int argc, char **argv)
     }
     const struct roff r = {.dir = argv[1], .version = argv[2], .date = argv[3]};
 
-    write_program(&r);
+    write_program_page(&r);
     for (const struct vxc_family *f = vxc_families; f->name != NULL; f++) {
-        write_family(&r, f);
+        write_family_page(&r, f);
     }
     return VXC_EXIT_DONE;
 }

@@ -8,9 +8,9 @@
 
 enum { TEXT_MAX = 1024 };
 
-static const char *initial_of(const struct vxc_config_description *d)
+static const char *default_of(const struct vxc_config_description *d)
 {
-    return d->initial[0] != '\0' ? d->initial : "none";
+    return d->default_value[0] != '\0' ? d->default_value : "none";
 }
 
 /* ---- vxcd(8) ---- */
@@ -26,7 +26,7 @@ static void put_flags(FILE *page)
         roff_term(page, flag, d.is_switch ? NULL : d.value, d.help);
         if (d.variable[0] != '\0') {
             (void)snprintf(text, sizeof text, "Environment variable %s; default %s.", d.variable,
-                           initial_of(&d));
+                           default_of(&d));
             roff_line(page, text);
         }
     }
@@ -35,7 +35,7 @@ static void put_flags(FILE *page)
     roff_term(page, "--help", NULL, "show help");
 }
 
-static void write_program(const struct roff *r)
+static void write_program_page(const struct roff *r)
 {
     static const char *const others[] = {"vxc(1)", "vxcd.conf(5)", "systemd.service(5)", NULL};
     FILE *page = roff_open(r, "vxcd", 8);
@@ -67,13 +67,13 @@ static void write_program(const struct roff *r)
     roff_term(page, "/etc/vertx-cluster/vxcd.conf", NULL,
               "the configuration of the installed service");
     roff_term(page, "/var/lib/vertx-cluster", NULL, "the data directory of the installed service");
-    roff_see(page, others);
+    roff_see_also(page, others);
     roff_close(page);
 }
 
 /* ---- vxcd.conf(5) ---- */
 
-static void write_file(const struct roff *r)
+static void write_config_page(const struct roff *r)
 {
     static const char *const others[] = {"vxcd(8)", NULL};
     FILE *page = roff_open(r, "vxcd.conf", 5);
@@ -91,7 +91,7 @@ static void write_file(const struct roff *r)
                          "/etc/vertx-cluster/vxcd.conf when it starts.");
     roff_section(page, "SETTINGS");
     for (size_t i = 0; vxc_config_describe(i, &d); i++) {
-        (void)snprintf(text, sizeof text, "%s. Default: %s.", d.help, initial_of(&d));
+        (void)snprintf(text, sizeof text, "%s. Default: %s.", d.help, default_of(&d));
         roff_term(page, d.name, d.value, text);
     }
     roff_section(page, "EXAMPLE");
@@ -102,7 +102,7 @@ static void write_file(const struct roff *r)
                        "secret-file = /etc/vertx-cluster/secret\n"
                        "discover = 10.0.0.1,10.0.0.2,10.0.0.3\n"
                        "expect = 3");
-    roff_see(page, others);
+    roff_see_also(page, others);
     roff_close(page);
 }
 
@@ -114,7 +114,7 @@ int main(int argc, char **argv)
     }
     const struct roff r = {.dir = argv[1], .version = argv[2], .date = argv[3]};
 
-    write_program(&r);
-    write_file(&r);
+    write_program_page(&r);
+    write_config_page(&r);
     return 0;
 }

@@ -47,7 +47,7 @@ static void on_notice(void *data, const struct vxc_notice *notice)
 }
 
 /* Waits for a signal and returns its number, or 0 if the session ends first. */
-static int stay(struct vxc_cli *cli, int signals)
+static int wait_while_joined(struct vxc_cli *cli, int signals)
 {
     struct signalfd_siginfo info;
     bool lost = false;
@@ -92,7 +92,7 @@ static int run_join(struct vxc_cli *cli)
     vxc_cli_print_message(cli,
                           "joined the node registry (%u nodes); send SIGINT or SIGTERM to leave",
                           reply.rows.count);
-    signal_number = stay(cli, signals);
+    signal_number = wait_while_joined(cli, signals);
     if (signal_number == 0) {
         return vxc_cli_fail_code(
             cli, VXC_ESESSION,

@@ -24,7 +24,7 @@ static int list_registrations(struct vxc_cli *cli)
     struct vxc_request request = vxc_request(VXC_CALL_REGISTRATION_GET);
     request.name = vxc_text(cli->argv[0]);
     vxc_out_begin(&cli->out, columns);
-    cli->out.cuts_text = true;
+    cli->out.truncates_last_column = true;
     const int rv = vxc_cli_pages(cli, &request, on_registration);
     if (rv != 0) {
         return rv;
@@ -37,7 +37,7 @@ static int list_registrations(struct vxc_cli *cli)
 }
 
 /* A row's value is the address's list of (node, record) pairs, preceded by their count. */
-static uint32_t count_of(struct vxc_bytes list)
+static uint32_t registration_count(struct vxc_bytes list)
 {
     return list.size >= 4 ? vxc_load_u32(list.data) : 0;
 }
@@ -46,11 +46,11 @@ static bool on_address(struct vxc_cli *cli, void *data, struct vxc_bytes first,
                        struct vxc_bytes second)
 {
     (void)data;
-    if (!vxc_view_is_listed(cli, vxc_slice_of(first))) {
+    if (!vxc_view_matches_prefix(cli, vxc_slice_of(first))) {
         return false;
     }
     vxc_out_bytes(&cli->out, vxc_slice_of(first));
-    vxc_out_u64(&cli->out, count_of(second));
+    vxc_out_u64(&cli->out, registration_count(second));
     vxc_out_end_row(&cli->out);
     return true;
 }

@@ -50,7 +50,7 @@ static int find_filter(struct vxc_cli *cli, const char **filter)
     return rv;
 }
 
-static bool is_in(const struct vxc_msg_session_info *s, const char *filter)
+static bool matches_filter(const struct vxc_msg_session_info *s, const char *filter)
 {
     return filter == NULL || vxc_slice_equal(s->namespace_name, vxc_slice_of_string(filter));
 }
@@ -98,7 +98,7 @@ static bool on_session(struct vxc_cli *cli, void *data, struct vxc_bytes first,
         vxc_cli_print_message(cli, "skipped a session record that this version cannot read");
         return false;
     }
-    if (!is_in(&m.session_info, listing->filter)) {
+    if (!matches_filter(&m.session_info, listing->filter)) {
         listing->hidden++;
         return false;
     }
@@ -155,7 +155,7 @@ static int find_session(struct vxc_cli *cli, struct vxc_message *m)
     if (vxc_message_decode(VXC_KIND_SESSION_INFO, vxc_slice_of(reply.value), m) != VXC_OK) {
         return vxc_cli_fail(cli, VXC_EXIT_INTEGRITY, "this version cannot read the session record");
     }
-    return is_in(&m->session_info, filter)
+    return matches_filter(&m->session_info, filter)
                ? 0
                : vxc_cli_fail(cli, VXC_EXIT_FALSE,
                               "the session belongs to another namespace; select that "
@@ -217,10 +217,10 @@ static int preview_expiry(struct vxc_cli *cli)
     const struct vxc_msg_session_info *s;
     struct vxc_process_text text;
     struct vxc_message m = {0};
-    bool nowhere;
-    int rv = vxc_namespace_enter(cli, &nowhere);
+    bool namespace_missing;
+    int rv = vxc_namespace_enter(cli, &namespace_missing);
 
-    rv = rv != 0 ? rv : nowhere ? VXC_EXIT_FALSE : find_session(cli, &m);
+    rv = rv != 0 ? rv : namespace_missing ? VXC_EXIT_FALSE : find_session(cli, &m);
     if (rv != 0) {
         return rv;
     }
@@ -239,7 +239,7 @@ static int preview_expiry(struct vxc_cli *cli)
                     "possibly its HA verticles, move to other nodes.\n",
                     stderr);
     }
-    vxc_cli_hang_up(cli);
+    vxc_cli_release_client(cli);
     return 0;
 }
 
@@ -280,7 +280,7 @@ const struct vxc_cli_command vxc_session_commands[] = {
      .args_max = 1,
      .operation = VXC_CALL_SESSION_EXPIRE,
      .fields = "i",
-     .show = VXC_SHOW_DONE,
+     .show = VXC_SHOW_CHANGED,
      .destructive = true,
      .run = run_session_expire,
      .preview = preview_expiry},

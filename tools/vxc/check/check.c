@@ -10,7 +10,7 @@
 enum { EXIT_OK, EXIT_WARNING, EXIT_CRITICAL, EXIT_UNKNOWN };
 
 static const struct level {
-    const char *name, *loud;
+    const char *name, *uppercase;
     int exit;
 } levels[] = {
     [VXC_NOTICE] = {"ok", "OK", EXIT_OK},
@@ -19,7 +19,7 @@ static const struct level {
 };
 
 /* Nagios performance data; -1 = unknown. */
-struct figures {
+struct perf_data {
     uint64_t primary_id;
     int64_t behind;            /* largest lag of a reachable member, in entries */
     int64_t disk_free_percent; /* of the fullest disk */
@@ -28,10 +28,11 @@ struct figures {
 
 /* ---- options ---- */
 
-static bool excludes(const struct vxc_cli *cli, const char *name)
+static bool is_excluded(const struct vxc_cli *cli, const char *name)
 {
-    for (int i = 0; i < cli->all_count; i++) {
-        if (cli->all[i].id == VXC_OPTION_EXCLUDE && strcmp(cli->all[i].value, name) == 0) {
+    for (int i = 0; i < cli->given_count; i++) {
+        if (cli->given_options[i].id == VXC_OPTION_EXCLUDE &&
+            strcmp(cli->given_options[i].value, name) == 0) {
             return true;
         }
     }
@@ -51,14 +52,14 @@ static void put_finding(struct vxc_buffer *out, const struct vxc_finding *f)
     (void)vxc_text_escape(out, vxc_slice_of_string(line.text));
 }
 
-static struct figures measure(const struct vxc_diagnosis *d)
+static struct perf_data measure(const struct vxc_diagnosis *d)
 {
     const struct vxc_status *source = d->topology.source;
-    struct figures r = {.behind = -1, .disk_free_percent = -1, .sessions = -1};
+    struct perf_data r = {.behind = -1, .disk_free_percent = -1, .sessions = -1};
 
     for (const struct vxc_observation *n = d->nodes; n < d->nodes + d->node_count; n++) {
         const struct vxc_status_member *member = vxc_status_member(source, n->id);
-        const int64_t behind = vxc_status_behind(source, n->id);
+        const int64_t behind = vxc_status_entries_behind(source, n->id);
 
         r.behind =
             member != NULL && !member->is_unreachable && behind > r.behind ? behind : r.behind;
@@ -78,9 +79,9 @@ static struct figures measure(const struct vxc_diagnosis *d)
 }
 
 /* Appends name=value;warning;critical;min;max, using the health rules' thresholds. */
-static void put_numbers(struct vxc_buffer *out, const struct vxc_diagnosis *d)
+static void put_perf_data(struct vxc_buffer *out, const struct vxc_diagnosis *d)
 {
-    const struct figures r = measure(d);
+    const struct perf_data r = measure(d);
 
     if (r.sessions < 0) {
         return; /* no node responded */
@@ -118,9 +119,9 @@ static const char *backup_caveat(const struct vxc_diagnosis *d)
 /* For -v: appends one line per check, and each finding's remedy. */
 static void put_checks(struct vxc_cli *cli, struct vxc_buffer *out, const struct vxc_diagnosis *d)
 {
-    for (const struct check *c = vxc_checks; c->name != NULL; c++) {
+    for (const struct health_check *c = vxc_checks; c->name != NULL; c++) {
         const char *caveat = strcmp(c->name, "backup") == 0 ? backup_caveat(d) : NULL;
-        bool has_passed = !excludes(cli, c->name);
+        bool has_passed = !is_excluded(cli, c->name);
 
         for (const struct vxc_finding *f = d->findings; f < d->findings + d->count; f++) {
             if (strcmp(f->rule->check, c->name) == 0) {
@@ -131,7 +132,7 @@ static void put_checks(struct vxc_cli *cli, struct vxc_buffer *out, const struct
                 vxc_buffer_format(out, "\n    %s: %s", f->advice, f->command);
             }
         }
-        if ((cli->argc > 0 && !c->is_of_readiness) ||
+        if ((cli->argc > 0 && !c->has_readiness_rules) ||
             (strcmp(c->name, "writes") == 0 && d->topology.primary_id == 0) ||
             (strcmp(c->name, "members") == 0 && d->topology.members == 0)) {
             caveat = "not checked";
@@ -145,7 +146,7 @@ static void put_checks(struct vxc_cli *cli, struct vxc_buffer *out, const struct
 
 static json_t *report_json(const struct vxc_diagnosis *d, const struct level *level)
 {
-    const struct figures r = measure(d);
+    const struct perf_data r = measure(d);
 
     return json_pack("{s:s,s:i,s:I,s:I,s:I,s:I,s:I,s:I,s:o,s:o}", "status", level->name, "exit",
                      level->exit, "members", (json_int_t)d->topology.members, "silent",
@@ -157,13 +158,13 @@ static json_t *report_json(const struct vxc_diagnosis *d, const struct level *le
 }
 
 /* Drops the excluded findings and prints the rest, or `ok_text` if all are only notices. */
-static int show(struct vxc_cli *cli, struct vxc_diagnosis *d, const char *well)
+static int show(struct vxc_cli *cli, struct vxc_diagnosis *d, const char *ok_text)
 {
     struct vxc_buffer out = {0};
     size_t kept = 0;
 
     for (size_t i = 0; i < d->count; i++) {
-        if (!excludes(cli, d->findings[i].rule->check)) {
+        if (!is_excluded(cli, d->findings[i].rule->check)) {
             d->findings[kept++] = d->findings[i];
         }
     }
@@ -172,15 +173,15 @@ static int show(struct vxc_cli *cli, struct vxc_diagnosis *d, const char *well)
     if (cli->out.mode == VXC_OUT_JSON || cli->out.mode == VXC_OUT_JSONL) {
         return vxc_print_json(cli, report_json(d, level)) == 0 ? level->exit : EXIT_UNKNOWN;
     }
-    vxc_buffer_format(&out, "vertx-cluster %s: ", level->loud);
+    vxc_buffer_format(&out, "vertx-cluster %s: ", level->uppercase);
     for (size_t i = 0; i < d->count && d->findings[i].severity > VXC_NOTICE; i++) {
         vxc_buffer_format(&out, "%s", i == 0 ? "" : "; ");
         put_finding(&out, &d->findings[i]);
     }
     if (level->exit == EXIT_OK) {
-        (void)vxc_text_escape(&out, vxc_slice_of_string(well)); /* may contain a server's text */
+        (void)vxc_text_escape(&out, vxc_slice_of_string(ok_text)); /* may contain a server's text */
     }
-    put_numbers(&out, d);
+    put_perf_data(&out, d);
     if (cli->verbose && d->topology.source != NULL) {
         put_checks(cli, &out, d);
     }
@@ -205,7 +206,7 @@ static int show_no_response(struct vxc_cli *cli, const char *why)
 }
 
 /* Reports UNKNOWN: the check could not run. */
-static int give_up(struct vxc_cli *cli, const char *why)
+static int report_unknown(struct vxc_cli *cli, const char *why)
 {
     struct vxc_buffer out = {0};
 
@@ -226,7 +227,7 @@ static int give_up(struct vxc_cli *cli, const char *why)
 /* ---- running the checks ---- */
 
 /* Checks one node like /livez or /readyz, but over the client port. */
-static int check_node(struct vxc_cli *cli, bool is_ready_asked)
+static int check_node(struct vxc_cli *cli, bool checks_readiness)
 {
     const uint64_t timeout_ms =
         cli->timeout_ms < VXC_STATUS_POLL_MS ? cli->timeout_ms : VXC_STATUS_POLL_MS;
@@ -235,20 +236,21 @@ static int check_node(struct vxc_cli *cli, bool is_ready_asked)
     char why[400];
 
     if (strchr(cli->endpoints, ',') != NULL) {
-        return give_up(cli, "ready and live check one node, but several endpoints are set; select "
-                            "one with -e HOST:PORT");
+        return report_unknown(
+            cli, "ready and live check one node, but several endpoints are set; select "
+                 "one with -e HOST:PORT");
     }
     json_t *status = vxc_poll_once_request(cli, cli->endpoints, timeout_ms, &response);
     const bool has_status = status != NULL;
     json_decref(status);
     if (response.err.code == VXC_EDENIED) {
-        return give_up(cli, response.err.text);
+        return report_unknown(cli, response.err.text);
     }
     /* These count as alive, because a restart fixes neither a certificate nor discovery. */
     const bool is_alive =
         response.cause == VXC_FAILURE_CERTIFICATE || response.cause == VXC_FAILURE_DISCOVERING;
 
-    if (!has_status && is_alive && !is_ready_asked) {
+    if (!has_status && is_alive && !checks_readiness) {
         (void)snprintf(why, sizeof why, "the node is alive, but: %.360s", response.err.text);
         return show(cli, &d, why);
     }
@@ -260,51 +262,51 @@ static int check_node(struct vxc_cli *cli, bool is_ready_asked)
         return show_no_response(cli, why);
     }
     d.nodes[d.node_count++].status = d.topology.source = &response.parsed;
-    for (const struct check *c = vxc_checks; is_ready_asked && c->name != NULL; c++) {
+    for (const struct health_check *c = vxc_checks; checks_readiness && c->name != NULL; c++) {
         d.count +=
             !vxc_diagnose_readiness(&response.parsed, d.now_ms, c->name, &d.findings[d.count]);
     }
-    return show(cli, &d, is_ready_asked ? "the node is ready" : "the node is alive");
+    return show(cli, &d, checks_readiness ? "the node is ready" : "the node is alive");
 }
 
 static int check_all(struct vxc_cli *cli)
 {
-    struct vxc_status_poll census = {.count = 0};
+    struct vxc_status_poll status_poll = {.count = 0};
     struct vxc_diagnosis d;
     struct vxc_members members;
     char text[400];
-    int rv = vxc_members_ask(cli, true, VXC_STATUS_POLL_MS, &members);
+    int rv = vxc_members_request(cli, true, VXC_STATUS_POLL_MS, &members);
 
     if (rv == VXC_EDENIED) {
-        return give_up(cli, vxc_client_message(cli->client));
+        return report_unknown(cli, vxc_client_message(cli->client));
     }
     if (rv != VXC_OK) {
         members.count = 0; /* an older node or no response: poll only the endpoints */
     }
     (void)snprintf(text, sizeof text, "no node is reachable: %.300s",
                    vxc_client_message(cli->client));
-    rv = vxc_poll_once(cli, &members, &census);
-    vxc_poll_once_diagnose(&census, &d);
+    rv = vxc_poll_once(cli, &members, &status_poll);
+    vxc_poll_once_diagnose(&status_poll, &d);
     if (rv != 0 || d.topology.source == NULL) {
-        rv = rv != 0 ? give_up(cli, "out of memory") : show_no_response(cli, text);
+        rv = rv != 0 ? report_unknown(cli, "out of memory") : show_no_response(cli, text);
     } else {
         (void)snprintf(text, sizeof text, "%zu member%s, node %" PRIu64 " is the primary",
                        d.topology.members, d.topology.members == 1 ? "" : "s",
                        d.topology.primary_id);
         rv = show(cli, &d, text);
     }
-    vxc_status_poll_free(&census);
+    vxc_status_poll_free(&status_poll);
     return rv;
 }
 
 /* Rejects unknown names in --exclude, because a misspelling would otherwise go unnoticed. */
-static bool knows_exclusions(struct vxc_cli *cli, char *why, size_t size)
+static bool validate_exclusions(struct vxc_cli *cli, char *why, size_t size)
 {
-    for (int i = 0; i < cli->all_count; i++) {
-        const char *given = cli->all[i].value;
-        const struct check *c = vxc_checks;
+    for (int i = 0; i < cli->given_count; i++) {
+        const char *given = cli->given_options[i].value;
+        const struct health_check *c = vxc_checks;
 
-        if (cli->all[i].id != VXC_OPTION_EXCLUDE) {
+        if (cli->given_options[i].id != VXC_OPTION_EXCLUDE) {
             continue;
         }
         while (c->name != NULL && strcmp(c->name, given) != 0) {
@@ -329,16 +331,16 @@ static int run_check(struct vxc_cli *cli)
     const char *what = cli->argc > 0 ? cli->argv[0] : "";
     char why[400];
 
-    if (!knows_exclusions(cli, why, sizeof why)) {
-        return give_up(cli, why);
+    if (!validate_exclusions(cli, why, sizeof why)) {
+        return report_unknown(cli, why);
     }
     if (what[0] != '\0' && strcmp(what, "ready") != 0 && strcmp(what, "live") != 0) {
-        return give_up(cli,
-                       "expected \"ready\", \"live\", or no argument to check the whole cluster");
+        return report_unknown(
+            cli, "expected \"ready\", \"live\", or no argument to check the whole cluster");
     }
     if (vxc_cli_client(cli) != 0) {
-        return give_up(cli,
-                       "the endpoints or credentials are missing or invalid; see standard error");
+        return report_unknown(
+            cli, "the endpoints or credentials are missing or invalid; see standard error");
     }
     return what[0] == '\0' ? check_all(cli) : check_node(cli, strcmp(what, "ready") == 0);
 }

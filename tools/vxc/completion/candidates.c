@@ -14,29 +14,29 @@ enum {
 };
 
 /* The parsed command line up to the word being completed. */
-struct place {
+struct completion {
     struct vxc_cli *cli;
-    const char *last;
+    const char *partial_word;
     const struct vxc_family *family;
     const struct vxc_cli_command *command;
     const char *argv[ARGUMENTS_MAX];
-    int argc;                 /* may exceed ARGUMENTS_MAX */
-    int option;               /* the option that awaits its value; -1 = none */
-    bool options_end;         /* "--" has been seen */
-    vxc_candidate_cb on_word; /* NULL = nothing to complete */
+    int argc;                      /* may exceed ARGUMENTS_MAX */
+    int pending_option;            /* the option that awaits its value; -1 = none */
+    bool options_ended;            /* "--" has been seen */
+    vxc_candidate_cb on_candidate; /* NULL = nothing to complete */
     void *data;
 };
 
-static void offer(const struct place *p, const char *word, const char *help)
+static void offer(const struct completion *p, const char *word, const char *help)
 {
-    if (strncmp(word, p->last, strlen(p->last)) == 0) {
-        p->on_word(p->data, VXC_CANDIDATE_WORD, word, help);
+    if (strncmp(word, p->partial_word, strlen(p->partial_word)) == 0) {
+        p->on_candidate(p->data, VXC_CANDIDATE_WORD, word, help);
     }
 }
 
 /* ---- parsing the preceding words ---- */
 
-static void take_long(struct place *p, const char *name)
+static void parse_long_option(struct completion *p, const char *name)
 {
     const size_t size = strcspn(name, "=");
 
@@ -48,12 +48,12 @@ static void take_long(struct place *p, const char *name)
         if (name[size] == '=') {
             p->cli->value[id] = name + size + 1;
         } else if (vxc_options[id].argument != NULL) {
-            p->option = (int)id;
+            p->pending_option = (int)id;
         }
     }
 }
 
-static void take_letters(struct place *p, const char *letters)
+static void parse_short_options(struct completion *p, const char *letters)
 {
     for (; *letters != '\0'; letters++) {
         for (size_t id = 0; id < VXC_OPTIONS_COUNT; id++) {
@@ -63,25 +63,25 @@ static void take_letters(struct place *p, const char *letters)
             if (letters[1] != '\0') {
                 p->cli->value[id] = letters + 1;
             } else {
-                p->option = (int)id;
+                p->pending_option = (int)id;
             }
             return;
         }
     }
 }
 
-static void take_argument(struct place *p, const char *word)
+static void parse_argument(struct completion *p, const char *word)
 {
     if (p->family == NULL) {
         p->family = vxc_family_find(word);
         if (p->family == NULL) {
-            p->on_word = NULL; /* unknown command */
+            p->on_candidate = NULL; /* unknown command */
         } else if (p->family->commands[0].name[0] == '\0') {
             p->command = &p->family->commands[0];
         }
     } else if (p->command == NULL) {
         p->command = vxc_command_find(p->family, word);
-        p->on_word = p->command == NULL ? NULL : p->on_word;
+        p->on_candidate = p->command == NULL ? NULL : p->on_candidate;
     } else {
         if (p->argc < ARGUMENTS_MAX) {
             p->argv[p->argc] = word;
@@ -90,26 +90,26 @@ static void take_argument(struct place *p, const char *word)
     }
 }
 
-static bool takes_options(const struct place *p)
+static bool takes_options(const struct completion *p)
 {
-    return !p->options_end &&
+    return !p->options_ended &&
            !(p->command != NULL && p->command->stop_after > 0 && p->argc >= p->command->stop_after);
 }
 
-static void take_word(struct place *p, const char *word)
+static void parse_word(struct completion *p, const char *word)
 {
-    if (p->option >= 0) {
-        p->cli->value[p->option] = word;
-        p->option = -1;
+    if (p->pending_option >= 0) {
+        p->cli->value[p->pending_option] = word;
+        p->pending_option = -1;
     } else if (!takes_options(p) || word[0] != '-' || word[1] == '\0' ||
                isdigit((unsigned char)word[1])) {
-        take_argument(p, word);
+        parse_argument(p, word);
     } else if (strcmp(word, "--") == 0) {
-        p->options_end = true;
+        p->options_ended = true;
     } else if (word[1] == '-') {
-        take_long(p, word + 2);
+        parse_long_option(p, word + 2);
     } else {
-        take_letters(p, word + 1);
+        parse_short_options(p, word + 1);
     }
 }
 
@@ -118,7 +118,7 @@ static void take_word(struct place *p, const char *word)
 /* Maps each placeholder in a command's arguments to the operation that lists its names. */
 static const struct source {
     const char *subject; /* the family, or the first word after "watch" */
-    const char *word;
+    const char *placeholder;
     int operation;
 } sources[] = {
     {"map", "MAP", VXC_CALL_MAP_LIST},
@@ -143,7 +143,7 @@ static const struct source *find_source(const char *subject, const char *word, s
 
         /* The prefix match accepts "watch registrations"; NAME is for "watch map NAME". */
         if (strncmp(subject, s->subject, strlen(s->subject)) == 0 &&
-            ((strlen(s->word) == size && memcmp(s->word, word, size) == 0) ||
+            ((strlen(s->placeholder) == size && memcmp(s->placeholder, word, size) == 0) ||
              (size == 4 && memcmp(word, "NAME", 4) == 0))) {
             return s;
         }
@@ -156,21 +156,21 @@ static void on_name(void *data, const char *name)
     offer(data, name, "");
 }
 
-static void offer_names(const struct place *p, const struct source *source, const char *object)
+static void offer_names(const struct completion *p, const struct source *source, const char *object)
 {
-    struct place place = *p;
+    struct completion copy = *p;
 
-    vxc_live_names(p->cli, source->operation, object, p->last, on_name, &place);
+    vxc_live_names(p->cli, source->operation, object, p->partial_word, on_name, &copy);
 }
 
-static void offer_sites(const struct place *p)
+static void offer_sites(const struct completion *p)
 {
-    struct place place = *p;
+    struct completion copy = *p;
 
-    vxc_live_sites(p->cli, on_name, &place);
+    vxc_live_sites(p->cli, on_name, &copy);
 }
 
-static void offer_contexts(const struct place *p)
+static void offer_contexts(const struct completion *p)
 {
     struct vxc_contexts contexts;
 
@@ -186,14 +186,14 @@ static void offer_contexts(const struct place *p)
 
 /* Offers the candidates for one form of an argument: a literal ("map") or a placeholder ("MAP").
  * `names` are the preceding arguments that are not literals. */
-static void offer_form(const struct place *p, const char *subject, const char *const *names,
+static void offer_form(const struct completion *p, const char *subject, const char *const *names,
                        const char *form, size_t size)
 {
     const struct source *source = find_source(subject, form, size);
     char text[64];
 
     if (source != NULL) {
-        const bool is_key = strcmp(source->word, "KEY") == 0;
+        const bool is_key = strcmp(source->placeholder, "KEY") == 0;
 
         offer_names(p, source, is_key ? names[0] : "");
     } else if (strncmp(form, "CONTEXT", 7) == 0) {
@@ -201,13 +201,13 @@ static void offer_form(const struct place *p, const char *subject, const char *c
     } else if (strncmp(form, "SITE", 4) == 0) {
         offer_sites(p);
     } else if (strncmp(form, "FILE", 4) == 0) {
-        p->on_word(p->data, VXC_CANDIDATE_FILES, "", "");
+        p->on_candidate(p->data, VXC_CANDIDATE_FILES, "", "");
     } else if (strncmp(form, "DIR", 3) == 0) {
-        p->on_word(p->data, VXC_CANDIDATE_DIRECTORIES, "", "");
+        p->on_candidate(p->data, VXC_CANDIDATE_DIRECTORIES, "", "");
     } else if (strncmp(form, "COMMAND", 7) == 0) {
-        p->on_word(p->data, VXC_CANDIDATE_COMMANDS, "", "");
+        p->on_candidate(p->data, VXC_CANDIDATE_COMMANDS, "", "");
     } else if (strncmp(form, "ARGUMENT", 8) == 0) {
-        p->on_word(p->data, VXC_CANDIDATE_FILES, "", "");
+        p->on_candidate(p->data, VXC_CANDIDATE_FILES, "", "");
     } else if (size < sizeof text && (islower((unsigned char)form[0]) || form[0] == '-')) {
         (void)snprintf(text, sizeof text, "%.*s", (int)size, form);
         if (strcmp(text, "-") != 0) {
@@ -230,12 +230,12 @@ static bool has_form(const char *token, size_t size, const char *word)
 }
 
 /* Completes from one synopsis of a command's arguments: "map|set|multimap NAME [KEY]". */
-static void offer_argument(const struct place *p, const char *way, size_t way_size)
+static void offer_argument(const struct completion *p, const char *synopsis, size_t synopsis_size)
 {
-    const char *const end = way + way_size;
+    const char *const end = synopsis + synopsis_size;
     const char *subject = p->family->name;
     const char *const *names = p->argv;
-    const char *token = way;
+    const char *token = synopsis;
     int at = 0;
 
     while (token < end) {
@@ -248,7 +248,7 @@ static void offer_argument(const struct place *p, const char *way, size_t way_si
         if (strncmp(form, "--", 2) == 0 && !is_separator) {
             return; /* offer_options() handles options */
         }
-        if (is_separator && p->options_end) {
+        if (is_separator && p->options_ended) {
             token += size + 1;
             continue;
         }
@@ -277,23 +277,23 @@ static void offer_argument(const struct place *p, const char *way, size_t way_si
     }
 }
 
-static void offer_arguments(const struct place *p)
+static void offer_arguments(const struct completion *p)
 {
-    const char *way = p->command->arguments;
+    const char *synopsis = p->command->arguments;
 
     for (;;) {
-        const char *next = strstr(way, " | ");
+        const char *next = strstr(synopsis, " | ");
 
-        offer_argument(p, way, next == NULL ? strlen(way) : (size_t)(next - way));
+        offer_argument(p, synopsis, next == NULL ? strlen(synopsis) : (size_t)(next - synopsis));
         if (next == NULL) {
             return;
         }
-        way = next + 3;
+        synopsis = next + 3;
     }
 }
 
 /* Offers the commands of `family`, or all families if it is NULL. */
-static void offer_commands(const struct place *p, const struct vxc_family *family)
+static void offer_commands(const struct completion *p, const struct vxc_family *family)
 {
     if (family == NULL) {
         for (const struct vxc_family *f = vxc_families; f->name != NULL; f++) {
@@ -308,7 +308,7 @@ static void offer_commands(const struct place *p, const struct vxc_family *famil
     }
 }
 
-static void offer_help(const struct place *p)
+static void offer_help(const struct completion *p)
 {
     const struct vxc_family *family = p->argc > 0 ? vxc_family_find(p->argv[0]) : NULL;
 
@@ -319,7 +319,7 @@ static void offer_help(const struct place *p)
 
 /* ---- options ---- */
 
-static void offer_options(const struct place *p)
+static void offer_options(const struct completion *p)
 {
     char word[64];
 
@@ -359,23 +359,23 @@ static const char *const *choices_of(size_t id)
     }
 }
 
-static void offer_value(const struct place *p)
+static void offer_value(const struct completion *p)
 {
-    const struct vxc_option *option = &vxc_options[p->option];
+    const struct vxc_option *option = &vxc_options[p->pending_option];
 
-    if (p->option == VXC_OPTION_NAMESPACE) {
+    if (p->pending_option == VXC_OPTION_NAMESPACE) {
         offer_names(p, find_source("namespace", "NAME", 4), "");
-    } else if (p->option == VXC_OPTION_CONTEXT) {
+    } else if (p->pending_option == VXC_OPTION_CONTEXT) {
         offer_contexts(p);
-    } else if (p->option == VXC_OPTION_SITE) {
+    } else if (p->pending_option == VXC_OPTION_SITE) {
         offer_sites(p);
     } else if (strcmp(option->argument, "FILE") == 0) {
-        p->on_word(p->data, VXC_CANDIDATE_FILES, "", "");
+        p->on_candidate(p->data, VXC_CANDIDATE_FILES, "", "");
     } else if (strcmp(option->argument, "DIR") == 0) {
-        p->on_word(p->data, VXC_CANDIDATE_DIRECTORIES, "", "");
+        p->on_candidate(p->data, VXC_CANDIDATE_DIRECTORIES, "", "");
     } else {
-        for (const char *const *word = choices_of((size_t)p->option); word != NULL && *word != NULL;
-             word++) {
+        for (const char *const *word = choices_of((size_t)p->pending_option);
+             word != NULL && *word != NULL; word++) {
             offer(p, *word, "");
         }
     }
@@ -383,24 +383,28 @@ static void offer_value(const struct place *p)
 
 /* ---- entry point ---- */
 
-void vxc_candidates(struct vxc_cli *cli, char *const *words, int count, vxc_candidate_cb on_word,
-                    void *data)
+void vxc_candidates(struct vxc_cli *cli, char *const *words, int count,
+                    vxc_candidate_cb on_candidate, void *data)
 {
-    struct place p = {.cli = cli, .option = -1, .on_word = on_word, .data = data, .last = ""};
+    struct completion p = {.cli = cli,
+                           .pending_option = -1,
+                           .on_candidate = on_candidate,
+                           .data = data,
+                           .partial_word = ""};
 
-    for (int i = 0; i < count - 1 && p.on_word != NULL; i++) {
-        take_word(&p, words[i]);
+    for (int i = 0; i < count - 1 && p.on_candidate != NULL; i++) {
+        parse_word(&p, words[i]);
     }
-    if (p.on_word == NULL) {
+    if (p.on_candidate == NULL) {
         return;
     }
-    p.last = count > 0 ? words[count - 1] : "";
+    p.partial_word = count > 0 ? words[count - 1] : "";
     if (vxc_credentials_export(cli) != 0) {
         return;
     }
-    if (p.option >= 0) {
+    if (p.pending_option >= 0) {
         offer_value(&p);
-    } else if (p.last[0] == '-' && takes_options(&p)) {
+    } else if (p.partial_word[0] == '-' && takes_options(&p)) {
         offer_options(&p);
     } else if (p.family == NULL || p.command == NULL) {
         offer_commands(&p, p.family);

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 
 enum {
-    PATIENCE_MS = 500, /* short, because a user is waiting after Tab */
+    TIMEOUT_MS = 500, /* short, because a user is waiting after Tab */
     WORDS_MAX = 256,
 };
 
@@ -86,7 +86,7 @@ static const char fish[] =
     "end\n"
     "complete -c vxc -f -a '(__vxc_candidates)'\n";
 
-static int show(const char *script)
+static int print_script(const char *script)
 {
     (void)fputs(script, stdout); /* write errors are checked at exit */
     return VXC_EXIT_DONE;
@@ -95,25 +95,26 @@ static int show(const char *script)
 static int run_bash(struct vxc_cli *cli)
 {
     (void)cli;
-    return show(bash);
+    return print_script(bash);
 }
 
 static int run_zsh(struct vxc_cli *cli)
 {
     (void)cli;
-    return show(zsh);
+    return print_script(zsh);
 }
 
 static int run_fish(struct vxc_cli *cli)
 {
     (void)cli;
-    return show(fish);
+    return print_script(fish);
 }
 
 /* ---- commands that the scripts call ---- */
 
 /* Prints "word" or "word<TAB>help"; or "<TAB>files" and the like if the shell must complete. */
-static void print(void *data, enum vxc_candidate_kind kind, const char *word, const char *help)
+static void print_candidate(void *data, enum vxc_candidate_kind kind, const char *word,
+                            const char *help)
 {
     static const char *const kinds[] = {
         [VXC_CANDIDATE_WORD] = "",
@@ -129,23 +130,23 @@ static void print(void *data, enum vxc_candidate_kind kind, const char *word, co
     (void)printf("%s%s%s\n", word, help[0] == '\0' ? "" : "\t", help);
 }
 
-static int answer(struct vxc_cli *cli, char *const *words, int count)
+static int print_candidates(struct vxc_cli *cli, char *const *words, int count)
 {
     if (!vxc_cli_has(cli, VXC_OPTION_TIMEOUT)) {
-        cli->timeout_ms = PATIENCE_MS;
+        cli->timeout_ms = TIMEOUT_MS;
     }
-    vxc_candidates(cli, words, count, print, NULL);
+    vxc_candidates(cli, words, count, print_candidate, NULL);
     return VXC_EXIT_DONE;
 }
 
 static int run_words(struct vxc_cli *cli)
 {
-    return answer(cli, cli->argv, cli->argc);
+    return print_candidates(cli, cli->argv, cli->argc);
 }
 
 /* Splits a line in place like a shell, but without expansion. The last quote may be unclosed, and
  * the last word may be "". */
-static int split(char *line, char *words[WORDS_MAX])
+static int split_line(char *line, char *words[WORDS_MAX])
 {
     char *out = line;
     char quote = '\0';
@@ -176,7 +177,7 @@ static int split(char *line, char *words[WORDS_MAX])
 static int run_line(struct vxc_cli *cli)
 {
     char *words[WORDS_MAX];
-    const int count = split(cli->argv[0], words);
+    const int count = split_line(cli->argv[0], words);
     int first = 0;
 
     while (first < count && strchr(words[first], '=') != NULL) {
@@ -185,13 +186,14 @@ static int run_line(struct vxc_cli *cli)
         *value++ = '\0';
         /* These variables select the cluster and the user. A worker of vxc shell must not change
          * its environment. */
-        if (cli->keep == NULL && strncmp(words[first], "VERTX_CLUSTER_", 14) == 0 &&
+        if (cli->cache == NULL && strncmp(words[first], "VERTX_CLUSTER_", 14) == 0 &&
             setenv(words[first], value, 1) != 0) {
             return VXC_EXIT_DONE;
         }
         first++;
     }
-    return first + 1 < count ? answer(cli, words + first + 1, count - first - 1) : VXC_EXIT_DONE;
+    return first + 1 < count ? print_candidates(cli, words + first + 1, count - first - 1)
+                             : VXC_EXIT_DONE;
 }
 
 const struct vxc_cli_command vxc_completion_commands[] = {

@@ -17,14 +17,14 @@ enum {
 struct search {
     struct vxc_cli *cli;
     struct vxc_request request;
-    const char *beginning;
+    const char *prefix;
     vxc_live_name_cb on_name;
     void *data;
     int found;
     uint8_t cursor[CURSOR_SIZE_MAX]; /* of the next page */
 };
 
-static void look_at(struct search *s, struct vxc_bytes name)
+static void offer_if_matches(struct search *s, struct vxc_bytes name)
 {
     const int operation = s->request.operation;
     char text[NAME_SIZE_MAX];
@@ -38,45 +38,45 @@ static void look_at(struct search *s, struct vxc_bytes name)
     } else {
         (void)snprintf(text, sizeof text, "%.*s", (int)name.size, (const char *)name.data);
     }
-    if (strncmp(text, s->beginning, strlen(s->beginning)) == 0) {
+    if (strncmp(text, s->prefix, strlen(s->prefix)) == 0) {
         s->on_name(s->data, text);
         s->found++;
     }
 }
 
 /* Returns false if the request failed or no further page is needed. */
-static bool look_at_page(struct search *s)
+static bool search_page(struct search *s)
 {
     struct vxc_bytes name, rest;
     struct vxc_reply reply;
-    bool goes_on = vxc_client_call(s->cli->client, &s->request, &reply) == VXC_OK;
+    bool has_more = vxc_client_call(s->cli->client, &s->request, &reply) == VXC_OK;
 
-    while (goes_on && s->found < NAMES_MAX && vxc_rows_next(&reply.rows, &name, &rest)) {
-        look_at(s, name);
+    while (has_more && s->found < NAMES_MAX && vxc_rows_next(&reply.rows, &name, &rest)) {
+        offer_if_matches(s, name);
     }
-    goes_on = goes_on && s->found < NAMES_MAX && reply.next.data != NULL &&
-              reply.next.size <= sizeof s->cursor;
-    if (goes_on) {
+    has_more = has_more && s->found < NAMES_MAX && reply.next.data != NULL &&
+               reply.next.size <= sizeof s->cursor;
+    if (has_more) {
         memcpy(s->cursor, reply.next.data, reply.next.size);
         s->request.cursor = vxc_bytes(s->cursor, reply.next.size);
     }
     vxc_reply_free(&reply);
-    return goes_on;
+    return has_more;
 }
 
-void vxc_live_names(struct vxc_cli *cli, int operation, const char *object, const char *beginning,
+void vxc_live_names(struct vxc_cli *cli, int operation, const char *object, const char *prefix,
                     vxc_live_name_cb on_name, void *data)
 {
     const struct vxc_clock *clock = vxc_clock_system();
-    const uint64_t patience_ms = cli->timeout_ms; /* overrides the context's timeout */
-    const uint64_t deadline_ms = vxc_clock_ms(clock) + patience_ms;
+    const uint64_t timeout_ms = cli->timeout_ms; /* overrides the context's timeout */
+    const uint64_t deadline_ms = vxc_clock_ms(clock) + timeout_ms;
     struct search s = {.cli = cli,
                        .request = vxc_request(operation),
-                       .beginning = beginning,
+                       .prefix = prefix,
                        .on_name = on_name,
                        .data = data};
     uint64_t now_ms = vxc_clock_ms(clock);
-    bool nowhere;
+    bool namespace_missing;
 
     s.request.flags = VXC_REQUEST_STALE; /* any node may respond */
     s.request.name = vxc_text(object);
@@ -84,7 +84,7 @@ void vxc_live_names(struct vxc_cli *cli, int operation, const char *object, cons
     if (vxc_context_enter(cli) != 0) {
         return;
     }
-    cli->timeout_ms = patience_ms;
+    cli->timeout_ms = timeout_ms;
     /* Completion must not create the namespace that the line names. */
     if (operation == VXC_CALL_MEMBER_LIST || operation == VXC_CALL_USER_LIST ||
         operation == VXC_CALL_NAMESPACE_LIST) {
@@ -92,12 +92,13 @@ void vxc_live_names(struct vxc_cli *cli, int operation, const char *object, cons
     } else if (operation == VXC_CALL_SESSION_LIST) {
         cli->value[VXC_OPTION_NAMESPACE] = vxc_namespace_filter(cli);
     }
-    if (vxc_namespace_require(cli, &nowhere) != 0 || nowhere || vxc_cli_client(cli) != 0) {
+    if (vxc_namespace_require(cli, &namespace_missing) != 0 || namespace_missing ||
+        vxc_cli_client(cli) != 0) {
         return;
     }
     do {
         s.request.timeout_ms = (int64_t)(deadline_ms - now_ms);
-        if (!look_at_page(&s)) {
+        if (!search_page(&s)) {
             return;
         }
         now_ms = vxc_clock_ms(clock);
@@ -114,7 +115,8 @@ void vxc_live_sites(struct vxc_cli *cli, vxc_live_name_cb on_name, void *data)
         return;
     }
     cli->value[VXC_OPTION_NAMESPACE] = NULL;
-    if (vxc_cli_client(cli) != 0 || vxc_members_ask(cli, true, timeout_ms, &members) != VXC_OK) {
+    if (vxc_cli_client(cli) != 0 ||
+        vxc_members_request(cli, true, timeout_ms, &members) != VXC_OK) {
         return;
     }
     vxc_topology_of_members(&members, &topology);

@@ -12,7 +12,7 @@
 /* The packaged service's configuration file. */
 #define SERVICE_FILE "/etc/vertx-cluster/vxcd.conf"
 
-struct look {
+struct config_report {
     struct vxc_cli *cli;
     bool with_origin;
     bool as_rows; /* print problems as JSON rows */
@@ -21,21 +21,21 @@ struct look {
 
 /* ---- errors and warnings ---- */
 
-static void on_trouble(void *data, bool is_fatal, const char *text)
+static void on_problem(void *data, bool is_fatal, const char *text)
 {
-    struct look *look = data;
+    struct config_report *config_report = data;
     char line[2 * VXC_ERROR_TEXT_MAX];
 
-    look->warnings += !is_fatal;
-    if (look->as_rows) {
-        vxc_out_text(&look->cli->out, is_fatal ? "error" : "warning");
-        vxc_out_text(&look->cli->out, text);
-        vxc_out_end_row(&look->cli->out);
+    config_report->warnings += !is_fatal;
+    if (config_report->as_rows) {
+        vxc_out_text(&config_report->cli->out, is_fatal ? "error" : "warning");
+        vxc_out_text(&config_report->cli->out, text);
+        vxc_out_end_row(&config_report->cli->out);
         return;
     }
-    if (is_fatal || !look->cli->quiet) {
+    if (is_fatal || !config_report->cli->quiet) {
         (void)snprintf(line, sizeof line, "%s%s", is_fatal ? "" : "warning: ", text);
-        vxc_async_output_tame(line); /* may contain text from the file */
+        vxc_async_output_sanitize(line); /* may contain text from the file */
         (void)fprintf(stderr, "%s\n", line);
     }
 }
@@ -44,7 +44,7 @@ static void on_trouble(void *data, bool is_fatal, const char *text)
 
 /* Builds the argv "vxcd --config FILE words...". The words are borrowed; the caller frees the array
  * and the copy of FILE. */
-static char **arguments_of(const char *file, int count, char **words, int *argc)
+static char **build_vxcd_argv(const char *file, int count, char **words, int *argc)
 {
     static char program[] = "vxcd";
     static char flag[] = "--config";
@@ -68,18 +68,20 @@ static char **arguments_of(const char *file, int count, char **words, int *argc)
     return argv;
 }
 
-static int view(struct look *look, const char *file, int count, char **words,
-                void (*on_value)(void *data, const struct vxc_config_value *value), bool *good)
+static int evaluate_config(struct config_report *config_report, const char *file, int count,
+                           char **words,
+                           void (*on_value)(void *data, const struct vxc_config_value *value),
+                           bool *is_valid)
 {
-    const struct vxc_config_viewer viewer = {look, on_value, on_trouble};
+    const struct vxc_config_viewer viewer = {config_report, on_value, on_problem};
     char **argv;
     int argc;
 
-    argv = arguments_of(file, count, words, &argc);
+    argv = build_vxcd_argv(file, count, words, &argc);
     if (argv == NULL) {
-        return vxc_cli_fail(look->cli, VXC_EXIT_REFUSED, "out of memory");
+        return vxc_cli_fail(config_report->cli, VXC_EXIT_REFUSED, "out of memory");
     }
-    *good = vxc_config_view(argc, argv, &viewer);
+    *is_valid = vxc_config_view(argc, argv, &viewer);
     if (file != NULL) {
         free(argv[2]);
     }
@@ -91,19 +93,19 @@ static int view(struct look *look, const char *file, int count, char **words,
 
 static void on_value(void *data, const struct vxc_config_value *value)
 {
-    struct look *look = data;
-    struct vxc_out *out = &look->cli->out;
-    const bool for_programs = out->mode == VXC_OUT_JSON || out->mode == VXC_OUT_JSONL;
+    struct config_report *config_report = data;
+    struct vxc_out *out = &config_report->cli->out;
+    const bool is_json = out->mode == VXC_OUT_JSON || out->mode == VXC_OUT_JSONL;
 
     vxc_out_text(out, value->name);
-    if (for_programs && value->is_number) {
+    if (is_json && value->is_number) {
         vxc_out_u64(out, value->number);
-    } else if (for_programs && value->text[0] == '\0') {
+    } else if (is_json && value->text[0] == '\0') {
         vxc_out_null(out);
     } else {
         vxc_out_text(out, value->text);
     }
-    if (look->with_origin) {
+    if (config_report->with_origin) {
         vxc_out_text(out, value->origin);
     }
     vxc_out_end_row(out);
@@ -113,18 +115,19 @@ static int run_show(struct vxc_cli *cli)
 {
     static const char *const columns[] = {"option", "value", NULL};
     static const char *const with_origin[] = {"option", "value", "origin", NULL};
-    struct look look = {.cli = cli, .with_origin = vxc_cli_has(cli, VXC_OPTION_ORIGIN)};
+    struct config_report config_report = {.cli = cli,
+                                          .with_origin = vxc_cli_has(cli, VXC_OPTION_ORIGIN)};
     const char *file = cli->value[VXC_OPTION_CONFIG];
-    bool good = false;
+    bool is_valid = false;
     int rv;
 
-    vxc_out_begin(&cli->out, look.with_origin ? with_origin : columns);
-    rv = view(&look, file, cli->argc, cli->argv, on_value, &good);
+    vxc_out_begin(&cli->out, config_report.with_origin ? with_origin : columns);
+    rv = evaluate_config(&config_report, file, cli->argc, cli->argv, on_value, &is_valid);
     vxc_out_end(&cli->out);
     if (rv != 0) {
         return rv;
     }
-    if (!good) {
+    if (!is_valid) {
         (void)fprintf(stderr, "vxc: the configuration is invalid; vxcd would not start\n");
         return VXC_EXIT_USAGE;
     }
@@ -147,29 +150,30 @@ static void ignore_value(void *data, const struct vxc_config_value *value)
 static int run_check(struct vxc_cli *cli)
 {
     static const char *const columns[] = {"kind", "text", NULL};
-    struct look look = {.cli = cli,
-                        .as_rows = cli->out.mode == VXC_OUT_JSON || cli->out.mode == VXC_OUT_JSONL};
+    struct config_report config_report = {
+        .cli = cli, .as_rows = cli->out.mode == VXC_OUT_JSON || cli->out.mode == VXC_OUT_JSONL};
     const bool names_file = cli->argc > 0 && strncmp(cli->argv[0], "--", 2) != 0;
     const char *file = names_file ? cli->argv[0] : cli->value[VXC_OPTION_CONFIG];
-    bool good = false;
+    bool is_valid = false;
     int rv;
 
-    if (look.as_rows) {
+    if (config_report.as_rows) {
         vxc_out_begin(&cli->out, columns);
     }
-    rv = view(&look, file, cli->argc - names_file, cli->argv + names_file, ignore_value, &good);
-    if (look.as_rows) {
+    rv = evaluate_config(&config_report, file, cli->argc - names_file, cli->argv + names_file,
+                         ignore_value, &is_valid);
+    if (config_report.as_rows) {
         vxc_out_end(&cli->out);
     }
     if (rv != 0) {
         return rv;
     }
-    if (good && !look.as_rows) {
+    if (is_valid && !config_report.as_rows) {
         vxc_cli_print_message(cli, "%s: the configuration is valid%s",
                               file == NULL ? "the environment" : file,
-                              look.warnings == 0 ? "" : ", with warnings");
+                              config_report.warnings == 0 ? "" : ", with warnings");
     }
-    return good ? VXC_EXIT_DONE : VXC_EXIT_USAGE;
+    return is_valid ? VXC_EXIT_DONE : VXC_EXIT_USAGE;
 }
 
 const struct vxc_cli_command vxc_config_commands[] = {

@@ -39,12 +39,12 @@ static void put_option(struct vxc_cli *cli, const struct vxc_config_description 
     char about[LINE_MAX_SIZE];
 
     put_comment(cli, d->help);
-    if (d->bounds[0] != '\0') {
-        (void)snprintf(about, sizeof about, "%s", d->bounds);
+    if (d->range[0] != '\0') {
+        (void)snprintf(about, sizeof about, "%s", d->range);
         put_comment(cli, about);
     }
-    if (d->initial[0] != '\0') {
-        put(cli, "#%s = %s\n\n", d->name, d->initial);
+    if (d->default_value[0] != '\0') {
+        put(cli, "#%s = %s\n\n", d->name, d->default_value);
     } else {
         put(cli, "#%s =    # %s\n\n", d->name, d->value);
     }
@@ -80,8 +80,8 @@ static void put_rows(struct vxc_cli *cli)
         vxc_out_text(&cli->out, d.name);
         vxc_out_text(&cli->out, d.variable);
         vxc_out_text(&cli->out, d.value);
-        vxc_out_text(&cli->out, d.initial);
-        vxc_out_text(&cli->out, d.bounds);
+        vxc_out_text(&cli->out, d.default_value);
+        vxc_out_text(&cli->out, d.range);
         vxc_out_text(&cli->out, d.help);
         vxc_out_end_row(&cli->out);
     }

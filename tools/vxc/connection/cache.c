@@ -10,7 +10,7 @@
 /* ---- commands that preserve the process state ---- */
 
 /* Commands that only query, although they have a `run` function. */
-static bool only_asks(const struct vxc_cli_command *command, const char *family)
+static bool is_query(const struct vxc_cli_command *command, const char *family)
 {
     static const char *const names[] = {"list", "get", "info", NULL};
     static const char *const families[] = {"status", "ping", "version", "help", "completion", NULL};
@@ -29,7 +29,7 @@ static bool only_asks(const struct vxc_cli_command *command, const char *family)
 }
 
 /* Whether a line being completed has options that change the environment. */
-static bool completes_lasting(const struct vxc_cli *cli)
+static bool completes_credential_option(const struct vxc_cli *cli)
 {
     for (int i = 0; strcmp(cli->family->name, "completion") == 0 && i < cli->argc; i++) {
         if (strncmp(cli->argv[i], "--tls", 5) == 0 || strncmp(cli->argv[i], "--token", 7) == 0) {
@@ -41,55 +41,55 @@ static bool completes_lasting(const struct vxc_cli *cli)
 
 /* The credential options change the environment, and JSON output changes the terminal's
  * escaping. */
-static bool stays_as_it_was(const struct vxc_cli *cli)
+static bool preserves_process_state(const struct vxc_cli *cli)
 {
-    const bool lasting =
+    const bool changes_process =
         vxc_cli_has(cli, VXC_OPTION_TLS) || vxc_cli_has(cli, VXC_OPTION_TLS_NAME) ||
         vxc_cli_has(cli, VXC_OPTION_TOKEN_FILE) || vxc_cli_has(cli, VXC_OPTION_CHECKPOINT);
     const bool json = cli->out.mode == VXC_OUT_JSON || cli->out.mode == VXC_OUT_JSONL;
 
-    return !lasting && !completes_lasting(cli) && !(json && cli->out.terminal) &&
-           (cli->command->run == NULL || only_asks(cli->command, cli->family->name));
+    return !changes_process && !completes_credential_option(cli) && !(json && cli->out.terminal) &&
+           (cli->command->run == NULL || is_query(cli->command, cli->family->name));
 }
 
 /* ---- slots ---- */
 
-static void give_up(struct vxc_client_cache_slot *place)
+static void clear_slot(struct vxc_client_cache_slot *slot)
 {
-    vxc_client_free(place->client);
-    free(place->made_for);
-    vxc_buffer_free(&place->checked);
-    *place = (struct vxc_client_cache_slot){.client = NULL};
+    vxc_client_free(slot->client);
+    free(slot->key);
+    vxc_buffer_free(&slot->checked);
+    *slot = (struct vxc_client_cache_slot){.client = NULL};
 }
 
-void vxc_keep_free(struct vxc_keep *keep)
+void vxc_client_cache_free(struct vxc_client_cache *cache)
 {
-    for (size_t i = 0; i < VXC_KEPT_MAX; i++) {
-        give_up(&keep->places[i]);
+    for (size_t i = 0; i < VXC_CLIENT_CACHE_SLOTS; i++) {
+        clear_slot(&cache->slots[i]);
     }
 }
 
-void vxc_keep_enter(struct vxc_cli *cli)
+void vxc_client_cache_begin_command(struct vxc_cli *cli)
 {
-    if (cli->keep != NULL && !stays_as_it_was(cli)) {
-        vxc_keep_free(cli->keep); /* child processes must not inherit the connections */
-        cli->keep->spent = true;
+    if (cli->cache != NULL && !preserves_process_state(cli)) {
+        vxc_client_cache_free(cli->cache); /* child processes must not inherit the connections */
+        cli->cache->is_tainted = true;
     }
 }
 
 static void on_notice(void *data, const struct vxc_notice *notice)
 {
-    struct vxc_client_cache_slot *place = data;
+    struct vxc_client_cache_slot *slot = data;
 
     if (notice->type == VXC_NOTICE_DISCONNECTED) {
-        place->broken = true;
+        slot->broken = true;
     }
-    if (place->user != NULL) {
-        vxc_cli_on_notice(place->user, notice);
+    if (slot->cli != NULL) {
+        vxc_cli_on_notice(slot->cli, notice);
     }
 }
 
-static const char *variable(const char *name)
+static const char *getenv_or_empty(const char *name)
 {
     const char *text = getenv(name);
 
@@ -98,74 +98,75 @@ static const char *variable(const char *name)
 
 /* Returns the cache key: the options and the credentials, which differ between contexts. NULL if
  * out of memory. */
-static char *describe(const struct vxc_client_options *options, uint32_t max_staleness_ms)
+static char *format_key(const struct vxc_client_options *options, uint32_t max_staleness_ms)
 {
-    const struct vxc_bytes place = options->namespace_name;
+    const struct vxc_bytes namespace_name = options->namespace_name;
     char *text;
 
     if (asprintf(&text, "%s %lld %u\n%s\n%s\n%s\n%.*s", options->endpoints,
                  (long long)options->timeout_ms, max_staleness_ms,
-                 variable("VERTX_CLUSTER_CLIENT_TLS"), variable("VERTX_CLUSTER_TLS_NAME"),
-                 variable("VERTX_CLUSTER_TOKEN_FILE"), (int)place.size,
-                 place.size > 0 ? (const char *)place.data : "") < 0) {
+                 getenv_or_empty("VERTX_CLUSTER_CLIENT_TLS"),
+                 getenv_or_empty("VERTX_CLUSTER_TLS_NAME"),
+                 getenv_or_empty("VERTX_CLUSTER_TOKEN_FILE"), (int)namespace_name.size,
+                 namespace_name.size > 0 ? (const char *)namespace_name.data : "") < 0) {
         return NULL;
     }
     return text;
 }
 
-static void use(struct vxc_client_cache_slot *place, struct vxc_cli *cli)
+static void attach_slot(struct vxc_client_cache_slot *slot, struct vxc_cli *cli)
 {
-    place->user = cli;
-    cli->client = place->client;
-    cli->place = place;
+    slot->cli = cli;
+    cli->client = slot->client;
+    cli->slot = slot;
 }
 
-bool vxc_keep_client(struct vxc_cli *cli, struct vxc_client_options *options, int *rv)
+bool vxc_client_cache_acquire(struct vxc_cli *cli, struct vxc_client_options *options, int *rv)
 {
-    struct vxc_keep *keep = cli->keep;
-    struct vxc_client_cache_slot *place = NULL;
-    char *wanted;
+    struct vxc_client_cache *cache = cli->cache;
+    struct vxc_client_cache_slot *slot = NULL;
+    char *key;
 
     *rv = VXC_OK;
-    if (keep == NULL || keep->spent) {
+    if (cache == NULL || cache->is_tainted) {
         return false;
     }
-    wanted = describe(options, cli->max_staleness_ms);
-    if (wanted == NULL) {
+    key = format_key(options, cli->max_staleness_ms);
+    if (key == NULL) {
         return false;
     }
-    for (size_t i = 0; i < VXC_KEPT_MAX; i++) {
-        if (keep->places[i].client != NULL && strcmp(keep->places[i].made_for, wanted) == 0) {
-            free(wanted);
-            use(&keep->places[i], cli);
+    for (size_t i = 0; i < VXC_CLIENT_CACHE_SLOTS; i++) {
+        if (cache->slots[i].client != NULL && strcmp(cache->slots[i].key, key) == 0) {
+            free(key);
+            attach_slot(&cache->slots[i], cli);
             return true;
         }
     }
-    place = &keep->places[keep->next++ % VXC_KEPT_MAX];
-    give_up(place);
-    options->data = place;
+    slot = &cache->slots[cache->next++ % VXC_CLIENT_CACHE_SLOTS];
+    clear_slot(slot);
+    options->data = slot;
     options->on_notice = on_notice;
-    *rv = vxc_client_create(options, &place->client);
-    place->made_for = wanted;
+    *rv = vxc_client_create(options, &slot->client);
+    slot->key = key;
     if (*rv == VXC_OK) {
-        use(place, cli);
+        attach_slot(slot, cli);
     } else {
-        give_up(place);
+        clear_slot(slot);
     }
     return true;
 }
 
-void vxc_cli_hang_up(struct vxc_cli *cli)
+void vxc_cli_release_client(struct vxc_cli *cli)
 {
-    if (cli->place == NULL) {
+    if (cli->slot == NULL) {
         vxc_client_free(cli->client);
     } else {
-        cli->place->user = NULL;
-        if (cli->place->broken || vxc_client_session(cli->client) != 0) {
-            give_up(cli->place);
+        cli->slot->cli = NULL;
+        if (cli->slot->broken || vxc_client_session(cli->client) != 0) {
+            clear_slot(cli->slot);
         }
     }
-    cli->place = NULL;
+    cli->slot = NULL;
     cli->client = NULL;
 }
 
@@ -173,30 +174,30 @@ void vxc_cli_hang_up(struct vxc_cli *cli)
 
 /* The server closes idle connections. A broken one is dropped and reopened on demand, because a
  * write sent on it could have an unknown outcome. */
-void vxc_keep_wait(struct vxc_keep *keep, int fd)
+void vxc_client_cache_wait(struct vxc_client_cache *cache, int fd)
 {
-    struct pollfd fds[VXC_KEPT_MAX + 1];
+    struct pollfd fds[VXC_CLIENT_CACHE_SLOTS + 1];
 
     for (;;) {
         nfds_t count = 1;
         int64_t timeout_ms = -1;
         fds[0] = (struct pollfd){.fd = fd, .events = POLLIN};
-        for (size_t i = 0; i < VXC_KEPT_MAX; i++) {
-            struct vxc_client_cache_slot *place = &keep->places[i];
-            if (place->client != NULL) {
-                (void)vxc_client_dispatch(place->client);
+        for (size_t i = 0; i < VXC_CLIENT_CACHE_SLOTS; i++) {
+            struct vxc_client_cache_slot *slot = &cache->slots[i];
+            if (slot->client != NULL) {
+                (void)vxc_client_dispatch(slot->client);
             }
-            if (place->broken) {
-                give_up(place);
+            if (slot->broken) {
+                clear_slot(slot);
             }
-            if (place->client == NULL) {
+            if (slot->client == NULL) {
                 continue;
             }
-            const int64_t own_ms = vxc_client_timeout_ms(place->client);
+            const int64_t own_ms = vxc_client_timeout_ms(slot->client);
             timeout_ms =
                 own_ms >= 0 && (timeout_ms < 0 || own_ms < timeout_ms) ? own_ms : timeout_ms;
-            fds[count++] = (struct pollfd){.fd = vxc_client_fd(place->client),
-                                           .events = vxc_client_poll_events(place->client)};
+            fds[count++] = (struct pollfd){.fd = vxc_client_fd(slot->client),
+                                           .events = vxc_client_poll_events(slot->client)};
         }
         if (poll(fds, count, (int)timeout_ms) > 0 && fds[0].revents != 0) {
             return;

@@ -14,33 +14,33 @@
 
 struct vxc_cli;
 
-#define VXC_KEPT_MAX 4u /* distinct combinations of namespace, endpoints and timeout */
+#define VXC_CLIENT_CACHE_SLOTS 4u /* distinct combinations of namespace, endpoints and timeout */
 
 struct vxc_client_cache_slot {
     struct vxc_client *client; /* NULL if the slot is free */
-    char *made_for;            /* the client's settings, as text; owned */
-    struct vxc_cli *user;      /* the command now using the client */
+    char *key;                 /* the client's settings, as text; owned */
+    struct vxc_cli *cli;       /* the command now using the client */
     struct vxc_buffer checked; /* the collections that typed/guard.c has sampled; owned */
     bool broken;               /* disconnected; must not be reused */
 };
 
-struct vxc_keep {
-    struct vxc_client_cache_slot places[VXC_KEPT_MAX];
+struct vxc_client_cache {
+    struct vxc_client_cache_slot slots[VXC_CLIENT_CACHE_SLOTS];
     size_t next; /* the slot to evict next */
-    bool spent;
-    bool is_typed;       /* commands come from a terminal, not a script */
+    bool is_tainted;
+    bool is_interactive; /* commands come from a terminal, not a script */
     int inherited_count; /* number of leading options with values that come from the shell */
 };
 
 /* Called before each command. Empties the cache if the command taints the process. */
-void vxc_keep_enter(struct vxc_cli *cli);
+void vxc_client_cache_begin_command(struct vxc_cli *cli);
 /* Gives the command a cached client, creating one if needed. Returns false if the command must
  * create its own. *rv is the result of the creation. */
-bool vxc_keep_client(struct vxc_cli *cli, struct vxc_client_options *options, int *rv);
+bool vxc_client_cache_acquire(struct vxc_cli *cli, struct vxc_client_options *options, int *rv);
 /* Frees the command's client, or returns it to the cache. */
-void vxc_cli_hang_up(struct vxc_cli *cli);
+void vxc_cli_release_client(struct vxc_cli *cli);
 /* Keeps the connections alive until `fd` is readable. */
-void vxc_keep_wait(struct vxc_keep *keep, int fd);
-void vxc_keep_free(struct vxc_keep *keep);
+void vxc_client_cache_wait(struct vxc_client_cache *cache, int fd);
+void vxc_client_cache_free(struct vxc_client_cache *cache);
 
 #endif

@@ -12,7 +12,7 @@
 
 static const struct {
     enum vxc_option_id id;
-    const char *variable;
+    const char *env_variable;
 } settings[] = {
     {VXC_OPTION_TLS, TLS_VARIABLE},
     {VXC_OPTION_TLS_NAME, "VERTX_CLUSTER_TLS_NAME"},
@@ -21,7 +21,7 @@ static const struct {
 
 enum { SETTINGS_COUNT = sizeof settings / sizeof settings[0] };
 
-static const char *variable(const char *name)
+static const char *env_variable(const char *name)
 {
     const char *text = getenv(name);
 
@@ -33,7 +33,7 @@ int vxc_credentials_export(const struct vxc_cli *cli)
     for (size_t i = 0; i < SETTINGS_COUNT; i++) {
         const char *value = cli->value[settings[i].id];
 
-        if (value != NULL && setenv(settings[i].variable, value, 1) != 0) {
+        if (value != NULL && setenv(settings[i].env_variable, value, 1) != 0) {
             return vxc_cli_fail(cli, VXC_EXIT_REFUSED, "--%s: %s", vxc_options[settings[i].id].name,
                                 strerror(errno));
         }
@@ -43,7 +43,7 @@ int vxc_credentials_export(const struct vxc_cli *cli)
 
 const char *vxc_credentials_token_file(void)
 {
-    return variable(TOKEN_VARIABLE);
+    return env_variable(TOKEN_VARIABLE);
 }
 
 /* ---- unusable files ---- */
@@ -91,7 +91,7 @@ int vxc_credentials_check(const struct vxc_cli *cli)
     if (vxc_token_file_read(file, &token, &err) != 0) {
         const bool is_readable = access(file, R_OK) == 0;
 
-        return fail_file(cli, is_readable ? VXC_EXIT_REFUSED : VXC_EXIT_UNREACHED,
+        return fail_file(cli, is_readable ? VXC_EXIT_REFUSED : VXC_EXIT_UNREACHABLE,
                          is_readable ? "invalid token: " : "", VXC_OPTION_TOKEN_FILE,
                          TOKEN_VARIABLE, err.text);
     }
@@ -155,7 +155,7 @@ void vxc_credentials_report_unused(const struct vxc_cli *cli)
         }
         return;
     }
-    if (vxc_cli_explicit(cli, VXC_OPTION_TLS_NAME) != NULL && variable(TLS_VARIABLE) == NULL) {
+    if (vxc_cli_explicit(cli, VXC_OPTION_TLS_NAME) != NULL && env_variable(TLS_VARIABLE) == NULL) {
         vxc_cli_print_message(
             cli, "--tls-name is ignored: without --tls the connection is not encrypted");
     }

@@ -9,7 +9,7 @@
 #include <strings.h>
 #include <unistd.h>
 
-static bool is_asked;
+static bool is_in_use;
 
 struct node {
     char host[64];
@@ -18,7 +18,7 @@ struct node {
 
 /* Maps "/usr/bin/vxc" to "/etc/vertx-cluster/vxcd.conf". Returns false if the executable is not
  * PREFIX/bin/vxc. */
-static bool find_file(char path[PATH_MAX])
+static bool find_config_file(char path[PATH_MAX])
 {
     static const char bin[] = "/bin/vxc";
     static const char file[] = "/etc/vertx-cluster/vxcd.conf";
@@ -64,7 +64,7 @@ int vxc_installed_endpoint(char *endpoint, size_t size)
     char path[PATH_MAX];
     int rv = VXC_ENOTFOUND;
 
-    if (!find_file(path)) {
+    if (!find_config_file(path)) {
         return rv;
     }
     if (vxc_settings_read(path, &text, on_setting, &node, &err) == 0 && node.port[0] != '\0' &&
@@ -76,13 +76,13 @@ int vxc_installed_endpoint(char *endpoint, size_t size)
         }
         (void)snprintf(endpoint, size, is_v6 ? "[%s]:%s" : "%s:%s", node.host, node.port);
         rv = VXC_OK;
-        is_asked = true;
+        is_in_use = true;
     }
     vxc_buffer_free(&text);
     return rv;
 }
 
-bool vxc_installed_is_asked(void)
+bool vxc_installed_is_in_use(void)
 {
-    return is_asked;
+    return is_in_use;
 }

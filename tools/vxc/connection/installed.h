@@ -9,6 +9,6 @@
  * /usr/bin). Returns VXC_ENOTFOUND without a file or a port. */
 int vxc_installed_endpoint(char *endpoint, size_t size);
 /* Whether vxc is using the installed node's endpoint. */
-bool vxc_installed_is_asked(void);
+bool vxc_installed_is_in_use(void);
 
 #endif

@@ -76,7 +76,7 @@ static int find_embedded_server(struct vxc_cli *cli)
     if (!read_running_endpoint(data, cli->endpoints, sizeof cli->endpoints)) {
         return fail_without_address(cli, data);
     }
-    if (!is_reported && (cli->verbose || vxc_terminal_is(stderr))) {
+    if (!is_reported && (cli->verbose || vxc_is_terminal(stderr))) {
         vxc_cli_print_message(cli, "using the embedded server at %s (%s)", cli->endpoints, data);
         is_reported = true;
     }

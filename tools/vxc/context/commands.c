@@ -12,17 +12,17 @@ static const char *const columns[] = {"name",     "in_use",     "endpoints", "na
 
 /* ---- reading and writing ---- */
 
-static int read_them(struct vxc_cli *cli, struct vxc_contexts *contexts)
+static int read_contexts(struct vxc_cli *cli, struct vxc_contexts *contexts)
 {
     struct vxc_error err;
 
     return vxc_contexts_read(contexts, &err) == 0 ? 0 : vxc_context_fail_file(cli, &err);
 }
 
-static int read_to_change(struct vxc_cli *cli, struct vxc_contexts *contexts)
+static int read_for_update(struct vxc_cli *cli, struct vxc_contexts *contexts)
 {
     struct vxc_error err;
-    const int rv = vxc_contexts_read_to_change(contexts, &err);
+    const int rv = vxc_contexts_read_for_update(contexts, &err);
 
     if (rv == VXC_EINVAL) {
         return vxc_context_fail_file(cli, &err);
@@ -30,7 +30,7 @@ static int read_to_change(struct vxc_cli *cli, struct vxc_contexts *contexts)
     return rv == 0 ? 0 : vxc_cli_fail(cli, VXC_EXIT_REFUSED, "%s", err.text);
 }
 
-static int write_them(struct vxc_cli *cli, const struct vxc_contexts *contexts)
+static int write_contexts(struct vxc_cli *cli, const struct vxc_contexts *contexts)
 {
     struct vxc_error err;
 
@@ -40,7 +40,7 @@ static int write_them(struct vxc_cli *cli, const struct vxc_contexts *contexts)
 }
 
 /* Reports environment variables that override the current context. */
-static void say_what_counts_more(const struct vxc_cli *cli)
+static void report_overrides(const struct vxc_cli *cli)
 {
     static const char *const variables[] = {"VERTX_CLUSTER_ENDPOINTS", "VERTX_CLUSTER_CONTEXT"};
 
@@ -60,7 +60,7 @@ static void say_what_counts_more(const struct vxc_cli *cli)
 /* Later commands may run in other directories. Returns NULL if allocation or getcwd() fails. */
 static char *make_absolute(const char *path)
 {
-    char *folder, *whole;
+    char *cwd, *absolute;
 
     if (path[0] == '/') {
         return vxc_strdup(path);
@@ -68,24 +68,24 @@ static char *make_absolute(const char *path)
     while (strncmp(path, "./", 2) == 0) {
         path += 2 + strspn(path + 2, "/");
     }
-    folder = getcwd(NULL, 0);
-    if (folder == NULL) {
+    cwd = getcwd(NULL, 0);
+    if (cwd == NULL) {
         return NULL;
     }
-    whole = vxc_format("%s/%s", strcmp(folder, "/") == 0 ? "" : folder,
-                       strcmp(path, ".") == 0 ? "" : path);
-    free(folder);
-    return whole;
+    absolute =
+        vxc_format("%s/%s", strcmp(cwd, "/") == 0 ? "" : cwd, strcmp(path, ".") == 0 ? "" : path);
+    free(cwd);
+    return absolute;
 }
 
 /* Copies the options into the context. The caller frees `paths` after writing it. */
-static int take_options(struct vxc_cli *cli, struct vxc_context *context,
+static int copy_options(struct vxc_cli *cli, struct vxc_context *context,
                         char *paths[VXC_CONTEXT_SETTINGS])
 {
     for (unsigned i = 0; i < VXC_CONTEXT_SETTINGS; i++) {
         const enum vxc_option_id option = vxc_context_option(i);
         const char *value = cli->value[option];
-        const char *fault;
+        const char *problem;
 
         if (value == NULL || value[0] == '\0') {
             continue;
@@ -101,18 +101,18 @@ static int take_options(struct vxc_cli *cli, struct vxc_context *context,
                                       vxc_options[option].name, value, strerror(errno));
             }
         }
-        fault = vxc_context_value_fault(i, value);
-        if (fault != NULL) {
+        problem = vxc_context_validate_value(i, value);
+        if (problem != NULL) {
             return vxc_cli_fail(cli, VXC_EXIT_USAGE, "--%s \"%s\": %s", vxc_options[option].name,
-                                value, fault);
+                                value, problem);
         }
         context->value[i] = value;
     }
     return 0;
 }
 
-static int add(struct vxc_cli *cli, struct vxc_contexts *contexts, const char *name,
-               char *paths[VXC_CONTEXT_SETTINGS])
+static int add_context(struct vxc_cli *cli, struct vxc_contexts *contexts, const char *name,
+                       char *paths[VXC_CONTEXT_SETTINGS])
 {
     struct vxc_context *context;
     int rv;
@@ -126,8 +126,8 @@ static int add(struct vxc_cli *cli, struct vxc_contexts *contexts, const char *n
     if (context == NULL) {
         return vxc_cli_fail_code(cli, VXC_ENOMEM, "");
     }
-    rv = take_options(cli, context, paths);
-    rv = rv != 0 ? rv : write_them(cli, contexts);
+    rv = copy_options(cli, context, paths);
+    rv = rv != 0 ? rv : write_contexts(cli, contexts);
     if (rv == 0 && contexts->in_use[0] == '\0') {
         vxc_cli_print_message(cli, "to make it the current context, run: vxc context use %s", name);
     }
@@ -137,20 +137,20 @@ static int add(struct vxc_cli *cli, struct vxc_contexts *contexts, const char *n
 static int run_add(struct vxc_cli *cli)
 {
     const char *name = cli->argv[0];
-    const char *fault = vxc_context_name_fault(name);
+    const char *problem = vxc_context_validate_name(name);
     char *paths[VXC_CONTEXT_SETTINGS] = {NULL};
     struct vxc_contexts contexts;
     int rv;
 
-    if (fault != NULL) {
-        return vxc_cli_fail(cli, VXC_EXIT_USAGE, "invalid context name: %s", fault);
+    if (problem != NULL) {
+        return vxc_cli_fail(cli, VXC_EXIT_USAGE, "invalid context name: %s", problem);
     }
     if (cli->value[VXC_OPTION_ENDPOINTS] == NULL || cli->value[VXC_OPTION_ENDPOINTS][0] == '\0') {
         return vxc_cli_fail(cli, VXC_EXIT_USAGE,
                             "a context needs the cluster's endpoints: add -e HOST:PORT");
     }
-    rv = read_to_change(cli, &contexts);
-    rv = rv != 0 ? rv : add(cli, &contexts, name, paths);
+    rv = read_for_update(cli, &contexts);
+    rv = rv != 0 ? rv : add_context(cli, &contexts, name, paths);
     for (size_t i = 0; i < VXC_CONTEXT_SETTINGS; i++) {
         vxc_free(paths[i]);
     }
@@ -164,17 +164,17 @@ static int run_use(struct vxc_cli *cli)
 {
     const char *name = cli->argv[0];
     struct vxc_contexts contexts;
-    int rv = read_to_change(cli, &contexts);
+    int rv = read_for_update(cli, &contexts);
 
     if (rv == 0 && name[0] != '\0' && vxc_contexts_find(&contexts, name) == NULL) {
-        rv = vxc_context_missing(cli, &contexts, name, VXC_EXIT_FALSE);
+        rv = vxc_context_fail_missing(cli, &contexts, name, VXC_EXIT_FALSE);
     }
     if (rv == 0) {
         contexts.in_use = name;
-        rv = write_them(cli, &contexts);
+        rv = write_contexts(cli, &contexts);
     }
     if (rv == 0) {
-        say_what_counts_more(cli);
+        report_overrides(cli);
     }
     vxc_contexts_free(&contexts);
     return rv;
@@ -184,7 +184,7 @@ static int run_remove(struct vxc_cli *cli)
 {
     const char *name = cli->argv[0];
     struct vxc_contexts contexts;
-    int rv = read_to_change(cli, &contexts);
+    int rv = read_for_update(cli, &contexts);
     const struct vxc_context *context = rv == 0 ? vxc_contexts_find(&contexts, name) : NULL;
 
     if (context != NULL) {
@@ -192,12 +192,12 @@ static int run_remove(struct vxc_cli *cli)
 
         vxc_contexts_remove(&contexts, context);
         contexts.in_use = was_in_use ? "" : contexts.in_use;
-        rv = write_them(cli, &contexts);
+        rv = write_contexts(cli, &contexts);
         if (rv == 0 && was_in_use) {
             vxc_cli_print_message(cli, "removed the current context; no context is selected now");
         }
     } else if (rv == 0) {
-        rv = vxc_context_missing(cli, &contexts, name, VXC_EXIT_FALSE);
+        rv = vxc_context_fail_missing(cli, &contexts, name, VXC_EXIT_FALSE);
     }
     vxc_contexts_free(&contexts);
     return rv;
@@ -205,10 +205,11 @@ static int run_remove(struct vxc_cli *cli)
 
 /* ---- list, show ---- */
 
-static void show_one(struct vxc_cli *cli, const struct vxc_context *context, const char *wanted)
+static void show_context(struct vxc_cli *cli, const struct vxc_context *context,
+                         const char *current)
 {
     vxc_out_text(&cli->out, context->name);
-    vxc_out_bool(&cli->out, strcmp(context->name, wanted) == 0);
+    vxc_out_bool(&cli->out, strcmp(context->name, current) == 0);
     for (size_t i = 0; i < VXC_CONTEXT_SETTINGS; i++) {
         if (context->value[i] != NULL) {
             vxc_out_text(&cli->out, context->value[i]);
@@ -222,12 +223,12 @@ static void show_one(struct vxc_cli *cli, const struct vxc_context *context, con
 static int run_list(struct vxc_cli *cli)
 {
     struct vxc_contexts contexts;
-    const int rv = read_them(cli, &contexts);
+    const int rv = read_contexts(cli, &contexts);
 
     if (rv == 0) {
         vxc_out_begin(&cli->out, columns);
         for (size_t i = 0; i < contexts.count; i++) {
-            show_one(cli, &contexts.list[i], vxc_context_wanted(cli, &contexts));
+            show_context(cli, &contexts.list[i], vxc_context_effective_name(cli, &contexts));
         }
         vxc_out_end(&cli->out);
     }
@@ -238,19 +239,19 @@ static int run_list(struct vxc_cli *cli)
 static int run_show(struct vxc_cli *cli)
 {
     struct vxc_contexts contexts;
-    int rv = read_them(cli, &contexts);
-    const char *wanted = rv == 0 ? vxc_context_wanted(cli, &contexts) : "";
-    const char *name = cli->argc > 0 ? cli->argv[0] : wanted;
+    int rv = read_contexts(cli, &contexts);
+    const char *current = rv == 0 ? vxc_context_effective_name(cli, &contexts) : "";
+    const char *name = cli->argc > 0 ? cli->argv[0] : current;
     const struct vxc_context *context = rv == 0 ? vxc_contexts_find(&contexts, name) : NULL;
 
     if (context != NULL) {
         vxc_out_begin_single(&cli->out, columns);
-        show_one(cli, context, wanted);
+        show_context(cli, context, current);
         vxc_out_end(&cli->out);
     } else if (rv == 0 && cli->argc == 0 && name[0] == '\0') {
         rv = vxc_cli_fail(cli, VXC_EXIT_FALSE, "no context is selected (see vxc context list)");
     } else if (rv == 0) {
-        rv = vxc_context_missing(cli, &contexts, name, VXC_EXIT_FALSE);
+        rv = vxc_context_fail_missing(cli, &contexts, name, VXC_EXIT_FALSE);
     }
     vxc_contexts_free(&contexts);
     return rv;

@@ -18,12 +18,12 @@ int vxc_context_enter(struct vxc_cli *cli);
 void vxc_context_leave(struct vxc_cli *cli);
 /* Prepares the environment for exec: passes on the name from --context, but no credentials without
  * their endpoints. */
-void vxc_context_hand_on(const struct vxc_cli *cli);
+void vxc_context_prepare_exec(const struct vxc_cli *cli);
 
 /* Reports an invalid or missing context. Returns 0 or VXC_EXIT_USAGE. */
 int vxc_context_check(struct vxc_cli *cli);
 /* Whether the endpoints come from a context, even an invalid one. */
-bool vxc_context_says_where(const struct vxc_cli *cli);
+bool vxc_context_sets_endpoints(const struct vxc_cli *cli);
 /* The context's endpoints, or NULL if they do not apply. Requires a successful
  * vxc_context_check(). */
 const char *vxc_context_endpoints(const struct vxc_cli *cli);
@@ -33,10 +33,11 @@ const char *vxc_context_title(const struct vxc_cli *cli);
 /* The option that corresponds to a setting. */
 enum vxc_option_id vxc_context_option(enum vxc_context_setting setting);
 /* The name of the effective context; "" = none. */
-const char *vxc_context_wanted(const struct vxc_cli *cli, const struct vxc_contexts *contexts);
+const char *vxc_context_effective_name(const struct vxc_cli *cli,
+                                       const struct vxc_contexts *contexts);
 /* Reports an unknown context and suggests a similar name. Returns `status`. */
-int vxc_context_missing(const struct vxc_cli *cli, const struct vxc_contexts *contexts,
-                        const char *name, int status);
+int vxc_context_fail_missing(const struct vxc_cli *cli, const struct vxc_contexts *contexts,
+                             const char *name, int status);
 /* Reports an error in the contexts file. Returns the exit status. */
 int vxc_context_fail_file(const struct vxc_cli *cli, const struct vxc_error *err);
 

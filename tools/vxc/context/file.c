@@ -28,7 +28,7 @@ const char *const vxc_context_settings[VXC_CONTEXT_SETTINGS] = {
 
 /* ---- validation ---- */
 
-const char *vxc_context_name_fault(const char *name)
+const char *vxc_context_validate_name(const char *name)
 {
     if (name[0] == '\0') {
         return "the name is empty";
@@ -48,7 +48,7 @@ const char *vxc_context_name_fault(const char *name)
     return NULL;
 }
 
-static bool are_endpoints(const char *list)
+static bool is_endpoint_list(const char *list)
 {
     struct vxc_endpoint endpoint;
     const char *word;
@@ -62,11 +62,11 @@ static bool are_endpoints(const char *list)
     return count > 0 && strlen(list) <= ENDPOINTS_SIZE_MAX;
 }
 
-const char *vxc_context_value_fault(enum vxc_context_setting setting, const char *value)
+const char *vxc_context_validate_value(enum vxc_context_setting setting, const char *value)
 {
     uint64_t ms;
 
-    if (setting == VXC_CONTEXT_ENDPOINTS && !are_endpoints(value)) {
+    if (setting == VXC_CONTEXT_ENDPOINTS && !is_endpoint_list(value)) {
         return "expected a comma-separated list of HOST:PORT, such as 127.0.0.1:7400";
     }
     if (setting == VXC_CONTEXT_TIMEOUT && vxc_text_duration(value, &ms) != VXC_OK) {
@@ -114,12 +114,12 @@ void vxc_contexts_remove(struct vxc_contexts *contexts, const struct vxc_context
 
 void vxc_contexts_free(struct vxc_contexts *contexts)
 {
-    if (contexts->lock >= 0) {
-        (void)close(contexts->lock); /* releases the lock */
+    if (contexts->lock_fd >= 0) {
+        (void)close(contexts->lock_fd); /* releases the lock */
     }
     vxc_free(contexts->list);
     vxc_buffer_free(&contexts->text);
-    *contexts = (struct vxc_contexts){.in_use = "", .lock = -1};
+    *contexts = (struct vxc_contexts){.in_use = "", .lock_fd = -1};
 }
 
 /* ---- reading ---- */
@@ -158,18 +158,18 @@ static int end_context(const struct vxc_contexts *contexts, struct vxc_error *er
 static int begin_context(struct vxc_contexts *contexts, unsigned line, const char *name,
                          struct vxc_error *err)
 {
-    const char *fault = vxc_context_name_fault(name);
+    const char *problem = vxc_context_validate_name(name);
     const int rv = end_context(contexts, err);
 
     if (rv != 0) {
         return rv;
     }
-    if (fault == NULL && vxc_contexts_find(contexts, name) != NULL) {
-        fault = "duplicate context name";
+    if (problem == NULL && vxc_contexts_find(contexts, name) != NULL) {
+        problem = "duplicate context name";
     }
-    if (fault != NULL) {
+    if (problem != NULL) {
         return vxc_error_set(err, VXC_EINVAL, "%s:%u: context = %s: %s", contexts->path, line, name,
-                             fault);
+                             problem);
     }
     return vxc_contexts_add(contexts, name) != NULL
                ? 0
@@ -189,7 +189,7 @@ static int on_setting(void *data, unsigned line, const char *name, const char *v
 {
     struct vxc_contexts *contexts = data;
     unsigned setting = 0;
-    const char *fault;
+    const char *problem;
 
     if (strcmp(name, "use") == 0) {
         if (contexts->in_use[0] != '\0' && err != NULL) {
@@ -205,19 +205,20 @@ static int on_setting(void *data, unsigned line, const char *name, const char *v
         setting++;
     }
     if (setting == VXC_CONTEXT_SETTINGS) {
-        const char *meant = vxc_text_suggest(name, vxc_context_settings, VXC_CONTEXT_SETTINGS);
+        const char *suggestion = vxc_text_suggest(name, vxc_context_settings, VXC_CONTEXT_SETTINGS);
         return vxc_error_set(err, VXC_EINVAL, "%s:%u: unknown context setting \"%s\"%s%s%s",
-                             contexts->path, line, name, meant != NULL ? "; did you mean \"" : "",
-                             meant != NULL ? meant : "", meant != NULL ? "\"?" : "");
+                             contexts->path, line, name,
+                             suggestion != NULL ? "; did you mean \"" : "",
+                             suggestion != NULL ? suggestion : "", suggestion != NULL ? "\"?" : "");
     }
     if (contexts->count == 0) {
         return vxc_error_set(err, VXC_EINVAL, "%s:%u: \"%s\" must follow a line \"context = NAME\"",
                              contexts->path, line, name);
     }
-    fault = value[0] != '\0' ? vxc_context_value_fault(setting, value) : NULL;
-    if (fault != NULL) {
+    problem = value[0] != '\0' ? vxc_context_validate_value(setting, value) : NULL;
+    if (problem != NULL) {
         return vxc_error_set(err, VXC_EINVAL, "%s:%u: %s = %s: %s", contexts->path, line, name,
-                             value, fault);
+                             value, problem);
     }
     if (contexts->list[contexts->count - 1].value[setting] != NULL && err != NULL) {
         warn_repeated(contexts, line, name);
@@ -245,14 +246,14 @@ static int read_file(struct vxc_contexts *contexts, struct vxc_error *err)
 
 int vxc_contexts_read(struct vxc_contexts *contexts, struct vxc_error *err)
 {
-    *contexts = (struct vxc_contexts){.in_use = "", .lock = -1};
+    *contexts = (struct vxc_contexts){.in_use = "", .lock_fd = -1};
     return find_path(contexts, NULL) != 0 ? 0 : read_file(contexts, err);
 }
 
 /* ---- writing ---- */
 
 /* Creates the parent directories with mode 0700, as the XDG specification requires. */
-static int make_folders(char *path, struct vxc_error *err)
+static int create_parent_directories(char *path, struct vxc_error *err)
 {
     for (char *slash = strchr(path + 1, '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
         *slash = '\0';
@@ -264,23 +265,23 @@ static int make_folders(char *path, struct vxc_error *err)
     return 0;
 }
 
-int vxc_contexts_read_to_change(struct vxc_contexts *contexts, struct vxc_error *err)
+int vxc_contexts_read_for_update(struct vxc_contexts *contexts, struct vxc_error *err)
 {
     char *slash;
     int rv;
 
-    *contexts = (struct vxc_contexts){.in_use = "", .lock = -1};
+    *contexts = (struct vxc_contexts){.in_use = "", .lock_fd = -1};
     rv = find_path(contexts, err);
-    rv = rv != 0 ? rv : make_folders(contexts->path, err);
+    rv = rv != 0 ? rv : create_parent_directories(contexts->path, err);
     if (rv != 0) {
         return rv;
     }
     slash = strrchr(contexts->path, '/');
     *slash = '\0';
-    contexts->lock = open(contexts->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    contexts->lock_fd = open(contexts->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     *slash = '/';
-    if (contexts->lock >= 0) {
-        (void)flock(contexts->lock, LOCK_EX); /* may fail on network file systems */
+    if (contexts->lock_fd >= 0) {
+        (void)flock(contexts->lock_fd, LOCK_EX); /* may fail on network file systems */
     }
     return read_file(contexts, err);
 }
@@ -297,7 +298,7 @@ static int put_setting(struct vxc_buffer *out, const char *name, const char *val
     return rv;
 }
 
-static int put_all(struct vxc_buffer *out, const struct vxc_contexts *contexts)
+static int encode_contexts(struct vxc_buffer *out, const struct vxc_contexts *contexts)
 {
     static const char head[] = "# Written by \"vxc context\", which keeps no comments.\n";
     int rv = vxc_buffer_append(out, head, sizeof head - 1);
@@ -336,23 +337,23 @@ static bool write_all(int fd, struct vxc_slice text)
 static int replace_file(const char *path, struct vxc_slice text, struct vxc_error *err)
 {
     char *real = realpath(path, NULL);
-    char *aside = vxc_format("%s.XXXXXX", real != NULL ? real : path);
-    const int fd = aside != NULL ? mkostemp(aside, O_CLOEXEC) : -1; /* with mode 0600 */
-    int failed = aside == NULL ? ENOMEM : fd < 0 ? errno : 0;
+    char *temporary = vxc_format("%s.XXXXXX", real != NULL ? real : path);
+    const int fd = temporary != NULL ? mkostemp(temporary, O_CLOEXEC) : -1; /* with mode 0600 */
+    int failed = temporary == NULL ? ENOMEM : fd < 0 ? errno : 0;
 
     if (fd >= 0) {
         failed = write_all(fd, text) ? 0 : errno;
         if (close(fd) != 0 && failed == 0) {
             failed = errno;
         }
-        if (failed == 0 && rename(aside, real != NULL ? real : path) != 0) {
+        if (failed == 0 && rename(temporary, real != NULL ? real : path) != 0) {
             failed = errno;
         }
         if (failed != 0) {
-            (void)unlink(aside);
+            (void)unlink(temporary);
         }
     }
-    vxc_free(aside);
+    vxc_free(temporary);
     free(real);
     return failed == 0
                ? 0
@@ -362,7 +363,7 @@ static int replace_file(const char *path, struct vxc_slice text, struct vxc_erro
 int vxc_contexts_write(const struct vxc_contexts *contexts, struct vxc_error *err)
 {
     struct vxc_buffer text = {0};
-    int rv = put_all(&text, contexts);
+    int rv = encode_contexts(&text, contexts);
 
     if (rv != 0) {
         rv = vxc_error_set(err, rv, "out of memory");

@@ -43,14 +43,14 @@ struct vxc_contexts {
     struct vxc_context *list;
     size_t count;
     struct vxc_buffer text; /* private: the file's content; the strings point into it */
-    int lock;               /* private: the locked directory during an update, else -1 */
+    int lock_fd;            /* private: the locked directory during an update, else -1 */
 };
 
 /* Reads the file; a missing one has no contexts. Returns VXC_EINVAL if it is unreadable or invalid.
  * Free `contexts` in either case. */
 int vxc_contexts_read(struct vxc_contexts *contexts, struct vxc_error *err);
 /* Like vxc_contexts_read(), but locks out other writers until `contexts` is freed. */
-int vxc_contexts_read_to_change(struct vxc_contexts *contexts, struct vxc_error *err);
+int vxc_contexts_read_for_update(struct vxc_contexts *contexts, struct vxc_error *err);
 /* Replaces the file atomically. */
 int vxc_contexts_write(const struct vxc_contexts *contexts, struct vxc_error *err);
 void vxc_contexts_free(struct vxc_contexts *contexts);
@@ -61,7 +61,7 @@ struct vxc_context *vxc_contexts_add(struct vxc_contexts *contexts, const char *
 void vxc_contexts_remove(struct vxc_contexts *contexts, const struct vxc_context *context);
 
 /* Return why the name or value is invalid, or NULL if it is valid. */
-const char *vxc_context_name_fault(const char *name);
-const char *vxc_context_value_fault(enum vxc_context_setting setting, const char *value);
+const char *vxc_context_validate_name(const char *name);
+const char *vxc_context_validate_value(enum vxc_context_setting setting, const char *value);
 
 #endif

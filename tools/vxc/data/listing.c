@@ -28,10 +28,10 @@ static const char *const column_names[] = {
     [COLUMN_NUMBER] = "value"};
 
 /* Indexed by enum vxc_show. Types and TTLs appear only in a terminal table. */
-static const struct shape {
+static const struct layout {
     int what;
     enum column columns[COLUMNS_MAX];
-} shapes[] = {
+} layouts[] = {
     [VXC_SHOW_KEYS] = {VXC_ROWS_KEYS, {COLUMN_KEY, COLUMN_KEY_TYPE}},
     [VXC_SHOW_VALUES] = {VXC_ROWS_VALUES, {COLUMN_TTL, COLUMN_VALUE_TYPE, COLUMN_VALUE}},
     [VXC_SHOW_ENTRIES] = {VXC_ROWS_ENTRIES,
@@ -49,7 +49,7 @@ struct listing {
     struct vxc_buffer prefix; /* key prefix of the current scan */
 };
 
-static uint64_t word_at(struct vxc_slice bytes, size_t at)
+static uint64_t u64_at(struct vxc_slice bytes, size_t at)
 {
     return bytes.size >= at + 8 ? vxc_load_u64(bytes.data + at) : 0;
 }
@@ -87,10 +87,10 @@ static void show_column(struct vxc_cli *cli, enum column column, const struct vx
         break;
     case COLUMN_SIZE:
     case COLUMN_BYTES:
-        vxc_out_u64(&cli->out, word_at(row->value, column == COLUMN_SIZE ? 0 : 8));
+        vxc_out_u64(&cli->out, u64_at(row->value, column == COLUMN_SIZE ? 0 : 8));
         break;
     case COLUMN_NUMBER:
-        vxc_out_i64(&cli->out, (int64_t)word_at(row->value, 0));
+        vxc_out_i64(&cli->out, (int64_t)u64_at(row->value, 0));
         break;
     default:
         show_stored(cli, column, column == COLUMN_VALUE ? row->value : row->key);
@@ -135,7 +135,7 @@ static int list_pages(struct listing *l, const struct vxc_request *request)
            vxc_source_next_prefix(l->cli, has_keys, &position, &l->prefix)) {
         struct vxc_request scan = *request;
 
-        scan.what = shapes[l->cli->command->show].what;
+        scan.what = layouts[l->cli->command->show].what;
         vxc_request_set_prefix(&scan, vxc_buffer_slice(&l->prefix));
         if (l->prefix.size > 0 && scan.what == VXC_ROWS_VALUES) {
             scan.what = VXC_ROWS_ENTRIES; /* the filter needs the keys */
@@ -147,7 +147,7 @@ static int list_pages(struct listing *l, const struct vxc_request *request)
 
 static int list_with_ttls(struct listing *l, const struct vxc_request *request)
 {
-    struct vxc_source source;
+    struct vxc_fetch_source source;
     int rv = vxc_source_open(l->cli, &source);
 
     rv = rv != 0
@@ -157,7 +157,7 @@ static int list_with_ttls(struct listing *l, const struct vxc_request *request)
     return rv;
 }
 
-int vxc_cli_list(struct vxc_cli *cli, const struct vxc_request *request, bool nowhere)
+int vxc_cli_list(struct vxc_cli *cli, const struct vxc_request *request, bool namespace_missing)
 {
     const enum vxc_show show = cli->command->show;
     const bool has_values = show == VXC_SHOW_VALUES || show == VXC_SHOW_ENTRIES;
@@ -167,7 +167,7 @@ int vxc_cli_list(struct vxc_cli *cli, const struct vxc_request *request, bool no
     int rv = vxc_cli_count(cli, VXC_OPTION_LIMIT, 0, UINT64_MAX, UINT64_MAX, &l.rows_max);
 
     for (unsigned i = 0, count = 0; i < COLUMNS_MAX; i++) {
-        const enum column column = shapes[show].columns[i];
+        const enum column column = layouts[show].columns[i];
         const bool is_extra =
             column == COLUMN_TTL || column == COLUMN_KEY_TYPE || column == COLUMN_VALUE_TYPE;
 
@@ -178,9 +178,9 @@ int vxc_cli_list(struct vxc_cli *cli, const struct vxc_request *request, bool no
         }
     }
     vxc_out_begin(&cli->out, l.names);
-    cli->out.cuts_text = has_values;
+    cli->out.truncates_last_column = has_values;
     cli->out.hidden_columns = optional;
-    if (rv == 0 && !nowhere) {
+    if (rv == 0 && !namespace_missing) {
         rv = is_table && has_values && request->operation == VXC_CALL_MAP_SCAN
                  ? list_with_ttls(&l, request)
                  : list_pages(&l, request);

@@ -1,16 +1,16 @@
 /* The `vxc map` commands. */
 #include "tools/vxc/transfer/transfer.h"
 
-#define NAME64   VXC_OPTION_BIT(NAME64)
-#define KEY64    VXC_OPTION_BIT(KEY64)
-#define BOTH64   (VXC_OPTION_BIT(KEY64) | VXC_OPTION_BIT(VALUE64))
-#define FILE_TOO VXC_OPTION_BIT(FILE)
-#define TTL      VXC_OPTION_BIT(TTL)
-#define OLD      VXC_OPTION_BIT(OLD)
-#define LIMIT    VXC_OPTION_BIT(LIMIT)
-#define TYPE     VXC_OPTION_BIT(TYPE)
-#define PREFIX   VXC_OPTION_BIT(PREFIX)
-#define KEEP_TTL VXC_OPTION_BIT(KEEP_TTL)
+#define NAME64      VXC_OPTION_BIT(NAME64)
+#define KEY64       VXC_OPTION_BIT(KEY64)
+#define BOTH64      (VXC_OPTION_BIT(KEY64) | VXC_OPTION_BIT(VALUE64))
+#define FILE_OPTION VXC_OPTION_BIT(FILE)
+#define TTL         VXC_OPTION_BIT(TTL)
+#define OLD         VXC_OPTION_BIT(OLD)
+#define LIMIT       VXC_OPTION_BIT(LIMIT)
+#define TYPE        VXC_OPTION_BIT(TYPE)
+#define PREFIX      VXC_OPTION_BIT(PREFIX)
+#define KEEP_TTL    VXC_OPTION_BIT(KEEP_TTL)
 
 const struct vxc_cli_command vxc_map_commands[] = {
     {.name = "get",
@@ -29,7 +29,7 @@ const struct vxc_cli_command vxc_map_commands[] = {
           "--type, without their tag"}),
      .args_min = 2,
      .args_max = 2,
-     .options = NAME64 | KEY64 | FILE_TOO | TYPE,
+     .options = NAME64 | KEY64 | FILE_OPTION | TYPE,
      .operation = VXC_CALL_MAP_GET,
      .fields = "nk",
      .show = VXC_SHOW_VALUE},
@@ -46,7 +46,7 @@ const struct vxc_cli_command vxc_map_commands[] = {
                 "vxc map put config logo --file logo.png",
      .args_min = 2,
      .args_max = 3,
-     .options = NAME64 | BOTH64 | FILE_TOO | TTL | OLD | KEEP_TTL | TYPE,
+     .options = NAME64 | BOTH64 | FILE_OPTION | TTL | OLD | KEEP_TTL | TYPE,
      .operation = VXC_CALL_MAP_PUT,
      .fields = "nkv",
      .show = VXC_SHOW_OLD},
@@ -71,7 +71,7 @@ const struct vxc_cli_command vxc_map_commands[] = {
      .options = NAME64 | KEY64 | TYPE,
      .operation = VXC_CALL_MAP_CONTAINS,
      .fields = "nk",
-     .show = VXC_SHOW_TRUTH},
+     .show = VXC_SHOW_BOOLEAN},
     {.name = "put-if-absent",
      .arguments = "MAP KEY VALUE|-",
      .help = "set the value of a key that does not exist",
@@ -79,7 +79,7 @@ const struct vxc_cli_command vxc_map_commands[] = {
      .example = "vxc map put-if-absent config owner ann",
      .args_min = 2,
      .args_max = 3,
-     .options = NAME64 | BOTH64 | FILE_TOO | TTL | TYPE,
+     .options = NAME64 | BOTH64 | FILE_OPTION | TTL | TYPE,
      .operation = VXC_CALL_MAP_PUT_IF_ABSENT,
      .fields = "nkv",
      .show = VXC_SHOW_ABSENT},
@@ -94,7 +94,7 @@ const struct vxc_cli_command vxc_map_commands[] = {
      .options = NAME64 | BOTH64 | TYPE,
      .operation = VXC_CALL_MAP_REMOVE_IF,
      .fields = "nkx",
-     .show = VXC_SHOW_HELD},
+     .show = VXC_SHOW_COMPARISON},
     {.name = "replace",
      .arguments = "MAP KEY VALUE|-",
      .help = "set the value of an existing key",
@@ -102,7 +102,7 @@ const struct vxc_cli_command vxc_map_commands[] = {
      .example = "vxc map replace config color green --old",
      .args_min = 2,
      .args_max = 3,
-     .options = NAME64 | BOTH64 | FILE_TOO | TTL | OLD | KEEP_TTL | TYPE,
+     .options = NAME64 | BOTH64 | FILE_OPTION | TTL | OLD | KEEP_TTL | TYPE,
      .operation = VXC_CALL_MAP_REPLACE,
      .fields = "nkv",
      .show = VXC_SHOW_REMOVED},
@@ -114,10 +114,10 @@ const struct vxc_cli_command vxc_map_commands[] = {
      .option_help = VXC_OPTION_HELP({VXC_OPTION_VALUE64, "EXPECTED and VALUE are base64-encoded"}),
      .args_min = 3,
      .args_max = 4,
-     .options = NAME64 | BOTH64 | FILE_TOO | TTL | KEEP_TTL | TYPE,
+     .options = NAME64 | BOTH64 | FILE_OPTION | TTL | KEEP_TTL | TYPE,
      .operation = VXC_CALL_MAP_REPLACE_IF,
      .fields = "nkxv",
-     .show = VXC_SHOW_HELD},
+     .show = VXC_SHOW_COMPARISON},
     {.name = "size",
      .arguments = "MAP",
      .help = "print the number of entries",
@@ -177,7 +177,7 @@ const struct vxc_cli_command vxc_map_commands[] = {
      .options = NAME64,
      .operation = VXC_CALL_MAP_CREATE,
      .fields = "n",
-     .show = VXC_SHOW_DONE},
+     .show = VXC_SHOW_CHANGED},
     {.name = "clear",
      .arguments = "MAP",
      .help = "remove all entries",
@@ -200,7 +200,7 @@ const struct vxc_cli_command vxc_map_commands[] = {
      .options = NAME64,
      .operation = VXC_CALL_MAP_DESTROY,
      .fields = "n",
-     .show = VXC_SHOW_DONE,
+     .show = VXC_SHOW_CHANGED,
      .destructive = true},
     {.name = "import",
      .arguments = "MAP FILE|-",

@@ -1,13 +1,13 @@
 /* The `vxc multimap` commands. */
 #include "tools/vxc/transfer/transfer.h"
 
-#define NAME64   VXC_OPTION_BIT(NAME64)
-#define KEY64    VXC_OPTION_BIT(KEY64)
-#define VALUE64  VXC_OPTION_BIT(VALUE64)
-#define FILE_TOO VXC_OPTION_BIT(FILE)
-#define LIMIT    VXC_OPTION_BIT(LIMIT)
-#define TYPE     VXC_OPTION_BIT(TYPE)
-#define PREFIX   VXC_OPTION_BIT(PREFIX)
+#define NAME64      VXC_OPTION_BIT(NAME64)
+#define KEY64       VXC_OPTION_BIT(KEY64)
+#define VALUE64     VXC_OPTION_BIT(VALUE64)
+#define FILE_OPTION VXC_OPTION_BIT(FILE)
+#define LIMIT       VXC_OPTION_BIT(LIMIT)
+#define TYPE        VXC_OPTION_BIT(TYPE)
+#define PREFIX      VXC_OPTION_BIT(PREFIX)
 
 static int run_import(struct vxc_cli *cli)
 {
@@ -28,10 +28,10 @@ const struct vxc_cli_command vxc_multimap_commands[] = {
      .example = "vxc multimap put owners billing bob",
      .args_min = 2,
      .args_max = 3,
-     .options = NAME64 | KEY64 | VALUE64 | FILE_TOO | TYPE,
+     .options = NAME64 | KEY64 | VALUE64 | FILE_OPTION | TYPE,
      .operation = VXC_CALL_MULTIMAP_PUT,
      .fields = "nkv",
-     .show = VXC_SHOW_DONE},
+     .show = VXC_SHOW_CHANGED},
     {.name = "get",
      .arguments = "MULTIMAP KEY",
      .help = "list the values of a key in order",
@@ -49,10 +49,10 @@ const struct vxc_cli_command vxc_multimap_commands[] = {
      .example = "vxc multimap remove owners billing ann",
      .args_min = 2,
      .args_max = 3,
-     .options = NAME64 | KEY64 | VALUE64 | FILE_TOO | TYPE,
+     .options = NAME64 | KEY64 | VALUE64 | FILE_OPTION | TYPE,
      .operation = VXC_CALL_MULTIMAP_REMOVE,
      .fields = "nkv",
-     .show = VXC_SHOW_DONE},
+     .show = VXC_SHOW_CHANGED},
     {.name = "remove-key",
      .arguments = "MULTIMAP KEY",
      .help = "remove all values of a key",
@@ -74,7 +74,7 @@ const struct vxc_cli_command vxc_multimap_commands[] = {
      .options = NAME64 | KEY64 | TYPE,
      .operation = VXC_CALL_MULTIMAP_CONTAINS_KEY,
      .fields = "nk",
-     .show = VXC_SHOW_TRUTH},
+     .show = VXC_SHOW_BOOLEAN},
     {.name = "contains-value",
      .arguments = "MULTIMAP VALUE|-",
      .help = "check whether any key has a value",
@@ -82,10 +82,10 @@ const struct vxc_cli_command vxc_multimap_commands[] = {
      .example = "vxc multimap contains-value owners ann",
      .args_min = 1,
      .args_max = 2,
-     .options = NAME64 | VALUE64 | FILE_TOO | TYPE,
+     .options = NAME64 | VALUE64 | FILE_OPTION | TYPE,
      .operation = VXC_CALL_MULTIMAP_CONTAINS_VALUE,
      .fields = "nv",
-     .show = VXC_SHOW_TRUTH},
+     .show = VXC_SHOW_BOOLEAN},
     {.name = "contains-entry",
      .arguments = "MULTIMAP KEY VALUE|-",
      .help = "check whether a key has a value",
@@ -93,10 +93,10 @@ const struct vxc_cli_command vxc_multimap_commands[] = {
      .example = "vxc multimap contains-entry owners billing ann",
      .args_min = 2,
      .args_max = 3,
-     .options = NAME64 | KEY64 | VALUE64 | FILE_TOO | TYPE,
+     .options = NAME64 | KEY64 | VALUE64 | FILE_OPTION | TYPE,
      .operation = VXC_CALL_MULTIMAP_CONTAINS_ENTRY,
      .fields = "nkv",
-     .show = VXC_SHOW_TRUTH},
+     .show = VXC_SHOW_BOOLEAN},
     {.name = "size",
      .arguments = "MULTIMAP",
      .help = "print the number of values of all keys",
@@ -166,7 +166,7 @@ const struct vxc_cli_command vxc_multimap_commands[] = {
      .options = NAME64,
      .operation = VXC_CALL_MULTIMAP_CREATE,
      .fields = "n",
-     .show = VXC_SHOW_DONE},
+     .show = VXC_SHOW_CHANGED},
     {.name = "clear",
      .arguments = "MULTIMAP",
      .help = "remove all entries",
@@ -189,7 +189,7 @@ const struct vxc_cli_command vxc_multimap_commands[] = {
      .options = NAME64,
      .operation = VXC_CALL_MULTIMAP_DESTROY,
      .fields = "n",
-     .show = VXC_SHOW_DONE,
+     .show = VXC_SHOW_CHANGED,
      .destructive = true},
     {.name = "import",
      .arguments = "MULTIMAP FILE|-",

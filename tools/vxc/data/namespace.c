@@ -6,38 +6,39 @@
 
 #include <stdlib.h>
 
-#define SUGGESTED_FROM_MAX 64u   /* names considered for a spelling suggestion */
-#define CURSOR_SIZE_MAX    4096u /* bytes */
+#define SUGGESTION_CANDIDATES_MAX 64u   /* names considered for a spelling suggestion */
+#define CURSOR_SIZE_MAX           4096u /* bytes */
 
 bool vxc_namespace_only_reads(const struct vxc_cli *cli)
 {
     const struct vxc_cli_command *c = cli->command;
 
     return c->only_reads ||
-           vxc_op_does(vxc_message_op((uint16_t)c->operation),
-                       VXC_EFFECTS_READ | VXC_EFFECTS_DELETE | VXC_EFFECTS_REPLACE);
+           vxc_op_has_effect(vxc_message_op((uint16_t)c->operation),
+                             VXC_EFFECTS_READ | VXC_EFFECTS_DELETE | VXC_EFFECTS_REPLACE);
 }
 
 /* ---- existence check ---- */
 
 struct names {
-    char *list[SUGGESTED_FROM_MAX];
+    char *list[SUGGESTION_CANDIDATES_MAX];
     size_t count;
     /* includes the default namespace; a user who cannot see that gets a filtered list */
-    bool are_all;
+    bool is_complete;
 };
 
-static void keep_name(struct names *names, struct vxc_bytes name)
+static void add_name(struct names *names, struct vxc_bytes name)
 {
-    names->are_all |= name.size == 0;
-    if (names->count < SUGGESTED_FROM_MAX && name.size > 0 &&
+    names->is_complete |= name.size == 0;
+    if (names->count < SUGGESTION_CANDIDATES_MAX && name.size > 0 &&
         vxc_text_is_printable(vxc_slice(name.data, name.size))) {
         names->list[names->count] = strndup(name.data, name.size);
         names->count += names->list[names->count] != NULL;
     }
 }
 
-static int find(struct vxc_cli *cli, struct vxc_slice wanted, struct names *names, bool *found)
+static int find_namespace(struct vxc_cli *cli, struct vxc_slice wanted, struct names *names,
+                          bool *found)
 {
     struct vxc_request request = vxc_request(VXC_CALL_NAMESPACE_LIST);
     uint8_t cursor[CURSOR_SIZE_MAX];
@@ -51,7 +52,7 @@ static int find(struct vxc_cli *cli, struct vxc_slice wanted, struct names *name
         }
         while (!*found && vxc_rows_next(&reply.rows, &name, &number)) {
             *found = vxc_slice_equal(vxc_slice(name.data, name.size), wanted);
-            keep_name(names, name);
+            add_name(names, name);
         }
         if (*found || reply.next.data == NULL) {
             return 0;
@@ -66,15 +67,16 @@ static int find(struct vxc_cli *cli, struct vxc_slice wanted, struct names *name
     }
 }
 
-static void say_missing(const struct vxc_cli *cli, const char *name, const struct names *names)
+static void report_missing(const struct vxc_cli *cli, const char *name, const struct names *names)
 {
-    const char *meant = vxc_text_suggest(name, (const char *const *)names->list, names->count);
+    const char *suggestion = vxc_text_suggest(name, (const char *const *)names->list, names->count);
     struct vxc_buffer shown = {0};
 
     if (vxc_text_escape(&shown, vxc_slice_of_string(name)) == VXC_OK) {
-        vxc_cli_print_message(cli, "namespace \"%.*s\" does not exist%s%s%s", (int)shown.size,
-                              (const char *)shown.data, meant != NULL ? "; did you mean \"" : "",
-                              meant != NULL ? meant : "", meant != NULL ? "\"?" : "");
+        vxc_cli_print_message(
+            cli, "namespace \"%.*s\" does not exist%s%s%s", (int)shown.size,
+            (const char *)shown.data, suggestion != NULL ? "; did you mean \"" : "",
+            suggestion != NULL ? suggestion : "", suggestion != NULL ? "\"?" : "");
     }
     vxc_buffer_free(&shown);
 }
@@ -99,22 +101,22 @@ static int fail_hidden(const struct vxc_cli *cli, const char *name)
     return VXC_EXIT_REFUSED;
 }
 
-static int look(struct vxc_cli *cli, bool must_be_visible, bool *nowhere)
+static int check_exists(struct vxc_cli *cli, bool must_be_visible, bool *namespace_missing)
 {
     const char *name = cli->value[VXC_OPTION_NAMESPACE];
     struct names names = {.count = 0};
     bool found = false;
     int rv;
 
-    *nowhere = false;
+    *namespace_missing = false;
     if (!has_name(cli)) {
         return 0;
     }
     cli->value[VXC_OPTION_NAMESPACE] = NULL; /* list from the default namespace */
-    rv = find(cli, vxc_slice_of_string(name), &names, &found);
-    if (rv == 0 && !found && names.are_all) { /* otherwise the server reports any denial */
-        say_missing(cli, name, &names);
-        *nowhere = true;
+    rv = find_namespace(cli, vxc_slice_of_string(name), &names, &found);
+    if (rv == 0 && !found && names.is_complete) { /* otherwise the server reports any denial */
+        report_missing(cli, name, &names);
+        *namespace_missing = true;
     } else if (rv == 0 && !found && must_be_visible) {
         rv = fail_hidden(cli, name);
     }
@@ -122,19 +124,19 @@ static int look(struct vxc_cli *cli, bool must_be_visible, bool *nowhere)
         free(names.list[i]);
     }
     cli->value[VXC_OPTION_NAMESPACE] = name;
-    vxc_reply_free(&cli->kept);
-    vxc_cli_hang_up(cli); /* the next client's hello names the namespace */
+    vxc_reply_free(&cli->last_reply);
+    vxc_cli_release_client(cli); /* the next client's hello names the namespace */
     return rv;
 }
 
-int vxc_namespace_look(struct vxc_cli *cli, bool *nowhere)
+int vxc_namespace_check(struct vxc_cli *cli, bool *namespace_missing)
 {
-    return look(cli, false, nowhere);
+    return check_exists(cli, false, namespace_missing);
 }
 
-int vxc_namespace_require(struct vxc_cli *cli, bool *nowhere)
+int vxc_namespace_require(struct vxc_cli *cli, bool *namespace_missing)
 {
-    return look(cli, true, nowhere);
+    return check_exists(cli, true, namespace_missing);
 }
 
 const char *vxc_namespace_filter(const struct vxc_cli *cli)
@@ -157,9 +159,9 @@ static void drop_namespace(struct vxc_cli *cli)
     cli->value[VXC_OPTION_NAMESPACE] = NULL;
 }
 
-int vxc_namespace_enter(struct vxc_cli *cli, bool *nowhere)
+int vxc_namespace_enter(struct vxc_cli *cli, bool *namespace_missing)
 {
-    *nowhere = false;
+    *namespace_missing = false;
     switch (cli->family->scope) {
     case VXC_SCOPE_CLUSTER:
         if (!cli->command->uses_namespace) {
@@ -168,17 +170,17 @@ int vxc_namespace_enter(struct vxc_cli *cli, bool *nowhere)
         return 0;
     case VXC_SCOPE_DATA:
         return vxc_namespace_only_reads(cli) && !vxc_cli_has(cli, VXC_OPTION_SNAPSHOT)
-                   ? vxc_namespace_look(cli, nowhere)
+                   ? vxc_namespace_check(cli, namespace_missing)
                    : 0;
     case VXC_SCOPE_FILTER:
         cli->value[VXC_OPTION_NAMESPACE] = vxc_namespace_filter(cli);
-        return vxc_namespace_require(cli, nowhere);
+        return vxc_namespace_require(cli, namespace_missing);
     default:
         return 0;
     }
 }
 
-int vxc_namespace_take_argument(struct vxc_cli *cli)
+int vxc_namespace_set_from_argument(struct vxc_cli *cli)
 {
     const char *name = vxc_cli_explicit(cli, VXC_OPTION_NAMESPACE);
 
@@ -192,12 +194,12 @@ int vxc_namespace_take_argument(struct vxc_cli *cli)
 
 /* ---- empty results ---- */
 
-int vxc_namespace_show_nothing(struct vxc_cli *cli)
+int vxc_namespace_show_empty_result(struct vxc_cli *cli)
 {
     static const char *const columns[] = {"name", NULL};
 
     if (cli->command->run == NULL) {
-        return vxc_simple_show_nothing(cli);
+        return vxc_simple_show_empty_result(cli);
     }
     if (strcmp(cli->command->name, "list") == 0) {
         vxc_out_begin(&cli->out, columns);

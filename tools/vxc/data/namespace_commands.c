@@ -66,11 +66,11 @@ static int prune_all(struct vxc_cli *cli, int64_t *destroyed)
 static int run_namespace_prune(struct vxc_cli *cli)
 {
     int64_t destroyed = 0;
-    bool nowhere = false;
-    int rv = vxc_namespace_take_argument(cli);
+    bool namespace_missing = false;
+    int rv = vxc_namespace_set_from_argument(cli);
 
-    rv = rv != 0 ? rv : vxc_namespace_require(cli, &nowhere);
-    if (rv != 0 || nowhere) {
+    rv = rv != 0 ? rv : vxc_namespace_require(cli, &namespace_missing);
+    if (rv != 0 || namespace_missing) {
         return rv != 0 ? rv : VXC_EXIT_FALSE;
     }
     rv = prune_all(cli, &destroyed);

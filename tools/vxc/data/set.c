@@ -1,12 +1,12 @@
 /* The `vxc set` commands. */
 #include "tools/vxc/transfer/transfer.h"
 
-#define NAME64   VXC_OPTION_BIT(NAME64)
-#define VALUE64  VXC_OPTION_BIT(VALUE64)
-#define FILE_TOO VXC_OPTION_BIT(FILE)
-#define LIMIT    VXC_OPTION_BIT(LIMIT)
-#define TYPE     VXC_OPTION_BIT(TYPE)
-#define PREFIX   VXC_OPTION_BIT(PREFIX)
+#define NAME64      VXC_OPTION_BIT(NAME64)
+#define VALUE64     VXC_OPTION_BIT(VALUE64)
+#define FILE_OPTION VXC_OPTION_BIT(FILE)
+#define LIMIT       VXC_OPTION_BIT(LIMIT)
+#define TYPE        VXC_OPTION_BIT(TYPE)
+#define PREFIX      VXC_OPTION_BIT(PREFIX)
 
 static int run_import(struct vxc_cli *cli)
 {
@@ -26,10 +26,10 @@ const struct vxc_cli_command vxc_set_commands[] = {
      .example = "vxc set add tags billing",
      .args_min = 1,
      .args_max = 2,
-     .options = NAME64 | VALUE64 | FILE_TOO | TYPE,
+     .options = NAME64 | VALUE64 | FILE_OPTION | TYPE,
      .operation = VXC_CALL_SET_ADD,
      .fields = "nv",
-     .show = VXC_SHOW_DONE},
+     .show = VXC_SHOW_CHANGED},
     {.name = "remove",
      .arguments = "SET VALUE|-",
      .help = "remove a value",
@@ -37,10 +37,10 @@ const struct vxc_cli_command vxc_set_commands[] = {
      .example = "vxc set remove tags urgent",
      .args_min = 1,
      .args_max = 2,
-     .options = NAME64 | VALUE64 | FILE_TOO | TYPE,
+     .options = NAME64 | VALUE64 | FILE_OPTION | TYPE,
      .operation = VXC_CALL_SET_REMOVE,
      .fields = "nv",
-     .show = VXC_SHOW_DONE},
+     .show = VXC_SHOW_CHANGED},
     {.name = "contains",
      .arguments = "SET VALUE|-",
      .help = "check whether the set contains a value",
@@ -48,10 +48,10 @@ const struct vxc_cli_command vxc_set_commands[] = {
      .example = "vxc set contains tags urgent",
      .args_min = 1,
      .args_max = 2,
-     .options = NAME64 | VALUE64 | FILE_TOO | TYPE,
+     .options = NAME64 | VALUE64 | FILE_OPTION | TYPE,
      .operation = VXC_CALL_SET_CONTAINS,
      .fields = "nv",
-     .show = VXC_SHOW_TRUTH},
+     .show = VXC_SHOW_BOOLEAN},
     {.name = "size",
      .arguments = "SET",
      .help = "print the number of values",
@@ -91,7 +91,7 @@ const struct vxc_cli_command vxc_set_commands[] = {
      .options = NAME64,
      .operation = VXC_CALL_SET_CREATE,
      .fields = "n",
-     .show = VXC_SHOW_DONE},
+     .show = VXC_SHOW_CHANGED},
     {.name = "clear",
      .arguments = "SET",
      .help = "remove all values",
@@ -114,7 +114,7 @@ const struct vxc_cli_command vxc_set_commands[] = {
      .options = NAME64,
      .operation = VXC_CALL_SET_DESTROY,
      .fields = "n",
-     .show = VXC_SHOW_DONE,
+     .show = VXC_SHOW_CHANGED,
      .destructive = true},
     {.name = "import",
      .arguments = "SET FILE|-",

@@ -38,16 +38,16 @@ static int put_reply(struct vxc_buffer *out, bool decodes, const struct vxc_requ
         }
         return rv != VXC_OK ? rv : vxc_buffer_put_u8(out, '}');
     }
-    const bool counts =
+    const bool is_number =
         vxc_message_schema((uint16_t)call->operation)->reply == VXC_KIND_NUMBER_REPLY;
     const int size =
-        counts ? snprintf(text, sizeof text, "{\"number\":%" PRId64 "}", reply->number)
-               : snprintf(text, sizeof text, "{\"found\":%s}", reply->found ? "true" : "false");
+        is_number ? snprintf(text, sizeof text, "{\"number\":%" PRId64 "}", reply->number)
+                  : snprintf(text, sizeof text, "{\"found\":%s}", reply->found ? "true" : "false");
     return vxc_buffer_append(out, text, (size_t)size);
 }
 
 /* With `namespace_missing`, prints the replies that an empty namespace would give. */
-static int show(struct vxc_txn *t, struct vxc_reply *reply, bool nowhere)
+static int show(struct vxc_txn *t, struct vxc_reply *reply, bool namespace_missing)
 {
     const size_t branch = reply->found ? 0 : 1;
     struct vxc_buffer out = {0};
@@ -58,8 +58,8 @@ static int show(struct vxc_txn *t, struct vxc_reply *reply, bool nowhere)
              ? rv
              : vxc_buffer_append(&out, reply->found ? "true" : "false", reply->found ? 4 : 5);
     rv = rv != VXC_OK ? rv : vxc_buffer_append(&out, ",\"replies\":[", 12);
-    for (size_t i = 0;
-         rv == VXC_OK && (nowhere ? i < t->counts[branch] : vxc_reply_next(&reply->rows, &one));
+    for (size_t i = 0; rv == VXC_OK && (namespace_missing ? i < t->counts[branch]
+                                                          : vxc_reply_next(&reply->rows, &one));
          i++) {
         rv = i > 0 ? vxc_buffer_put_u8(&out, ',') : VXC_OK;
         rv = rv != VXC_OK ? rv
@@ -80,7 +80,7 @@ static int show(struct vxc_txn *t, struct vxc_reply *reply, bool nowhere)
 /* ---- a namespace that does not exist ---- */
 
 /* A read-only transaction must not create the namespace (namespace.h). */
-static bool only_looks(const struct vxc_txn *t)
+static bool is_read_only(const struct vxc_txn *t)
 {
     for (size_t branch = 0; branch < 2; branch++) {
         for (size_t i = 0; i < t->counts[branch]; i++) {
@@ -93,7 +93,7 @@ static bool only_looks(const struct vxc_txn *t)
 }
 
 /* Evaluates the condition for an empty namespace, where every counter is 0. */
-static bool holds_nowhere(const struct vxc_condition_on *c)
+static bool holds_when_empty(const struct vxc_condition_on *c)
 {
     const bool equal = c->target == VXC_CALL_COUNTER_GET && c->number == 0;
 
@@ -111,12 +111,12 @@ static bool holds_nowhere(const struct vxc_condition_on *c)
     }
 }
 
-static int show_nowhere(struct vxc_txn *t)
+static int show_empty_result(struct vxc_txn *t)
 {
     struct vxc_reply reply = {.found = true};
 
     for (size_t i = 0; i < t->compares_count; i++) {
-        reply.found = reply.found && holds_nowhere(&t->compares[i]);
+        reply.found = reply.found && holds_when_empty(&t->compares[i]);
     }
     return show(t, &reply, true);
 }
@@ -149,19 +149,19 @@ static int prepare(struct vxc_txn *t, struct vxc_typed *typed,
     }
     for (size_t branch = 0; branch < 2; branch++) {
         for (size_t i = 0; rv == 0 && i < t->counts[branch]; i++) {
-            char place[32];
+            char location[32];
 
-            (void)snprintf(place, sizeof place, "%s[%zu]", branch == 0 ? "then" : "else", i);
-            rv = vxc_typed_encode(typed, &t->calls[branch][i], place);
+            (void)snprintf(location, sizeof location, "%s[%zu]", branch == 0 ? "then" : "else", i);
+            rv = vxc_typed_encode(typed, &t->calls[branch][i], location);
             rv = rv != 0 ? rv
-                         : vxc_guard_operation(typed, &t->calls[branch][i], place,
+                         : vxc_guard_operation(typed, &t->calls[branch][i], location,
                                                &lost_ttls_ms[branch][i]);
         }
     }
     return rv;
 }
 
-static int ask(struct vxc_txn *t, struct vxc_typed *typed)
+static int execute(struct vxc_txn *t, struct vxc_typed *typed)
 {
     struct vxc_request request = vxc_request(VXC_CALL_TRANSACTION);
     uint64_t lost_ttls_ms[2][VXC_TRANSACTION_OPS_MAX];
@@ -193,7 +193,7 @@ static int run_txn(struct vxc_cli *cli)
 {
     struct vxc_txn *t = calloc(1, sizeof *t);
     struct vxc_typed typed;
-    bool nowhere = false;
+    bool namespace_missing = false;
     int rv;
 
     if (t == NULL) {
@@ -201,11 +201,11 @@ static int run_txn(struct vxc_cli *cli)
     }
     rv = vxc_typed_init(&typed, cli, true, true);
     rv = rv != 0 ? rv : vxc_txn_load(t, cli, cli->argc > 0 ? cli->argv[0] : "-");
-    if (rv == 0 && only_looks(t)) {
-        rv = vxc_namespace_look(cli, &nowhere);
+    if (rv == 0 && is_read_only(t)) {
+        rv = vxc_namespace_check(cli, &namespace_missing);
     }
     if (rv == 0) {
-        rv = nowhere ? show_nowhere(t) : ask(t, &typed);
+        rv = namespace_missing ? show_empty_result(t) : execute(t, &typed);
     }
     vxc_typed_deinit(&typed);
     vxc_txn_free(t);

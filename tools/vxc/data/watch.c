@@ -21,17 +21,17 @@ struct watcher {
     struct vxc_cli *cli;
     uint64_t seen;
     uint64_t count_max;
-    bool lost;
-    uint64_t alone_since_ms;      /* 0 while connected */
-    char why[VXC_ERROR_TEXT_MAX]; /* cause of the disconnection */
-    bool told;                    /* the outage was reported */
+    bool is_session_lost;
+    uint64_t disconnected_since_ms;             /* 0 while connected */
+    char disconnect_reason[VXC_ERROR_TEXT_MAX]; /* cause of the disconnection */
+    bool is_outage_reported;                    /* the outage was reported */
     struct vxc_buffer output;
     size_t written; /* bytes of `output` already written */
 };
 
 enum {
-    ABSENCE_MS = 2000,   /* longer than a normal election */
-    OUTPUT_WAIT_MS = 20, /* wait for stdout between polls of the client */
+    OUTAGE_REPORT_MS = 2000, /* longer than a normal election */
+    OUTPUT_WAIT_MS = 20,     /* wait for stdout between polls of the client */
 };
 
 static const struct {
@@ -179,14 +179,15 @@ static void put_event(struct watcher *w, const struct vxc_notice *n)
 static void note_connection(struct watcher *w, const struct vxc_notice *notice)
 {
     if (notice->type == VXC_NOTICE_DISCONNECTED) {
-        (void)snprintf(w->why, sizeof w->why, "%s", notice->text);
-        w->alone_since_ms = w->alone_since_ms != 0 ? w->alone_since_ms : vxc_clock_now_ms();
+        (void)snprintf(w->disconnect_reason, sizeof w->disconnect_reason, "%s", notice->text);
+        w->disconnected_since_ms =
+            w->disconnected_since_ms != 0 ? w->disconnected_since_ms : vxc_clock_now_ms();
     } else if (notice->type == VXC_NOTICE_CONNECTED) {
-        if (w->told) {
+        if (w->is_outage_reported) {
             vxc_cli_print_message(w->cli, "reconnected to the cluster");
         }
-        w->alone_since_ms = 0;
-        w->told = false;
+        w->disconnected_since_ms = 0;
+        w->is_outage_reported = false;
     }
 }
 
@@ -196,7 +197,7 @@ static void on_notice(void *data, const struct vxc_notice *notice)
 
     note_connection(w, notice);
     if (notice->type == VXC_NOTICE_SESSION_EXPIRED || notice->type == VXC_NOTICE_SESSION_CLOSED) {
-        w->lost = true;
+        w->is_session_lost = true;
         return;
     }
     if ((notice->watched == 0 && notice->type != VXC_NOTICE_RESYNC) || w->seen == w->count_max) {
@@ -230,7 +231,7 @@ static void write_output(struct watcher *w, size_t size)
 
 /* A blocked write would stop session renewals, so output for a slow reader is queued. Above the
  * limit the write blocks, which applies backpressure to the server. */
-static void offer_output(struct watcher *w)
+static void drain_output(struct watcher *w)
 {
     struct pollfd out = {.fd = STDOUT_FILENO, .events = POLLOUT};
     const uint64_t until_ms = vxc_clock_now_ms() + OUTPUT_WAIT_MS;
@@ -271,12 +272,12 @@ static int find_kind(struct vxc_cli *cli, size_t *kind)
                                     : "too many arguments");
         }
     }
-    const char *meant = vxc_text_suggest(cli->argv[0], words, KINDS_COUNT);
+    const char *suggestion = vxc_text_suggest(cli->argv[0], words, KINDS_COUNT);
     return vxc_cli_fail(
         cli, VXC_EXIT_USAGE,
         "expected map, set, multimap, counter, lock, members or registrations%s%s%s",
-        meant != NULL ? "; did you mean \"" : "", meant != NULL ? meant : "",
-        meant != NULL ? "\"?" : "");
+        suggestion != NULL ? "; did you mean \"" : "", suggestion != NULL ? suggestion : "",
+        suggestion != NULL ? "\"?" : "");
 }
 
 /* Adds the type tag to the watched key: with --type, or on a terminal for a Vert.x collection. */
@@ -330,19 +331,20 @@ static int add_watch(struct vxc_typed *typed, size_t kind)
 
 /* Reports a lasting disconnection once. Returns the ms until the next check, or -1 if none is
  * due. */
-static int64_t tell_absence(struct watcher *w)
+static int64_t report_outage(struct watcher *w)
 {
     const uint64_t now_ms = vxc_clock_now_ms();
 
-    if (w->alone_since_ms == 0 || w->told) {
+    if (w->disconnected_since_ms == 0 || w->is_outage_reported) {
         return -1;
     }
-    if (now_ms - w->alone_since_ms < ABSENCE_MS) {
-        return (int64_t)(w->alone_since_ms + ABSENCE_MS - now_ms);
+    if (now_ms - w->disconnected_since_ms < OUTAGE_REPORT_MS) {
+        return (int64_t)(w->disconnected_since_ms + OUTAGE_REPORT_MS - now_ms);
     }
-    vxc_cli_print_message(
-        w->cli, "no server is reachable; the watch resumes after reconnecting: %s", w->why);
-    w->told = true;
+    vxc_cli_print_message(w->cli,
+                          "no server is reachable; the watch resumes after reconnecting: %s",
+                          w->disconnect_reason);
+    w->is_outage_reported = true;
     return -1;
 }
 
@@ -351,11 +353,11 @@ static int watch(struct watcher *w, int signals)
 {
     struct signalfd_siginfo info;
 
-    while ((w->seen < w->count_max && !w->lost) || unwritten(w) > 0) {
-        const int64_t wait_ms = tell_absence(w);
+    while ((w->seen < w->count_max && !w->is_session_lost) || unwritten(w) > 0) {
+        const int64_t wait_ms = report_outage(w);
         const bool has_signal = vxc_cli_poll(w->cli, signals, unwritten(w) > 0 ? 0 : wait_ms);
 
-        offer_output(w);
+        drain_output(w);
         if (ferror(stdout)) {
             return VXC_EXIT_DONE; /* finish_output() reports the error */
         }
@@ -392,7 +394,7 @@ static int run_watch(struct vxc_cli *cli)
         rv = vxc_cli_lease(cli, &lease_ms);
     }
     if (rv == 0) {
-        rv = vxc_namespace_look(cli, &is_new);
+        rv = vxc_namespace_check(cli, &is_new);
     }
     if (rv == 0 && is_new) { /* the session needs the namespace, even before the first write */
         vxc_cli_print_message(

@@ -13,8 +13,8 @@ enum { BLOCK_SIZE = 512 }; /* bytes in a tar block */
 
 struct vxc_archive {
     gzFile file;
-    char folder[64];
-    int failed; /* errno of the first write that failed */
+    char directory[64];
+    int error; /* errno of the first write that failed */
 };
 
 /* The POSIX.1-1988 (ustar) header: strings and octal numbers at fixed offsets. */
@@ -25,7 +25,7 @@ struct header {
 };
 static_assert(sizeof(struct header) == BLOCK_SIZE, "a header is a block");
 
-struct vxc_archive *vxc_archive_begin(int fd, const char *folder)
+struct vxc_archive *vxc_archive_begin(int fd, const char *directory)
 {
     struct vxc_archive *archive = vxc_calloc(1, sizeof *archive);
     gzFile file = archive == NULL ? NULL : gzdopen(fd, "wb");
@@ -36,24 +36,24 @@ struct vxc_archive *vxc_archive_begin(int fd, const char *folder)
         return NULL;
     }
     archive->file = file;
-    (void)snprintf(archive->folder, sizeof archive->folder, "%s", folder);
+    (void)snprintf(archive->directory, sizeof archive->directory, "%s", directory);
     return archive;
 }
 
-static void put(struct vxc_archive *archive, const void *bytes, size_t size)
+static void write_bytes(struct vxc_archive *archive, const void *bytes, size_t size)
 {
-    if (archive->failed == 0 && size > 0 && gzwrite(archive->file, bytes, (unsigned)size) <= 0) {
-        archive->failed = errno != 0 ? errno : EIO;
+    if (archive->error == 0 && size > 0 && gzwrite(archive->file, bytes, (unsigned)size) <= 0) {
+        archive->error = errno != 0 ? errno : EIO;
     }
 }
 
 void vxc_archive_add(struct vxc_archive *archive, const char *name, struct vxc_slice bytes)
 {
-    static const char nothing[BLOCK_SIZE];
+    static const char zeros[BLOCK_SIZE];
     struct header h = {.type = '0', .magic = "ustar", .version = {'0', '0'}};
     unsigned sum = 0;
 
-    (void)snprintf(h.name, sizeof h.name, "%s/%s", archive->folder, name);
+    (void)snprintf(h.name, sizeof h.name, "%s/%s", archive->directory, name);
     (void)snprintf(h.mode, sizeof h.mode, "%07o", 0600u);
     (void)snprintf(h.uid, sizeof h.uid, "%07o", 0u);
     (void)snprintf(h.gid, sizeof h.gid, "%07o", 0u);
@@ -64,22 +64,22 @@ void vxc_archive_add(struct vxc_archive *archive, const char *name, struct vxc_s
         sum += ((const unsigned char *)&h)[i];
     }
     (void)snprintf(h.checksum, sizeof h.checksum, "%06o", sum);
-    put(archive, &h, sizeof h);
-    put(archive, bytes.data, bytes.size);
-    put(archive, nothing, (BLOCK_SIZE - bytes.size % BLOCK_SIZE) % BLOCK_SIZE);
+    write_bytes(archive, &h, sizeof h);
+    write_bytes(archive, bytes.data, bytes.size);
+    write_bytes(archive, zeros, (BLOCK_SIZE - bytes.size % BLOCK_SIZE) % BLOCK_SIZE);
 }
 
 int vxc_archive_end(struct vxc_archive *archive)
 {
-    static const char nothing[2 * BLOCK_SIZE]; /* end-of-archive marker */
-    int failed;
+    static const char zeros[2 * BLOCK_SIZE]; /* end-of-archive marker */
+    int error;
 
-    put(archive, nothing, sizeof nothing);
+    write_bytes(archive, zeros, sizeof zeros);
     errno = 0;
-    if (gzclose(archive->file) != Z_OK && archive->failed == 0) {
-        archive->failed = errno != 0 ? errno : EIO;
+    if (gzclose(archive->file) != Z_OK && archive->error == 0) {
+        archive->error = errno != 0 ? errno : EIO;
     }
-    failed = archive->failed;
+    error = archive->error;
     vxc_free(archive);
-    return failed;
+    return error;
 }

@@ -16,15 +16,15 @@
 #include <unistd.h>
 
 enum {
-    PATIENCE_MS = 4000,
-    BETWEEN_MS = 3000, /* between the two status polls, to reveal a lack of progress */
+    PART_TIMEOUT_MS = 4000,
+    STATUS_INTERVAL_MS = 3000, /* between the two status polls, to reveal a lack of progress */
 };
 
 /* The parts that inspect this host. Each runs in a subprocess, so a hung disk loses only that
  * part. */
 static const struct part {
     const char *name;
-    const char *what;
+    const char *description;
     void (*write)(void *data, FILE *out);
 } parts[] = {
     {"options.txt", "the node's options and their sources", vxc_debug_write_options},
@@ -41,10 +41,10 @@ struct debug {
     struct vxc_cli *cli;
     struct vxc_doctor doctor;
     const char *path; /* "-" = standard output */
-    char own_path[64];
-    char folder[48];
+    char default_path[64];
+    char directory[48];
     struct {
-        const char *name, *what;
+        const char *name, *description;
         struct vxc_buffer bytes;
     } files[FILES_MAX];
     size_t count;
@@ -52,18 +52,18 @@ struct debug {
 
 /* ---- gathering ---- */
 
-static struct vxc_buffer *add(struct debug *g, const char *name, const char *what)
+static struct vxc_buffer *add_file(struct debug *g, const char *name, const char *description)
 {
     g->files[g->count].name = name;
-    g->files[g->count].what = what;
+    g->files[g->count].description = description;
     return &g->files[g->count++].bytes;
 }
 
 /* If memory runs out, the file stays empty. */
-static void add_json(struct debug *g, const char *name, const char *what, json_t *value)
+static void add_json(struct debug *g, const char *name, const char *description, json_t *value)
 {
     char *text = vxc_redact_json(value) ? json_dumps(value, JSON_INDENT(1)) : NULL;
-    struct vxc_buffer *bytes = add(g, name, what);
+    struct vxc_buffer *bytes = add_file(g, name, description);
 
     if (text != NULL) {
         (void)vxc_buffer_append(bytes, text, strlen(text));
@@ -74,14 +74,14 @@ static void add_json(struct debug *g, const char *name, const char *what, json_t
 }
 
 /* The full status of each member, with the current time. */
-static json_t *status_json(const struct vxc_status_poll *census)
+static json_t *status_json(const struct vxc_status_poll *status_poll)
 {
     json_t *list = json_array();
-    char time_text[VXC_UTC_TEXT];
+    char time_text[VXC_UTC_TEXT_SIZE];
 
     vxc_utc_text((int64_t)time(NULL), time_text);
-    for (size_t i = 0; i < census->count; i++) {
-        const struct vxc_status_poll_row *row = &census->rows[i];
+    for (size_t i = 0; i < status_poll->count; i++) {
+        const struct vxc_status_poll_row *row = &status_poll->rows[i];
 
         (void)json_array_append_new(list,
                                     json_pack("{s:I, s:s, s:O?}", "id", (json_int_t)row->id,
@@ -93,48 +93,50 @@ static json_t *status_json(const struct vxc_status_poll *census)
 static void add_parts(struct debug *g)
 {
     for (size_t i = 0; i < PARTS; i++) {
-        struct vxc_buffer *bytes = add(g, parts[i].name, parts[i].what);
-        const enum vxc_subprocess_run end =
-            vxc_subprocess_run(parts[i].write, &g->doctor, PATIENCE_MS, bytes);
+        struct vxc_buffer *bytes = add_file(g, parts[i].name, parts[i].description);
+        const enum vxc_subprocess_run result =
+            vxc_subprocess_run(parts[i].write, &g->doctor, PART_TIMEOUT_MS, bytes);
 
-        if (end != VXC_APART_DONE) {
+        if (result != VXC_SUBPROCESS_DONE) {
             static const char hangs[] =
                 "\nincomplete: timed out after 4 s; the disk may be unresponsive\n";
             static const char crashed[] =
                 "\nincomplete: the reader was killed by a signal; the data may be corrupt\n";
-            const char *why = end == VXC_APART_HANGS ? hangs : crashed;
+            const char *why = result == VXC_SUBPROCESS_TIMED_OUT ? hangs : crashed;
 
             (void)vxc_buffer_append(bytes, why, strlen(why));
             vxc_cli_print_message(g->cli, "%s is incomplete: %s", parts[i].name,
-                                  end == VXC_APART_HANGS ? "collecting it timed out"
-                                                         : "the reader was killed by a signal");
+                                  result == VXC_SUBPROCESS_TIMED_OUT
+                                      ? "collecting it timed out"
+                                      : "the reader was killed by a signal");
         }
     }
 }
 
 static int gather(struct debug *g)
 {
-    struct vxc_status_poll *census = &g->doctor.census;
+    struct vxc_status_poll *status_poll = &g->doctor.status_poll;
     int rv = vxc_doctor_examine(&g->doctor, g->cli);
     const uint64_t began_ms = vxc_clock_now_ms();
 
     if (rv != 0) {
         return rv;
     }
-    add_json(g, "status-1.json", "status of all members", status_json(census));
+    add_json(g, "status-1.json", "status of all members", status_json(status_poll));
     add_json(g, "doctor.json", "findings of vxc doctor", vxc_doctor_json(&g->doctor));
     add_parts(g);
     if (g->cli->client != NULL) {
         const uint64_t took_ms = vxc_clock_now_ms() - began_ms;
 
         if (g->doctor.status != NULL || g->doctor.members.count > 0) {
-            (void)poll(NULL, 0, took_ms < BETWEEN_MS ? (int)(BETWEEN_MS - took_ms) : 0);
+            (void)poll(NULL, 0,
+                       took_ms < STATUS_INTERVAL_MS ? (int)(STATUS_INTERVAL_MS - took_ms) : 0);
         }
-        vxc_status_poll_free(census);
+        vxc_status_poll_free(status_poll);
         g->doctor.status = NULL; /* it pointed into the freed poll */
-        rv = vxc_poll_once(g->cli, &g->doctor.members, census);
+        rv = vxc_poll_once(g->cli, &g->doctor.members, status_poll);
         add_json(g, "status-2.json", "status of all members a few seconds later",
-                 status_json(census));
+                 status_json(status_poll));
     }
     return rv;
 }
@@ -156,7 +158,7 @@ static int open_archive(const struct debug *g, struct vxc_atomic_file *file, int
             return vxc_cli_fail(g->cli, VXC_EXIT_REFUSED, "%s", err.text);
         }
         *fd = fcntl(file->fd, F_DUPFD_CLOEXEC, 0);
-    } else if (vxc_terminal_is(stdout)) {
+    } else if (vxc_is_terminal(stdout)) {
         return vxc_cli_fail(
             g->cli, VXC_EXIT_USAGE,
             "cannot write an archive to a terminal; specify a file or redirect the output");
@@ -171,8 +173,8 @@ static int open_archive(const struct debug *g, struct vxc_atomic_file *file, int
 
 static int write_archive(struct debug *g, int fd)
 {
-    struct vxc_archive *archive = vxc_archive_begin(fd, g->folder);
-    int failed;
+    struct vxc_archive *archive = vxc_archive_begin(fd, g->directory);
+    int error;
 
     if (archive == NULL) {
         return vxc_cli_fail_code(g->cli, VXC_ENOMEM, "");
@@ -180,44 +182,43 @@ static int write_archive(struct debug *g, int fd)
     for (size_t i = 0; i < g->count; i++) {
         vxc_archive_add(archive, g->files[i].name, vxc_buffer_slice(&g->files[i].bytes));
     }
-    failed = vxc_archive_end(archive);
-    return failed == 0
-               ? 0
-               : vxc_cli_fail(g->cli, VXC_EXIT_REFUSED, "%s: %s", g->path, strerror(failed));
+    error = vxc_archive_end(archive);
+    return error == 0 ? 0
+                      : vxc_cli_fail(g->cli, VXC_EXIT_REFUSED, "%s: %s", g->path, strerror(error));
 }
 
 /* Lists the contents, so that the user can decide whether to share the archive. */
-static void describe(const struct debug *g)
+static void print_summary(const struct debug *g)
 {
     for (size_t i = 0; i < g->count; i++) {
         vxc_cli_print_message(g->cli, "  %-14s %8zu bytes  %s", g->files[i].name,
-                              g->files[i].bytes.size, g->files[i].what);
+                              g->files[i].bytes.size, g->files[i].description);
     }
     vxc_cli_print_message(g->cli,
                           "the archive contains host names, addresses and file paths, but no keys, "
                           "values, secrets, or names of maps, locks and users");
-    if (access(g->doctor.data, X_OK) != 0) {
+    if (access(g->doctor.data_dir, X_OK) != 0) {
         vxc_cli_print_message(
             g->cli,
             "no permission to read %s; for a complete archive, run as root or as the user "
             "that runs vxcd",
-            g->doctor.data);
+            g->doctor.data_dir);
     }
     if (strcmp(g->path, "-") != 0) {
         vxc_cli_print_message(g->cli, "review it before you share it: tar -xzf %s && less %s/*",
-                              g->path, g->folder);
+                              g->path, g->directory);
     }
 }
 
-static void name_files(struct debug *g)
+static void choose_archive_name(struct debug *g)
 {
     const time_t now = time(NULL);
     struct tm utc;
 
     (void)gmtime_r(&now, &utc);
-    (void)strftime(g->folder, sizeof g->folder, "vxc-debug-%Y%m%dT%H%M%SZ", &utc);
-    (void)snprintf(g->own_path, sizeof g->own_path, "%s.tar.gz", g->folder);
-    g->path = g->cli->argc > 0 ? g->cli->argv[0] : g->own_path;
+    (void)strftime(g->directory, sizeof g->directory, "vxc-debug-%Y%m%dT%H%M%SZ", &utc);
+    (void)snprintf(g->default_path, sizeof g->default_path, "%s.tar.gz", g->directory);
+    g->path = g->cli->argc > 0 ? g->cli->argv[0] : g->default_path;
 }
 
 static int run(struct vxc_cli *cli)
@@ -232,7 +233,7 @@ static int run(struct vxc_cli *cli)
         return vxc_cli_fail_code(cli, VXC_ENOMEM, "");
     }
     g->cli = cli;
-    name_files(g);
+    choose_archive_name(g);
     rv = open_archive(g, &file, &fd); /* first, to fail early */
     if (rv == 0) {
         rv = gather(g);
@@ -248,12 +249,12 @@ static int run(struct vxc_cli *cli)
     }
     vxc_atomic_file_close(&file);
     if (rv == 0) {
-        describe(g);
+        print_summary(g);
         if (strcmp(g->path, "-") != 0) {
             vxc_out_plain(&cli->out, vxc_slice_of_string(g->path));
             vxc_out_plain(&cli->out, vxc_slice_of_string("\n"));
         }
-        rv = vxc_doctor_exit(&g->doctor, rv);
+        rv = vxc_doctor_exit_status(&g->doctor, rv);
     }
     vxc_doctor_free(&g->doctor);
     for (size_t i = 0; i < g->count; i++) {

@@ -16,7 +16,7 @@ struct vxc_archive;
 
 /* Takes ownership of `fd`. All files are stored under `directory`. Returns NULL if out of
  * memory. */
-struct vxc_archive *vxc_archive_begin(int fd, const char *folder);
+struct vxc_archive *vxc_archive_begin(int fd, const char *directory);
 void vxc_archive_add(struct vxc_archive *archive, const char *name, struct vxc_slice bytes);
 /* Finishes and frees the archive. Returns 0, or the errno of the first failed write. */
 int vxc_archive_end(struct vxc_archive *archive);

@@ -15,7 +15,7 @@ enum { DEPTH_MAX = 3, FILES_MAX = 5000 };
 
 /* The names that a node or vxc creates, with N for a number. Any of them may have the suffix
  * ".part". Other names are private. tests/cli/debug.bats compares this list with the source. */
-static const char *const known[] = {
+static const char *const known_names[] = {
     /* the data directory */
     "alone", "clean", "clock", "corruption", "discarded", "discovery", "doctor.tmp", "endpoint",
     "fenced", "incoming", "install", "lock", "log", "lost-writes", "node", "outgoing", "peers",
@@ -40,32 +40,32 @@ static bool matches(const char *pattern, const char *name)
 
 static bool is_known(const char *name)
 {
-    for (size_t i = 0; i < sizeof known / sizeof known[0]; i++) {
-        if (matches(known[i], name)) {
+    for (size_t i = 0; i < sizeof known_names / sizeof known_names[0]; i++) {
+        if (matches(known_names[i], name)) {
             return true;
         }
     }
     return false;
 }
 
-static void write_one(const char *folder, const char *name, const struct stat *st, FILE *out)
+static void write_entry(const char *parent, const char *name, const struct stat *st, FILE *out)
 {
-    char time[VXC_UTC_TEXT];
+    char time[VXC_UTC_TEXT_SIZE];
 
     vxc_utc_text(st->st_mtim.tv_sec, time);
     (void)fprintf(out, "%06o %5u %14lld %14lld %s %s%s\n", (unsigned)st->st_mode,
                   (unsigned)st->st_uid, (long long)st->st_size, (long long)st->st_blocks * 512,
-                  time, folder, name);
+                  time, parent, name);
 }
 
-static void write_folder(int folder, const char *path, int depth, unsigned *files, FILE *out)
+static void write_directory(int dir_fd, const char *path, int depth, unsigned *files, FILE *out)
 {
-    DIR *stream = fdopendir(folder);
+    DIR *stream = fdopendir(dir_fd);
     const struct dirent *entry;
 
     if (stream == NULL) {
         (void)fprintf(out, "%s: %s\n", path, strerror(errno));
-        (void)close(folder); /* nothing was read */
+        (void)close(dir_fd); /* nothing was read */
         return;
     }
     while ((entry = readdir(stream)) != NULL && *files < FILES_MAX) {
@@ -78,14 +78,14 @@ static void write_folder(int folder, const char *path, int depth, unsigned *file
             continue;
         }
         ++*files;
-        write_one(path, shown ? name : "(another name)", &st, out);
+        write_entry(path, shown ? name : "(another name)", &st, out);
         if (S_ISDIR(st.st_mode) && shown && depth < DEPTH_MAX) {
-            char below[PATH_MAX];
+            char child_path[PATH_MAX];
             const int fd = openat(dirfd(stream), name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
-            (void)snprintf(below, sizeof below, "%.1000s%s/", path, name);
+            (void)snprintf(child_path, sizeof child_path, "%.1000s%s/", path, name);
             if (fd >= 0) {
-                write_folder(fd, below, depth + 1, files, out);
+                write_directory(fd, child_path, depth + 1, files, out);
             }
         }
     }
@@ -95,18 +95,18 @@ static void write_folder(int folder, const char *path, int depth, unsigned *file
 void vxc_debug_write_files(void *data, FILE *out)
 {
     const struct vxc_doctor *d = data;
-    const int folder = open(d->data, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    const int dir_fd = open(d->data_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     unsigned files = 0;
 
-    (void)fprintf(out, "%s\n%6s %5s %14s %14s %-20s %s\n", d->data, "mode", "owner", "bytes",
+    (void)fprintf(out, "%s\n%6s %5s %14s %14s %-20s %s\n", d->data_dir, "mode", "owner", "bytes",
                   "allocated", "modified", "name");
-    if (folder < 0) {
+    if (dir_fd < 0) {
         (void)fprintf(out, "%s\n", strerror(errno));
     } else if (d->has_data) {
-        write_folder(folder, "", 0, &files, out);
+        write_directory(dir_fd, "", 0, &files, out);
     } else {
         (void)fprintf(out, "not a data directory\n");
-        (void)close(folder); /* nothing was read */
+        (void)close(dir_fd); /* nothing was read */
     }
 }
 
@@ -115,10 +115,10 @@ void vxc_debug_write_state(void *data, FILE *out)
     const struct vxc_doctor *d = data;
     struct vxc_inspection *view = NULL;
     struct vxc_error err = {0};
-    const int rv = vxc_state_view_open(d->data, &view, &err);
+    const int rv = vxc_state_view_open(d->data_dir, &view, &err);
 
     if (rv == 0) {
-        vxc_store_write_figures(vxc_inspection_env(view), out);
+        vxc_store_print_statistics(vxc_inspection_env(view), out);
     }
     if (vxc_state_view_check(view, rv, &err) != 0) {
         (void)fprintf(out, "cannot access the state: %s\n", err.text);

@@ -19,7 +19,7 @@ enum {
 
 /* Fields without user data, such as addresses, roles and codes. Other fields are kept only if they
  * are numeric. tests/cli/debug.bats compares this list with the events in the source. */
-static const char *const harmless[] = {
+static const char *const harmless_fields[] = {
     "action",     "address",       "admin",      "after",      "at_restart",     "before",
     "beginning",  "bound",         "cluster_id", "code",       "damaged_state",  "data",
     "digest",     "direction",     "directory",  "do",         "during",         "event",
@@ -31,8 +31,9 @@ static const char *const harmless[] = {
     "type",       "unit",          "version",    "waited_for", "what",           "why",
 };
 /* Fields with names or keys from users, which are redacted even if they are numeric. */
-static const char *const somebodys[] = {"name",  "user", "key",   "map",    "lock",     "object",
-                                        "value", "info", "owner", "client", "namespace"};
+static const char *const private_fields[] = {"name",  "user",   "key",      "map",
+                                             "lock",  "object", "value",    "info",
+                                             "owner", "client", "namespace"};
 
 static bool is_among(const char *const *names, size_t count, const char *name, size_t size)
 {
@@ -51,14 +52,14 @@ static bool is_number(const char *value, size_t size)
     return size > 0 && strspn(value, "0123456789.") >= size;
 }
 
-static bool may_stay(const char *name, size_t name_size, const char *value, size_t value_size)
+static bool may_keep_field(const char *name, size_t name_size, const char *value, size_t value_size)
 {
-    return !IS_AMONG(somebodys, name, name_size) &&
-           (IS_AMONG(harmless, name, name_size) || is_number(value, value_size));
+    return !IS_AMONG(private_fields, name, name_size) &&
+           (IS_AMONG(harmless_fields, name, name_size) || is_number(value, value_size));
 }
 
 /* Returns the length of the field name if the text starts with "name=", else 0. */
-static size_t field_at(const char *text)
+static size_t field_name_size(const char *text)
 {
     const size_t size = strspn(text, "abcdefghijklmnopqrstuvwxyz_0123456789");
 
@@ -98,7 +99,7 @@ static void put_line(const char *line, FILE *out)
     const char *at = line;
 
     while (*at != '\0') {
-        const size_t name = at == line || at[-1] == ' ' ? field_at(at) : 0;
+        const size_t name = at == line || at[-1] == ' ' ? field_name_size(at) : 0;
 
         if (name == 0) {
             (void)fputc(*at++, out);
@@ -107,7 +108,7 @@ static void put_line(const char *line, FILE *out)
         const char *value = at + name + 1;
         const size_t size = value_size(value);
 
-        if (!may_stay(at, name, value, size)) {
+        if (!may_keep_field(at, name, value, size)) {
             (void)fprintf(out, "%.*s=" VXC_DEBUG_LEFT_OUT, (int)name, at);
             break;
         }
@@ -127,8 +128,8 @@ static void put_json(const char *line, FILE *out)
 
     json_object_foreach_safe(event, next, name, value)
     {
-        if (IS_AMONG(somebodys, name, strlen(name)) ||
-            (!json_is_number(value) && !IS_AMONG(harmless, name, strlen(name)))) {
+        if (IS_AMONG(private_fields, name, strlen(name)) ||
+            (!json_is_number(value) && !IS_AMONG(harmless_fields, name, strlen(name)))) {
             (void)json_object_set_new(event, name, json_string(VXC_DEBUG_LEFT_OUT));
         }
     }
@@ -148,7 +149,7 @@ static bool is_event(const char *line)
 }
 
 /* Whether the line is one of vxcd's startup messages or errors. */
-static bool is_ours(const char *line)
+static bool is_startup_message(const char *line)
 {
     return strncmp(line, "vxcd: ", 6) == 0 || strncmp(line, "listening on ", 13) == 0 ||
            (strncmp(line, "vxcd ", 5) == 0 && isdigit((unsigned char)line[5])) ||
@@ -158,7 +159,7 @@ static bool is_ours(const char *line)
 
 /* Cuts the line at the first quote or key, because quoted text is user input, such as an option
  * value. */
-static void put_saying(const char *line, FILE *out)
+static void put_startup_message(const char *line, FILE *out)
 {
     const size_t size = vxc_redact_prefix_size(line, strcspn(line, "\""));
 
@@ -191,8 +192,8 @@ static void put_lines(FILE *log, FILE *out)
         if (at[0] == '<' && isdigit((unsigned char)at[1]) && at[2] == '>') {
             at += 3; /* skip the journal priority */
         }
-        if (is_ours(at)) {
-            put_saying(at, out);
+        if (is_startup_message(at)) {
+            put_startup_message(at, out);
         } else if (strlen(at) < 12 || !is_event(at)) {
             others++;
         } else if (at[0] == '{') {

@@ -13,12 +13,12 @@
 static void copy_file(const char *path, FILE *out)
 {
     FILE *file = fopen(path, "re");
-    char piece[4096];
+    char chunk[4096];
     size_t size;
 
     (void)fprintf(out, "\n== %s\n", path);
-    while (file != NULL && (size = fread(piece, 1, sizeof piece, file)) > 0) {
-        (void)fwrite(piece, 1, size, out);
+    while (file != NULL && (size = fread(chunk, 1, sizeof chunk, file)) > 0) {
+        (void)fwrite(chunk, 1, size, out);
     }
     if (file != NULL) {
         (void)fclose(file); /* opened for reading */
@@ -61,14 +61,14 @@ void vxc_debug_write_machine(void *data, FILE *out)
 /* Writes a thread's name, state and wait channel, which shows where in the kernel it is blocked. */
 static void write_thread(int pid, const char *id, FILE *out)
 {
-    char path[400], name[64] = "", state[64] = "", place[128] = "";
+    char path[400], name[64] = "", state[64] = "", wait_channel[128] = "";
 
     (void)snprintf(path, sizeof path, "/proc/%d/task/%s/status", pid, id);
-    (void)vxc_apart_line(path, "Name", name, sizeof name);
-    (void)vxc_apart_line(path, "State", state, sizeof state);
+    (void)vxc_doctor_read_proc_value(path, "Name", name, sizeof name);
+    (void)vxc_doctor_read_proc_value(path, "State", state, sizeof state);
     (void)snprintf(path, sizeof path, "/proc/%d/task/%s/wchan", pid, id);
-    (void)vxc_apart_line(path, "", place, sizeof place);
-    (void)fprintf(out, "%-8s %-16s %-16s %s\n", id, name, state, place);
+    (void)vxc_doctor_read_proc_value(path, "", wait_channel, sizeof wait_channel);
+    (void)fprintf(out, "%-8s %-16s %-16s %s\n", id, name, state, wait_channel);
 }
 
 void vxc_debug_write_process(void *data, FILE *out)
@@ -80,7 +80,7 @@ void vxc_debug_write_process(void *data, FILE *out)
     DIR *threads;
 
     if (d->pid == 0) {
-        (void)fprintf(out, "No visible process holds the lock on %s.\n", d->data);
+        (void)fprintf(out, "No visible process holds the lock on %s.\n", d->data_dir);
         return;
     }
     (void)snprintf(path, sizeof path, "/proc/%d/task", d->pid);

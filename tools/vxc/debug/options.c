@@ -13,8 +13,8 @@
 
 enum {
     NAME_SIZE = 64,
-    VALUE_SIZE_MAX = 600,      /* bytes; fits the member list of a large cluster */
-    ALL_SIZE_MAX = 256 * 1024, /* bytes of a command line or an environment */
+    VALUE_SIZE_MAX = 600,            /* bytes; fits the member list of a large cluster */
+    PROC_FILE_SIZE_MAX = 256 * 1024, /* bytes of a command line or an environment */
 };
 
 #define PREFIX "VERTX_CLUSTER_"
@@ -22,11 +22,11 @@ enum {
 struct options {
     FILE *out;
     bool given[VXC_OPTIONS_MAX]; /* already set by a source of higher precedence */
-    char file[PATH_MAX];         /* the value of --config */
+    char config_path[PATH_MAX];  /* the value of --config */
 };
 
 /* Returns the option's index in the table of options, or -1. */
-static int find(const char *name, struct vxc_config_description *option)
+static int find_option(const char *name, struct vxc_config_description *option)
 {
     for (size_t i = 0; vxc_config_describe(i, option); i++) {
         if (strcmp(option->name, name) == 0) {
@@ -37,7 +37,7 @@ static int find(const char *name, struct vxc_config_description *option)
 }
 
 /* Converts "VERTX_CLUSTER_NODE_ID" or "node_id" to "node-id". */
-static void plain_name(const char *from, size_t size, char name[NAME_SIZE])
+static void normalize_name(const char *from, size_t size, char name[NAME_SIZE])
 {
     if (size > strlen(PREFIX) && strncmp(from, PREFIX, strlen(PREFIX)) == 0) {
         from += strlen(PREFIX);
@@ -52,7 +52,7 @@ static void plain_name(const char *from, size_t size, char name[NAME_SIZE])
 
 /* Whether the value is short and has no whitespace, so that it is neither a private key nor free
  * text. */
-static bool is_plain(const char *value)
+static bool is_single_word(const char *value)
 {
     const size_t size = strlen(value);
 
@@ -60,31 +60,31 @@ static bool is_plain(const char *value)
 }
 
 static void write_row(struct options *o, const char *name, bool is_shown, const char *value,
-                      const char *where, bool is_overridden)
+                      const char *source, bool is_overridden)
 {
     (void)fprintf(o->out, "%-22s %-40s %s%s\n", name,
-                  is_shown && is_plain(value) ? value : VXC_DEBUG_LEFT_OUT, where,
+                  is_shown && is_single_word(value) ? value : VXC_DEBUG_LEFT_OUT, source,
                   is_overridden ? ", overridden" : "");
 }
 
 /* The name of an unknown option may be a secret too. */
-static void write_option(struct options *o, const char *name, const char *value, const char *where)
+static void write_option(struct options *o, const char *name, const char *value, const char *source)
 {
     struct vxc_config_description option;
-    const int at = find(name, &option);
+    const int at = find_option(name, &option);
 
     if (at < 0) {
-        write_row(o, "(unknown option)", false, value, where, false);
+        write_row(o, "(unknown option)", false, value, source, false);
         return;
     }
-    write_row(o, name, !option.is_secret, value, where, o->given[at]);
+    write_row(o, name, !option.is_secret, value, source, o->given[at]);
     o->given[at] = true;
 }
 
 /* ---- sources of options ---- */
 
 /* Reads /proc/PID/`name`, a sequence of NUL-terminated strings. Returns its size. */
-static size_t read_texts(int pid, const char *name, char *texts)
+static size_t read_proc_strings(int pid, const char *name, char *strings)
 {
     char path[64];
     size_t size = 0;
@@ -93,16 +93,16 @@ static size_t read_texts(int pid, const char *name, char *texts)
     (void)snprintf(path, sizeof path, "/proc/%d/%s", pid, name);
     file = fopen(path, "re");
     if (file != NULL) {
-        size = fread(texts, 1, ALL_SIZE_MAX, file);
+        size = fread(strings, 1, PROC_FILE_SIZE_MAX, file);
         (void)fclose(file); /* opened for reading */
     }
-    texts[size] = '\0';
+    strings[size] = '\0';
     return size;
 }
 
-static void write_flags(struct options *o, const char *texts, size_t size)
+static void write_flags(struct options *o, const char *strings, size_t size)
 {
-    for (const char *at = texts; at < texts + size; at += strlen(at) + 1) {
+    for (const char *at = strings; at < strings + size; at += strlen(at) + 1) {
         const size_t length = strcspn(at, "=");
         struct vxc_config_description option;
         const char *value = at + length + 1;
@@ -111,15 +111,15 @@ static void write_flags(struct options *o, const char *texts, size_t size)
         if (strncmp(at, "--", 2) != 0) {
             continue;
         }
-        plain_name(at + 2, length - 2, name);
-        if (at[length] != '=' && find(name, &option) >= 0 && option.is_switch) {
+        normalize_name(at + 2, length - 2, name);
+        if (at[length] != '=' && find_option(name, &option) >= 0 && option.is_switch) {
             value = "true";
         } else if (at[length] != '=') {
-            at = value = value < texts + size ? value : texts + size;
+            at = value = value < strings + size ? value : strings + size;
         }
         if (strcmp(name, "config") == 0) {
             write_row(o, name, true, value, "flag", false);
-            (void)snprintf(o->file, sizeof o->file, "%s", value);
+            (void)snprintf(o->config_path, sizeof o->config_path, "%s", value);
         } else {
             write_option(o, name, value, "flag");
         }
@@ -136,7 +136,7 @@ static void write_variable(struct options *o, const char *text)
         return;
     }
     (void)snprintf(variable, sizeof variable, "%.*s", (int)length, text);
-    plain_name(text, length, name);
+    normalize_name(text, length, name);
     if (vxc_config_is_client_variable(variable)) {
         write_row(o, name, strcmp(name, "endpoints") == 0, text + length + 1, "environment", false);
     } else {
@@ -148,29 +148,29 @@ static int on_setting(void *data, unsigned line, const char *written, const char
                       struct vxc_error *err)
 {
     char name[NAME_SIZE];
-    char where[32];
+    char source[32];
 
     (void)err;
-    plain_name(written, strlen(written), name);
-    (void)snprintf(where, sizeof where, "file, line %u", line);
-    write_option(data, name, value, where);
+    normalize_name(written, strlen(written), name);
+    (void)snprintf(source, sizeof source, "file, line %u", line);
+    write_option(data, name, value, source);
     return 0;
 }
 
 /* A relative --config path is resolved against the node's working directory. */
-static void write_file(struct options *o, int pid)
+static void write_config_file(struct options *o, int pid)
 {
     char path[PATH_MAX + 64];
     struct vxc_buffer text = {0};
     struct vxc_error err = {0};
 
-    if (o->file[0] == '\0') {
+    if (o->config_path[0] == '\0') {
         return;
     }
-    if (o->file[0] == '/') {
-        (void)snprintf(path, sizeof path, "%s", o->file);
+    if (o->config_path[0] == '/') {
+        (void)snprintf(path, sizeof path, "%s", o->config_path);
     } else {
-        (void)snprintf(path, sizeof path, "/proc/%d/cwd/%s", pid, o->file);
+        (void)snprintf(path, sizeof path, "/proc/%d/cwd/%s", pid, o->config_path);
     }
     if (vxc_settings_read(path, &text, on_setting, o, &err) != 0) {
         (void)fprintf(o->out, "cannot read the --config file\n"); /* err may quote a line */
@@ -182,22 +182,22 @@ extern char **environ;
 
 void vxc_debug_write_options(void *data, FILE *out)
 {
-    static char texts[ALL_SIZE_MAX + 1];
+    static char strings[PROC_FILE_SIZE_MAX + 1];
     const struct vxc_doctor *d = data;
     struct options o = {.out = out};
 
     if (d->pid == 0) {
         (void)fprintf(out, "No visible node is running on %s. Variables of the calling shell:\n",
-                      d->data);
+                      d->data_dir);
         for (char **one = environ; *one != NULL; one++) {
             write_variable(&o, *one);
         }
         return;
     }
     (void)fprintf(out, "Options of process %d; all others have their defaults:\n", d->pid);
-    write_flags(&o, texts, read_texts(d->pid, "cmdline", texts));
-    const size_t size = read_texts(d->pid, "environ", texts);
-    for (const char *at = texts; at < texts + size; at += strlen(at) + 1) {
+    write_flags(&o, strings, read_proc_strings(d->pid, "cmdline", strings));
+    const size_t size = read_proc_strings(d->pid, "environ", strings);
+    for (const char *at = strings; at < strings + size; at += strlen(at) + 1) {
         write_variable(&o, at);
     }
     if (size == 0) {
@@ -205,5 +205,5 @@ void vxc_debug_write_options(void *data, FILE *out)
             out,
             "cannot read the process environment; run as root or as the user that runs vxcd\n");
     }
-    write_file(&o, d->pid);
+    write_config_file(&o, d->pid);
 }

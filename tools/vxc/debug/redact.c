@@ -6,18 +6,19 @@
 
 /* Earlier releases write a key after this word, not as a field. Their lines remain in the log after
  * an upgrade, and their status is collected during one. */
-#define RELEASED_KEY_PREFIX "key "
+#define LEGACY_KEY_PREFIX "key "
 
-static size_t size_through(const char *text, size_t size, const char *mark)
+static size_t size_through_marker(const char *text, size_t size, const char *marker)
 {
-    const char *at = memmem(text, size, mark, strlen(mark));
+    const char *at = memmem(text, size, marker, strlen(marker));
 
-    return at == NULL ? size : (size_t)(at - text) + strlen(mark);
+    return at == NULL ? size : (size_t)(at - text) + strlen(marker);
 }
 
 size_t vxc_redact_prefix_size(const char *text, size_t size)
 {
-    return size_through(text, size_through(text, size, VXC_ERROR_KEY_FIELD), RELEASED_KEY_PREFIX);
+    return size_through_marker(text, size_through_marker(text, size, VXC_ERROR_KEY_FIELD),
+                               LEGACY_KEY_PREFIX);
 }
 
 static bool redact_string(json_t *string)

@@ -19,11 +19,11 @@ enum { DAY_S = 24 * 3600 };
 /* A check can pass on this host and still have a finding in the cluster. */
 static void remove_passed(struct vxc_doctor *d, const char *check)
 {
-    for (size_t i = json_array_size(d->well); i-- > 0;) {
-        const json_t *passed = json_object_get(json_array_get(d->well, i), "check");
+    for (size_t i = json_array_size(d->passed); i-- > 0;) {
+        const json_t *passed = json_object_get(json_array_get(d->passed, i), "check");
 
         if (strcmp(json_string_value(passed), check) == 0) {
-            (void)json_array_remove(d->well, i); /* the index is valid */
+            (void)json_array_remove(d->passed, i); /* the index is valid */
         }
     }
 }
@@ -34,14 +34,15 @@ static void add_finding(struct vxc_doctor *d, const struct vxc_finding *f)
 
     remove_passed(d, f->rule->doctor_check);
     if (f->address != NULL) {
-        vxc_doctor_find(d, f->severity, f->rule->doctor_check, "member %s at %s: %s", f->members,
-                        f->address, f->cause);
+        vxc_doctor_add_finding(d, f->severity, f->rule->doctor_check, "member %s at %s: %s",
+                               f->members, f->address, f->cause);
     } else {
-        vxc_doctor_find(d, f->severity, f->rule->doctor_check, "%s", vxc_finding_text(f).text);
+        vxc_doctor_add_finding(d, f->severity, f->rule->doctor_check, "%s",
+                               vxc_finding_text(f).text);
     }
-    vxc_doctor_do(d, f->advice, "%s%s", is_remote ? d->vxc : "",
-                  f->command + (is_remote ? strlen("vxc") : 0));
-    (void)json_object_set_new(d->last, "name", json_string(f->rule->name));
+    vxc_doctor_advise(d, f->advice, "%s%s", is_remote ? d->command_prefix : "",
+                      f->command + (is_remote ? strlen("vxc") : 0));
+    (void)json_object_set_new(d->last_finding, "name", json_string(f->rule->name));
 }
 
 static bool has_passed(const struct vxc_diagnosis *diagnosis, const char *check)
@@ -61,19 +62,20 @@ static void add_passed(struct vxc_doctor *d, const struct vxc_diagnosis *diagnos
         diagnosis->lost == 0 && vxc_diagnosis_find(diagnosis, "member_not_polled") == NULL;
 
     if (t->voters > 1 && diagnosis->has_primary && has_passed(diagnosis, "voters")) {
-        vxc_doctor_well(d, "voters", "%zu, of which %zu may fail", t->voters, (t->voters - 1) / 2);
+        vxc_doctor_add_passed(d, "voters", "%zu, of which %zu may fail", t->voters,
+                              (t->voters - 1) / 2);
     }
     if (has_passed(diagnosis, "versions")) {
-        vxc_doctor_well(d, "versions", "%s%s", t->source->version,
-                        t->members <= 1 ? ""
-                        : is_complete   ? " on all members"
-                                        : " on the responding members");
+        vxc_doctor_add_passed(d, "versions", "%s%s", t->source->version,
+                              t->members <= 1 ? ""
+                              : is_complete   ? " on all members"
+                                              : " on the responding members");
     }
     if (t->source->certificate.until_s != VXC_UNKNOWN && has_passed(diagnosis, "certificates")) {
-        vxc_doctor_well(d, "certificates", "valid until %s", t->source->certificate.until);
+        vxc_doctor_add_passed(d, "certificates", "valid until %s", t->source->certificate.until);
     }
     if (t->count > 1 && t->primary_id != 0 && has_passed(diagnosis, "sites")) {
-        vxc_doctor_well(d, "sites", "%zu, in epoch %" PRIu64, t->count, t->epoch);
+        vxc_doctor_add_passed(d, "sites", "%zu, in epoch %" PRIu64, t->count, t->epoch);
     }
 }
 
@@ -84,21 +86,21 @@ static void check_clock(struct vxc_doctor *d)
     struct timex kernel = {0};
     size_t clocks = 0;
 
-    for (const struct vxc_status_poll_row *r = d->census.rows; r < d->census.rows + d->census.count;
-         r++) {
+    for (const struct vxc_status_poll_row *r = d->status_poll.rows;
+         r < d->status_poll.rows + d->status_poll.count; r++) {
         clocks += r->parsed != NULL && r->parsed->clock_ms != VXC_UNKNOWN;
     }
     if (clocks > 1) {
         if (has_passed(&d->diagnosis, "clocks")) {
-            vxc_doctor_well(d, "clocks", "no difference above %d s",
-                            VXC_HEALTH_SKEW_NOTICE_MS / 1000);
+            vxc_doctor_add_passed(d, "clocks", "no difference above %d s",
+                                  VXC_HEALTH_SKEW_NOTICE_MS / 1000);
         }
     } else if (d->is_client) {
         return;
     } else if (adjtimex(&kernel) >= 0 && (kernel.status & STA_UNSYNC) == 0) {
-        vxc_doctor_well(d, "clock", "synchronized");
+        vxc_doctor_add_passed(d, "clock", "synchronized");
     } else {
-        vxc_doctor_unknown(d, "clock", "the kernel does not report it as synchronized (NTP)");
+        vxc_doctor_add_unknown(d, "clock", "the kernel does not report it as synchronized (NTP)");
     }
 }
 
@@ -110,56 +112,59 @@ static void check_response(struct vxc_doctor *d)
     const bool has_responded = d->cause != VXC_FAILURE_OTHER && d->cause != VXC_FAILURE_DISCOVERING;
 
     /* A load balancer without a backend fails the handshake too. */
-    if (d->answer.code == VXC_EDENIED || (has_responded && !d->is_client)) {
+    if (d->first_result.code == VXC_EDENIED || (has_responded && !d->is_client)) {
         return;
     }
-    if (d->pid != 0 && d->status == NULL && d->was_asked) {
-        vxc_doctor_find(
+    if (d->pid != 0 && d->status == NULL && d->was_polled) {
+        vxc_doctor_add_finding(
             d, VXC_CRITICAL, "node",
             "process %d is running on %s but is not responding; it may still be starting", d->pid,
-            d->data);
-        vxc_doctor_do(d, "collect diagnostics before you restart it", "vxc debug --data %s",
-                      d->word);
-    } else if (d->answer.code != 0 && d->endpoints[0] == '\0' &&
+            d->data_dir);
+        vxc_doctor_advise(d, "collect diagnostics before you restart it", "vxc debug --data %s",
+                          d->quoted_data_dir);
+    } else if (d->first_result.code != 0 && d->endpoints[0] == '\0' &&
                d->diagnosis.topology.source == NULL) {
-        vxc_doctor_find(d, VXC_CRITICAL, "node", "no node is serving clients: %s", d->answer.text);
-        vxc_doctor_do(d, "check the endpoints and the server log, and whether vxcd is running",
-                      "pgrep -a vxcd");
+        vxc_doctor_add_finding(d, VXC_CRITICAL, "node", "no node is serving clients: %s",
+                               d->first_result.text);
+        vxc_doctor_advise(d, "check the endpoints and the server log, and whether vxcd is running",
+                          "pgrep -a vxcd");
     }
 }
 
-static void on_certificate(void *data, const struct vxc_tls_certificate *one)
+static void on_certificate(void *data, const struct vxc_tls_certificate *certificate)
 {
-    const bool is_authority = one->is_authority || strcmp(one->file, "ca.crt") == 0;
-    const int64_t left_s = one->until_s - (int64_t)time(NULL);
+    const bool is_authority = certificate->is_authority || strcmp(certificate->file, "ca.crt") == 0;
+    const int64_t left_s = certificate->until_s - (int64_t)time(NULL);
     struct vxc_buffer name = {0};
 
     if (left_s >= VXC_HEALTH_CERTIFICATE_DAYS * DAY_S) {
         return;
     }
-    vxc_doctor_find(
+    vxc_doctor_add_finding(
         data, left_s < VXC_HEALTH_CERTIFICATE_CRITICAL_DAYS * DAY_S ? VXC_CRITICAL : VXC_WARNING,
         "certificates",
         left_s < 0 ? "%s%s (%s) expired %lld days ago" : "%s%s (%s) expires in %lld days",
         is_authority ? "the CA certificate in " : "the client certificate",
-        is_authority ? one->file : "", one->names, llabs(left_s) / DAY_S);
+        is_authority ? certificate->file : "", certificate->names, llabs(left_s) / DAY_S);
     if (is_authority) {
-        vxc_doctor_do(data, VXC_ADVICE_ROTATE_CA, "vxc cert init new");
-    } else if (vxc_start_put_word(&name, one->names) == 0 && vxc_buffer_put_u8(&name, 0) == 0) {
-        vxc_doctor_do(data, VXC_ADVICE_RENEW, "vxc cert issue certs %s", (const char *)name.data);
+        vxc_doctor_advise(data, VXC_ADVICE_ROTATE_CA, "vxc cert init new");
+    } else if (vxc_start_put_word(&name, certificate->names) == 0 &&
+               vxc_buffer_put_u8(&name, 0) == 0) {
+        vxc_doctor_advise(data, VXC_ADVICE_RENEW, "vxc cert issue certs %s",
+                          (const char *)name.data);
     }
     vxc_buffer_free(&name);
 }
 
 /* Checks the expiry of vxc's client certificate and of the CAs that it trusts. */
-static void check_own_certificates(struct vxc_doctor *d)
+static void check_client_certificates(struct vxc_doctor *d)
 {
     const char *directory = getenv("VERTX_CLUSTER_CLIENT_TLS"); /* --tls also sets this variable */
     struct vxc_error err;
 
     if (directory != NULL && directory[0] != '\0' &&
         vxc_tls_describe(directory, d, on_certificate, &err) != 0) {
-        vxc_doctor_unknown(d, "certificates", "%s", err.text);
+        vxc_doctor_add_unknown(d, "certificates", "%s", err.text);
     }
 }
 
@@ -167,20 +172,21 @@ static void check_fence(struct vxc_doctor *d)
 {
     struct vxc_fence fence;
     struct vxc_error err;
-    const int rv = vxc_fence_read(d->data, &fence, &err);
+    const int rv = vxc_fence_read(d->data_dir, &fence, &err);
 
     if (rv == VXC_OK) {
-        vxc_doctor_find(d, VXC_CRITICAL, "fenced",
-                        "the node of %s was removed by the failover to site %s (epoch %" PRIu64
-                        ") and cannot start again",
-                        d->data, fence.site, fence.epoch);
-        vxc_doctor_do(
+        vxc_doctor_add_finding(
+            d, VXC_CRITICAL, "fenced",
+            "the node of %s was removed by the failover to site %s (epoch %" PRIu64
+            ") and cannot start again",
+            d->data_dir, fence.site, fence.epoch);
+        vxc_doctor_advise(
             d,
             "before you replace the directory (see docs/operators/sites.md, Failback), list the "
             "writes that only it has",
-            "vxc site lost-writes --data %s", d->word);
+            "vxc site lost-writes --data %s", d->quoted_data_dir);
     } else if (rv == VXC_ECORRUPT) {
-        vxc_doctor_unknown(d, "fenced", "%s", err.text);
+        vxc_doctor_add_unknown(d, "fenced", "%s", err.text);
     }
 }
 
@@ -194,6 +200,6 @@ void vxc_doctor_check_cluster(struct vxc_doctor *d)
     }
     check_clock(d);
     check_response(d);
-    check_own_certificates(d);
+    check_client_certificates(d);
     check_fence(d);
 }

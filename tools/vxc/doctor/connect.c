@@ -33,7 +33,7 @@ static bool read_endpoints(const char *data, char *list, size_t size)
     return used > 0;
 }
 
-static bool has_variable(void)
+static bool has_endpoints_variable(void)
 {
     const char *variable = getenv("VERTX_CLUSTER_ENDPOINTS");
 
@@ -50,9 +50,10 @@ static bool find_server(struct vxc_doctor *d)
     if (!found && data != NULL) {
         found = read_endpoints(data, d->endpoints, sizeof d->endpoints);
     }
-    found = found || has_variable() || vxc_context_says_where(d->cli);
-    for (size_t i = 0; !found && data == NULL && vxc_doctor_usual[i] != NULL; i++) {
-        found = read_endpoints(vxc_doctor_usual[i], d->endpoints, sizeof d->endpoints);
+    found = found || has_endpoints_variable() || vxc_context_sets_endpoints(d->cli);
+    for (size_t i = 0; !found && data == NULL && vxc_doctor_default_directories[i] != NULL; i++) {
+        found =
+            read_endpoints(vxc_doctor_default_directories[i], d->endpoints, sizeof d->endpoints);
     }
     if (d->endpoints[0] != '\0') {
         d->cli->value[VXC_OPTION_ENDPOINTS] = d->endpoints;
@@ -68,7 +69,7 @@ static int put_option(struct vxc_buffer *out, const char *option, const char *va
 }
 
 /* Builds the command prefix with which suggested commands reach the same cluster. */
-static int name_vxc(struct vxc_doctor *d)
+static int build_command_prefix(struct vxc_doctor *d)
 {
     const struct vxc_cli *cli = d->cli;
     struct vxc_buffer line = {0};
@@ -90,40 +91,40 @@ static int name_vxc(struct vxc_doctor *d)
         rv = put_option(&line, " --context ", cli->value[VXC_OPTION_CONTEXT]);
     }
     rv = rv != 0 ? rv : vxc_buffer_put_u8(&line, 0);
-    d->vxc = rv == 0 ? vxc_strdup((const char *)line.data) : NULL;
+    d->command_prefix = rv == 0 ? vxc_strdup((const char *)line.data) : NULL;
     vxc_buffer_free(&line);
-    return d->vxc != NULL ? 0 : vxc_cli_fail_code(cli, VXC_ENOMEM, "");
+    return d->command_prefix != NULL ? 0 : vxc_cli_fail_code(cli, VXC_ENOMEM, "");
 }
 
-static int take_census(struct vxc_doctor *d)
+static int poll_members(struct vxc_doctor *d)
 {
-    const int rv = vxc_poll_once(d->cli, &d->members, &d->census);
+    const int rv = vxc_poll_once(d->cli, &d->members, &d->status_poll);
 
-    vxc_poll_once_diagnose(&d->census, &d->diagnosis);
+    vxc_poll_once_diagnose(&d->status_poll, &d->diagnosis);
     return rv;
 }
 
-static bool anybody_answers(const struct vxc_doctor *d)
+static bool has_any_response(const struct vxc_doctor *d)
 {
     return d->diagnosis.topology.source != NULL;
 }
 
-int vxc_doctor_ask_cluster(struct vxc_doctor *d)
+int vxc_doctor_poll_cluster(struct vxc_doctor *d)
 {
     struct vxc_cli *cli = d->cli;
     const bool found = find_server(d);
-    int rv = name_vxc(d);
+    int rv = build_command_prefix(d);
     int code;
 
     if (rv != 0) {
         return rv;
     }
     if (!found) {
-        vxc_doctor_unknown(d, "server",
-                           "not found: neither -e nor VERTX_CLUSTER_ENDPOINTS is set, and no node "
-                           "uses %s; only this host was checked",
-                           cli->value[VXC_OPTION_DATA] != NULL ? cli->value[VXC_OPTION_DATA]
-                                                               : "./vxc-data");
+        vxc_doctor_add_unknown(
+            d, "server",
+            "not found: neither -e nor VERTX_CLUSTER_ENDPOINTS is set, and no node "
+            "uses %s; only this host was checked",
+            cli->value[VXC_OPTION_DATA] != NULL ? cli->value[VXC_OPTION_DATA] : "./vxc-data");
         return 0;
     }
     cli->timeout_ms = cli->timeout_ms < VXC_STATUS_POLL_MS ? cli->timeout_ms : VXC_STATUS_POLL_MS;
@@ -131,31 +132,31 @@ int vxc_doctor_ask_cluster(struct vxc_doctor *d)
     if (rv != 0) {
         return rv;
     }
-    code = vxc_members_ask(cli, true, cli->timeout_ms, &d->members);
+    code = vxc_members_request(cli, true, cli->timeout_ms, &d->members);
     d->members.count = code == VXC_OK ? d->members.count : 0;
-    (void)vxc_error_set(&d->answer, code, "%s", vxc_client_message(cli->client));
+    (void)vxc_error_set(&d->first_result, code, "%s", vxc_client_message(cli->client));
     d->cause = vxc_client_failure_cause(cli->client, code);
-    rv = take_census(d);
-    if (rv == 0 && anybody_answers(d) && !d->diagnosis.has_primary) {
+    rv = poll_members(d);
+    if (rv == 0 && has_any_response(d) && !d->diagnosis.has_primary) {
         (void)poll(NULL, 0, ELECTION_MS);
-        vxc_status_poll_free(&d->census);
-        rv = take_census(d);
+        vxc_status_poll_free(&d->status_poll);
+        rv = poll_members(d);
     }
-    if (rv == 0 && !anybody_answers(d) && code == VXC_EDENIED) {
-        vxc_doctor_unknown(d, "server", "%s denies access; the cluster was not checked",
-                           cli->endpoints);
-    } else if (rv == 0 && !anybody_answers(d)) {
+    if (rv == 0 && !has_any_response(d) && code == VXC_EDENIED) {
+        vxc_doctor_add_unknown(d, "server", "%s denies access; the cluster was not checked",
+                               cli->endpoints);
+    } else if (rv == 0 && !has_any_response(d)) {
         const char *why = vxc_client_message(cli->client);
 
-        vxc_doctor_unknown(d, "server", "cannot reach %s (%s); the cluster was not checked",
-                           cli->endpoints, why[0] != '\0' ? why : vxc_strerror(code));
+        vxc_doctor_add_unknown(d, "server", "cannot reach %s (%s); the cluster was not checked",
+                               cli->endpoints, why[0] != '\0' ? why : vxc_strerror(code));
     }
     return rv;
 }
 
-int vxc_doctor_exit(const struct vxc_doctor *d, int status)
+int vxc_doctor_exit_status(const struct vxc_doctor *d, int status)
 {
-    return d->answer.code == VXC_EDENIED && !anybody_answers(d)
-               ? vxc_cli_fail_code(d->cli, VXC_EDENIED, d->answer.text)
+    return d->first_result.code == VXC_EDENIED && !has_any_response(d)
+               ? vxc_cli_fail_code(d->cli, VXC_EDENIED, d->first_result.text)
                : status;
 }

@@ -10,7 +10,7 @@
 /* ---- reporting results ---- */
 
 /* Returns a JSON string, escaped if necessary: paths and server messages may contain any bytes. */
-static json_t *text_of(const char *bytes)
+static json_t *printable_string(const char *bytes)
 {
     struct vxc_buffer escaped = {0};
     json_t *text = vxc_text_is_printable(vxc_slice_of_string(bytes)) ? json_string(bytes) : NULL;
@@ -22,59 +22,60 @@ static json_t *text_of(const char *bytes)
     return text == NULL ? json_string("") : text;
 }
 
-static json_t *formatted(const char *format, va_list args) __attribute__((format(printf, 1, 0)));
-static json_t *formatted(const char *format, va_list args)
+static json_t *format_string(const char *format, va_list args)
+    __attribute__((format(printf, 1, 0)));
+static json_t *format_string(const char *format, va_list args)
 {
     char text[2 * PATH_MAX + 512];
 
     (void)vsnprintf(text, sizeof text, format, args);
-    return text_of(text);
+    return printable_string(text);
 }
 
 /* If memory runs out, the result is omitted from the report. */
-static json_t *add(json_t *list, const char *check, json_t *what)
+static json_t *add_result(json_t *list, const char *check, json_t *what)
 {
     json_t *one = json_pack("{s:s, s:o}", "check", check, "what", what);
 
     return json_array_append_new(list, one) == 0 ? one : NULL;
 }
 
-void vxc_doctor_find(struct vxc_doctor *d, enum vxc_severity weight, const char *check,
-                     const char *format, ...)
+void vxc_doctor_add_finding(struct vxc_doctor *d, enum vxc_severity severity, const char *check,
+                            const char *format, ...)
 {
     va_list args;
 
     va_start(args, format);
-    d->last = add(d->findings, check, formatted(format, args));
+    d->last_finding = add_result(d->findings, check, format_string(format, args));
     va_end(args);
-    (void)json_object_set_new(d->last, "weight", json_string(vxc_severity_names[weight]));
+    (void)json_object_set_new(d->last_finding, "weight", json_string(vxc_severity_names[severity]));
 }
 
-void vxc_doctor_do(struct vxc_doctor *d, const char *advice, const char *command, ...)
+void vxc_doctor_advise(struct vxc_doctor *d, const char *advice, const char *command, ...)
 {
     va_list args;
 
     va_start(args, command);
-    (void)json_object_set_new(d->last, "advice", json_string(advice));
-    (void)json_object_set_new(d->last, "command", formatted(command, args));
+    (void)json_object_set_new(d->last_finding, "advice", json_string(advice));
+    (void)json_object_set_new(d->last_finding, "command", format_string(command, args));
     va_end(args);
 }
 
-void vxc_doctor_well(struct vxc_doctor *d, const char *check, const char *format, ...)
+void vxc_doctor_add_passed(struct vxc_doctor *d, const char *check, const char *format, ...)
 {
     va_list args;
 
     va_start(args, format);
-    (void)add(d->well, check, formatted(format, args));
+    (void)add_result(d->passed, check, format_string(format, args));
     va_end(args);
 }
 
-void vxc_doctor_unknown(struct vxc_doctor *d, const char *check, const char *format, ...)
+void vxc_doctor_add_unknown(struct vxc_doctor *d, const char *check, const char *format, ...)
 {
     va_list args;
 
     va_start(args, format);
-    (void)add(d->unknown, check, formatted(format, args));
+    (void)add_result(d->unknown, check, format_string(format, args));
     va_end(args);
 }
 
@@ -98,26 +99,29 @@ struct vxc_doctor_size vxc_doctor_size(uint64_t bytes)
 
 int vxc_doctor_examine(struct vxc_doctor *d, struct vxc_cli *cli)
 {
-    enum { PATIENCE_MS = 8000 }; /* a healthy disk takes a few ms, and 500 at worst */
-    const bool told = vxc_cli_has(cli, VXC_OPTION_TIMEOUT) && cli->timeout_ms < PATIENCE_MS;
+    enum { FLUSH_TIMEOUT_MS = 8000 }; /* a healthy disk takes a few ms, and 500 at worst */
+    const bool has_shorter_timeout =
+        vxc_cli_has(cli, VXC_OPTION_TIMEOUT) && cli->timeout_ms < FLUSH_TIMEOUT_MS;
     int rv;
 
     *d = (struct vxc_doctor){.cli = cli,
-                             .patience_ms = told ? (unsigned)cli->timeout_ms : PATIENCE_MS,
+                             .flush_timeout_ms =
+                                 has_shorter_timeout ? (unsigned)cli->timeout_ms : FLUSH_TIMEOUT_MS,
                              .findings = json_array(),
-                             .well = json_array(),
+                             .passed = json_array(),
                              .unknown = json_array()};
-    if (d->findings == NULL || d->well == NULL || d->unknown == NULL) {
+    if (d->findings == NULL || d->passed == NULL || d->unknown == NULL) {
         return vxc_cli_fail_code(cli, VXC_ENOMEM, "");
     }
-    rv = vxc_doctor_find_place(d);
+    rv = vxc_doctor_find_target(d);
     if (rv != 0) {
         return rv;
     }
     if (d->is_client) {
-        vxc_doctor_unknown(d, "host",
-                           "no local node was found, so disk, limits and memory were not checked; "
-                           "to check them for a server, pass --data DIRECTORY");
+        vxc_doctor_add_unknown(
+            d, "host",
+            "no local node was found, so disk, limits and memory were not checked; "
+            "to check them for a server, pass --data DIRECTORY");
     } else {
         vxc_doctor_check_disk(d);
         vxc_doctor_check_flushes(d);
@@ -130,27 +134,27 @@ int vxc_doctor_examine(struct vxc_doctor *d, struct vxc_cli *cli)
 
 void vxc_doctor_free(struct vxc_doctor *d)
 {
-    vxc_status_poll_free(&d->census);
-    vxc_free(d->word);
-    vxc_free(d->vxc);
+    vxc_status_poll_free(&d->status_poll);
+    vxc_free(d->quoted_data_dir);
+    vxc_free(d->command_prefix);
     json_decref(d->findings);
-    json_decref(d->well);
+    json_decref(d->passed);
     json_decref(d->unknown);
 }
 
 /* Most severe first; equal severities keep the order of the checks. */
-static json_t *in_order(json_t *findings)
+static json_t *sort_by_severity(json_t *findings)
 {
     json_t *sorted = json_array();
 
-    for (int weight = VXC_CRITICAL; weight >= VXC_NOTICE; weight--) {
+    for (int severity = VXC_CRITICAL; severity >= VXC_NOTICE; severity--) {
         json_t *one;
         size_t at;
 
         json_array_foreach(findings, at, one)
         {
             const char *own = json_string_value(json_object_get(one, "weight"));
-            if (own != NULL && strcmp(own, vxc_severity_names[weight]) == 0) {
+            if (own != NULL && strcmp(own, vxc_severity_names[severity]) == 0) {
                 (void)json_array_append(sorted, one);
             }
         }
@@ -160,19 +164,19 @@ static json_t *in_order(json_t *findings)
 
 json_t *vxc_doctor_json(const struct vxc_doctor *d)
 {
-    return json_pack("{s:o, s:O, s:O}", "findings", in_order(d->findings), "unknown", d->unknown,
-                     "well", d->well);
+    return json_pack("{s:o, s:O, s:O}", "findings", sort_by_severity(d->findings), "unknown",
+                     d->unknown, "well", d->passed);
 }
 
 /* ---- output ---- */
 
-static const char *member(const json_t *one, const char *name)
+static const char *string_field(const json_t *one, const char *name)
 {
     const char *text = json_string_value(json_object_get(one, name));
     return text == NULL ? "" : text;
 }
 
-static void show_lists(struct vxc_cli *cli, const json_t *report)
+static void print_text(struct vxc_cli *cli, const json_t *report)
 {
     static const char *const rest[] = {"unknown", "well"};
     const json_t *findings = json_object_get(report, "findings");
@@ -182,18 +186,18 @@ static void show_lists(struct vxc_cli *cli, const json_t *report)
 
     json_array_foreach(findings, at, one)
     {
-        vxc_buffer_format(&out, "%-8s  %s: %s\n", member(one, "weight"), member(one, "check"),
-                          member(one, "what"));
-        if (member(one, "advice")[0] != '\0') {
-            vxc_buffer_format(&out, "          %s:\n              %s\n", member(one, "advice"),
-                              member(one, "command"));
+        vxc_buffer_format(&out, "%-8s  %s: %s\n", string_field(one, "weight"),
+                          string_field(one, "check"), string_field(one, "what"));
+        if (string_field(one, "advice")[0] != '\0') {
+            vxc_buffer_format(&out, "          %s:\n              %s\n",
+                              string_field(one, "advice"), string_field(one, "command"));
         }
     }
     for (size_t i = 0; i < sizeof rest / sizeof rest[0]; i++) {
         json_array_foreach(json_object_get(report, rest[i]), at, one)
         {
-            vxc_buffer_format(&out, "%-8s  %s: %s\n", rest[i], member(one, "check"),
-                              member(one, "what"));
+            vxc_buffer_format(&out, "%-8s  %s: %s\n", rest[i], string_field(one, "check"),
+                              string_field(one, "what"));
         }
     }
     if (out.size > 0) {
@@ -203,7 +207,7 @@ static void show_lists(struct vxc_cli *cli, const json_t *report)
 }
 
 /* Prints one JSON line per result. */
-static void show_lines(struct vxc_cli *cli, json_t *report)
+static void print_json_lines(struct vxc_cli *cli, json_t *report)
 {
     const char *kind;
     json_t *list, *one;
@@ -236,12 +240,13 @@ static int run(struct vxc_cli *cli)
         if (cli->out.mode == VXC_OUT_JSON) {
             (void)vxc_print_json(cli, json_incref(report));
         } else if (cli->out.mode == VXC_OUT_JSONL) {
-            show_lines(cli, report);
+            print_json_lines(cli, report);
         } else {
-            show_lists(cli, report);
+            print_text(cli, report);
         }
         json_decref(report);
-        rv = vxc_doctor_exit(d, json_array_size(d->findings) > 0 ? VXC_EXIT_FALSE : VXC_EXIT_DONE);
+        rv = vxc_doctor_exit_status(d, json_array_size(d->findings) > 0 ? VXC_EXIT_FALSE
+                                                                        : VXC_EXIT_DONE);
     }
     vxc_doctor_free(d);
     vxc_free(d);

@@ -23,19 +23,19 @@
 enum {
     BLOCKS = 56,
     FILE_SIZE = BLOCKS * 4096,
-    FLUSHES = 200,       /* maximum number of samples */
-    MEASURE_PARTS = 4,   /* sampling stops after the timeout divided by this */
-    PAUSE_MS = 2,        /* between flushes, for other users of the disk */
-    LOWEST_OF_CLASS = 7, /* of the best-effort I/O class */
+    FLUSHES_MAX = 200,      /* maximum number of samples */
+    TIMEOUT_DIVISOR = 4,    /* sampling stops after the timeout divided by this */
+    PAUSE_MS = 2,           /* between flushes, for other users of the disk */
+    IO_PRIORITY_LOWEST = 7, /* of the best-effort I/O class */
 };
 static_assert(BLOCKS * VXC_LOG_BLOCK_SIZE == FILE_SIZE, "whole blocks");
 
 /* A hard disk takes about 15,000 us, which is acceptable. A slow median delays every write
  * noticeably; a slow p99 delays some writes, and votes in an election. */
-#define USUAL_SLOW_US 20000u
-#define WORST_SLOW_US 100000u
+#define P50_SLOW_US 20000u
+#define P99_SLOW_US 100000u
 
-struct figures {
+struct flush_stats {
     int error; /* errno, or 0 */
     unsigned count;
     uint64_t p50_us;
@@ -43,7 +43,7 @@ struct figures {
     uint64_t max_us;
 };
 
-static int by_size(const void *a, const void *b)
+static int compare_u64(const void *a, const void *b)
 {
     const uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
 
@@ -51,25 +51,26 @@ static int by_size(const void *a, const void *b)
 }
 
 /* CPU priority stays unchanged, because scheduling delays would be measured as disk latency. */
-static void stand_behind(void)
+static void lower_io_priority(void)
 {
-    enum { WHO_PROCESS = 1, CLASS_USUAL = 2, CLASS_SHIFT = 13 };
+    enum { WHO_PROCESS = 1, CLASS_BEST_EFFORT = 2, CLASS_SHIFT = 13 };
 
-    (void)syscall(SYS_ioprio_set, WHO_PROCESS, 0, CLASS_USUAL << CLASS_SHIFT | LOWEST_OF_CLASS);
+    (void)syscall(SYS_ioprio_set, WHO_PROCESS, 0,
+                  CLASS_BEST_EFFORT << CLASS_SHIFT | IO_PRIORITY_LOWEST);
 }
 
-static int write_blocks(int fd, unsigned patience_ms, struct figures *f)
+static int write_blocks(int fd, unsigned timeout_ms, struct flush_stats *f)
 {
     const struct vxc_clock *clock = vxc_clock_system();
-    const uint64_t until_ms = vxc_clock_ms(clock) + patience_ms / MEASURE_PARTS;
-    void *block = vxc_disk_memory(VXC_LOG_BLOCK_SIZE);
-    uint64_t took_us[FLUSHES];
+    const uint64_t until_ms = vxc_clock_ms(clock) + timeout_ms / TIMEOUT_DIVISOR;
+    void *block = vxc_disk_buffer_alloc(VXC_LOG_BLOCK_SIZE);
+    uint64_t took_us[FLUSHES_MAX];
     int rv = block == NULL ? -1 : 0;
 
     if (block != NULL) {
         memset(block, 'd', VXC_LOG_BLOCK_SIZE);
     }
-    while (rv == 0 && f->count < FLUSHES && !vxc_apart_is_over() &&
+    while (rv == 0 && f->count < FLUSHES_MAX && !vxc_subprocess_is_canceled() &&
            (f->count == 0 || vxc_clock_ms(clock) < until_ms)) {
         const uint64_t at = (uint64_t)(f->count % BLOCKS) * VXC_LOG_BLOCK_SIZE;
         const uint64_t began_ns = clock->monotonic_ns(clock->data);
@@ -81,9 +82,9 @@ static int write_blocks(int fd, unsigned patience_ms, struct figures *f)
         (void)poll(NULL, 0, PAUSE_MS);
     }
     f->error = rv == 0 ? 0 : errno;
-    vxc_disk_memory_free(block);
+    vxc_disk_buffer_free(block);
     if (f->count > 0) {
-        qsort(took_us, f->count, sizeof took_us[0], by_size);
+        qsort(took_us, f->count, sizeof took_us[0], compare_u64);
         f->p50_us = took_us[f->count / 2];
         f->p99_us = took_us[(f->count * 99 + 99) / 100 - 1];
         f->max_us = took_us[f->count - 1];
@@ -94,18 +95,18 @@ static int write_blocks(int fd, unsigned patience_ms, struct figures *f)
 static void measure(void *data, FILE *out)
 {
     const struct vxc_doctor *d = data;
-    struct figures f = {0};
+    struct flush_stats f = {0};
     bool reserved;
     int fd = -1;
-    int folder;
+    int dir_fd;
     int rv;
 
-    stand_behind();
-    folder = open(d->data, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    rv = folder < 0 ? -1 : 0;
+    lower_io_priority();
+    dir_fd = open(d->data_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    rv = dir_fd < 0 ? -1 : 0;
     if (rv == 0) {
-        (void)unlinkat(folder, FILE_NAME, 0); /* in case a killed run left it */
-        rv = vxc_disk_open_block(folder, FILE_NAME, O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW, &fd);
+        (void)unlinkat(dir_fd, FILE_NAME, 0); /* in case a killed run left it */
+        rv = vxc_disk_open_block(dir_fd, FILE_NAME, O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW, &fd);
     }
     if (rv == 0) {
         rv = vxc_disk_allocate(fd, FILE_SIZE, &reserved);
@@ -113,9 +114,9 @@ static void measure(void *data, FILE *out)
         rv = rv != 0 ? rv : fdatasync(fd);
         f.error = rv == 0 ? 0 : errno;
         if (rv == 0) {
-            (void)write_blocks(fd, d->patience_ms, &f);
+            (void)write_blocks(fd, d->flush_timeout_ms, &f);
         }
-        (void)unlinkat(folder, FILE_NAME, 0); /* it exists */
+        (void)unlinkat(dir_fd, FILE_NAME, 0); /* it exists */
         (void)close(fd);                      /* the contents are not needed */
     } else {
         f.error = errno;
@@ -125,70 +126,74 @@ static void measure(void *data, FILE *out)
 
 /* ---- evaluation ---- */
 
-static void judge(struct vxc_doctor *d, const struct figures *f)
+static void report_latency(struct vxc_doctor *d, const struct flush_stats *f)
 {
     const double p50 = (double)f->p50_us / 1000, p99 = (double)f->p99_us / 1000;
 
-    if (f->p50_us < USUAL_SLOW_US && f->p99_us < WORST_SLOW_US) {
-        vxc_doctor_well(d, "flushes", "fsync p50 %.1f ms, p99 %.1f ms; wrote %s to %s", p50, p99,
-                        vxc_doctor_size(FILE_SIZE + f->count * VXC_LOG_BLOCK_SIZE).text, d->data);
+    if (f->p50_us < P50_SLOW_US && f->p99_us < P99_SLOW_US) {
+        vxc_doctor_add_passed(d, "flushes", "fsync p50 %.1f ms, p99 %.1f ms; wrote %s to %s", p50,
+                              p99, vxc_doctor_size(FILE_SIZE + f->count * VXC_LOG_BLOCK_SIZE).text,
+                              d->data_dir);
         return;
     }
-    vxc_doctor_find(d, f->p50_us < USUAL_SLOW_US ? VXC_NOTICE : VXC_WARNING, "flushes",
-                    "the disk of %s is slow: fsync p50 %.1f ms, p99 %.1f ms, max %.1f ms; every "
-                    "write waits for an fsync",
-                    d->data, p50, p99, (double)f->max_us / 1000);
-    vxc_doctor_do(d, "check the I/O pressure, then measure another disk",
-                  "cat /proc/pressure/io; vxc doctor --data /ANOTHER/DISK");
+    vxc_doctor_add_finding(
+        d, f->p50_us < P50_SLOW_US ? VXC_NOTICE : VXC_WARNING, "flushes",
+        "the disk of %s is slow: fsync p50 %.1f ms, p99 %.1f ms, max %.1f ms; every "
+        "write waits for an fsync",
+        d->data_dir, p50, p99, (double)f->max_us / 1000);
+    vxc_doctor_advise(d, "check the I/O pressure, then measure another disk",
+                      "cat /proc/pressure/io; vxc doctor --data /ANOTHER/DISK");
 }
 
 /* Fallback if the test could not run: reports the fsync times that the node has measured. */
-static void judge_by_node(struct vxc_doctor *d, int error)
+static void report_node_latency(struct vxc_doctor *d, int error)
 {
     const json_t *log = json_object_get(d->status, "log");
 
     if (log == NULL) {
-        vxc_doctor_unknown(d, "flushes", "%s: %s; run as root or as the user that runs vxcd",
-                           d->data, strerror(error));
+        vxc_doctor_add_unknown(d, "flushes", "%s: %s; run as root or as the user that runs vxcd",
+                               d->data_dir, strerror(error));
         return;
     }
-    vxc_doctor_unknown(d, "flushes",
-                       "%s: %s; the node reports %.1f ms for its last fsync and a maximum of %.1f "
-                       "ms since it started",
-                       d->data, strerror(error),
-                       (double)vxc_status_number(log, "flush_us_last") / 1000,
-                       (double)vxc_status_number(log, "flush_us_max") / 1000);
+    vxc_doctor_add_unknown(
+        d, "flushes",
+        "%s: %s; the node reports %.1f ms for its last fsync and a maximum of %.1f "
+        "ms since it started",
+        d->data_dir, strerror(error), (double)vxc_status_number(log, "flush_us_last") / 1000,
+        (double)vxc_status_number(log, "flush_us_max") / 1000);
 }
 
 void vxc_doctor_check_flushes(struct vxc_doctor *d)
 {
     char path[PATH_MAX + 16];
-    struct vxc_buffer got = {0};
-    struct figures f = {0};
-    const enum vxc_subprocess_run end = vxc_subprocess_run(measure, d, d->patience_ms, &got);
+    struct vxc_buffer output = {0};
+    struct flush_stats f = {0};
+    const enum vxc_subprocess_run result =
+        vxc_subprocess_run(measure, d, d->flush_timeout_ms, &output);
 
-    if (end == VXC_APART_FAILED) {
-        (void)snprintf(path, sizeof path, "%s/" FILE_NAME, d->data);
+    if (result == VXC_SUBPROCESS_FAILED) {
+        (void)snprintf(path, sizeof path, "%s/" FILE_NAME, d->data_dir);
         (void)unlink(path); /* the subprocess could not; the file may not exist */
     }
-    if (end == VXC_APART_DONE && got.size == sizeof f) {
-        memcpy(&f, got.data, sizeof f);
+    if (result == VXC_SUBPROCESS_DONE && output.size == sizeof f) {
+        memcpy(&f, output.data, sizeof f);
     }
-    vxc_buffer_free(&got);
-    if (end == VXC_APART_HANGS) {
-        vxc_doctor_find(d, VXC_CRITICAL, "flushes",
-                        "the disk of %s is unresponsive: fsync did not complete within %.1f s",
-                        d->data, d->patience_ms / 1000.0);
-        vxc_doctor_do(d, "check the kernel log", "dmesg | tail -n 30");
+    vxc_buffer_free(&output);
+    if (result == VXC_SUBPROCESS_TIMED_OUT) {
+        vxc_doctor_add_finding(
+            d, VXC_CRITICAL, "flushes",
+            "the disk of %s is unresponsive: fsync did not complete within %.1f s", d->data_dir,
+            d->flush_timeout_ms / 1000.0);
+        vxc_doctor_advise(d, "check the kernel log", "dmesg | tail -n 30");
     } else if (f.error == ENOSPC || f.error == EDQUOT || f.error == EROFS) {
-        vxc_doctor_unknown(d, "flushes", "%s: %s", d->data, strerror(f.error));
+        vxc_doctor_add_unknown(d, "flushes", "%s: %s", d->data_dir, strerror(f.error));
     } else if (f.error != 0 && f.error != EACCES && f.error != EPERM) {
-        vxc_doctor_find(d, VXC_CRITICAL, "flushes", "a test write to %s failed: %s", d->data,
-                        strerror(f.error));
-        vxc_doctor_do(d, "check the kernel log", "dmesg | tail -n 30");
+        vxc_doctor_add_finding(d, VXC_CRITICAL, "flushes", "a test write to %s failed: %s",
+                               d->data_dir, strerror(f.error));
+        vxc_doctor_advise(d, "check the kernel log", "dmesg | tail -n 30");
     } else if (f.error != 0 || f.count == 0) {
-        judge_by_node(d, f.error == 0 ? EAGAIN : f.error);
+        report_node_latency(d, f.error == 0 ? EAGAIN : f.error);
     } else {
-        judge(d, &f);
+        report_latency(d, &f);
     }
 }

@@ -15,7 +15,7 @@ enum {
 
 #define FILES_NEEDED ((uint64_t)VXC_CONNECTIONS_MAX + VXC_DESCRIPTORS_RESERVED)
 
-static const char *process(const struct vxc_doctor *d, const char *name, char path[64])
+static const char *proc_path(const struct vxc_doctor *d, const char *name, char path[64])
 {
     if (d->pid == 0) {
         (void)snprintf(path, 64, "/proc/self/%s", name);
@@ -26,11 +26,11 @@ static const char *process(const struct vxc_doctor *d, const char *name, char pa
 }
 
 /* Parses a row of /proc/PID/limits: "Max open files 1024 20000 files". */
-static bool limit_of(const struct vxc_doctor *d, const char *name, uint64_t *soft, uint64_t *hard)
+static bool read_limit(const struct vxc_doctor *d, const char *name, uint64_t *soft, uint64_t *hard)
 {
     char path[64], value[128], low[32], high[32];
 
-    if (!vxc_apart_line(process(d, "limits", path), name, value, sizeof value) ||
+    if (!vxc_doctor_read_proc_value(proc_path(d, "limits", path), name, value, sizeof value) ||
         sscanf(value, "%31s %31s", low, high) != 2) {
         return false;
     }
@@ -41,103 +41,111 @@ static bool limit_of(const struct vxc_doctor *d, const char *name, uint64_t *sof
 
 /* Suggests the command that raises a limit, in the node's service or in the shell that starts
  * it. */
-static void advise(struct vxc_doctor *d, const char *directive, const char *letter,
-                   const char *value)
+static void advise_raising_limit(struct vxc_doctor *d, const char *directive, const char *letter,
+                                 const char *value)
 {
     if (d->unit[0] == '\0') {
-        vxc_doctor_do(d, "raise the limit in the shell that starts vxcd (this may require root)",
-                      "ulimit -%s %s", letter, value);
+        vxc_doctor_advise(d,
+                          "raise the limit in the shell that starts vxcd (this may require root)",
+                          "ulimit -%s %s", letter, value);
         return;
     }
-    vxc_doctor_do(d, "raise the limit in the systemd unit",
-                  "mkdir -p /etc/systemd/system/%s.d && printf '[Service]\\n%s=%s\\n' "
-                  ">/etc/systemd/system/%s.d/%s.conf && systemctl daemon-reload && systemctl "
-                  "restart %s",
-                  d->unit, directive, strcmp(value, "unlimited") == 0 ? "infinity" : value, d->unit,
-                  directive, d->unit);
+    vxc_doctor_advise(d, "raise the limit in the systemd unit",
+                      "mkdir -p /etc/systemd/system/%s.d && printf '[Service]\\n%s=%s\\n' "
+                      ">/etc/systemd/system/%s.d/%s.conf && systemctl daemon-reload && systemctl "
+                      "restart %s",
+                      d->unit, directive, strcmp(value, "unlimited") == 0 ? "infinity" : value,
+                      d->unit, directive, d->unit);
 }
 
 /* vxcd raises its soft limit to the hard limit, and caps its connections accordingly. A node
  * configured for fewer connections needs fewer descriptors. */
-static void check_files(struct vxc_doctor *d)
+static void check_open_files(struct vxc_doctor *d)
 {
-    const json_t *bound = json_object_get(json_object_get(d->status, "bounds"), "connections");
-    const uint64_t told = vxc_status_number(bound, "limit");
+    const json_t *connections =
+        json_object_get(json_object_get(d->status, "bounds"), "connections");
+    const uint64_t connections_max = vxc_status_number(connections, "limit");
     uint64_t soft, hard;
     char value[32];
 
-    if (!limit_of(d, "Max open files", &soft, &hard)) {
+    if (!read_limit(d, "Max open files", &soft, &hard)) {
         return;
     }
     if (d->pid == 0) {
         soft = hard;
     }
-    if (soft >= FILES_NEEDED || (told > 0 && told + VXC_DESCRIPTORS_RESERVED < soft)) {
-        vxc_doctor_well(d, "open files", "the limit is %llu", (unsigned long long)soft);
+    if (soft >= FILES_NEEDED ||
+        (connections_max > 0 && connections_max + VXC_DESCRIPTORS_RESERVED < soft)) {
+        vxc_doctor_add_passed(d, "open files", "the limit is %llu", (unsigned long long)soft);
         return;
     }
-    vxc_doctor_find(
+    vxc_doctor_add_finding(
         d, VXC_WARNING, "open files",
         "the limit is only %llu, so the node accepts at most %llu connections instead of %u",
         (unsigned long long)soft,
         (unsigned long long)(soft > VXC_DESCRIPTORS_RESERVED ? soft - VXC_DESCRIPTORS_RESERVED : 0),
         VXC_CONNECTIONS_MAX);
     (void)snprintf(value, sizeof value, "%llu", (unsigned long long)FILES_NEEDED);
-    advise(d, "LimitNOFILE", "n", value);
+    advise_raising_limit(d, "LimitNOFILE", "n", value);
 }
 
-static void check_sizes(struct vxc_doctor *d)
+static void check_size_limits(struct vxc_doctor *d)
 {
     uint64_t soft, hard;
 
-    if (limit_of(d, "Max address space", &soft, &hard) && soft < VXC_LMDB_MAP_SIZE) {
-        vxc_doctor_find(d, VXC_WARNING, "address space",
-                        "the limit is %s; the whole state is memory-mapped, so it can grow to only "
-                        "a part of that",
-                        vxc_doctor_size(soft).text);
-        advise(d, "LimitAS", "v", "unlimited");
+    if (read_limit(d, "Max address space", &soft, &hard) && soft < VXC_LMDB_MAP_SIZE) {
+        vxc_doctor_add_finding(
+            d, VXC_WARNING, "address space",
+            "the limit is %s; the whole state is memory-mapped, so it can grow to only "
+            "a part of that",
+            vxc_doctor_size(soft).text);
+        advise_raising_limit(d, "LimitAS", "v", "unlimited");
     }
-    if (limit_of(d, "Max file size", &soft, &hard) && soft != UINT64_MAX) {
-        vxc_doctor_find(d, VXC_WARNING, "file size",
-                        "the limit is %s; the node exits when its state file reaches that size",
-                        vxc_doctor_size(soft).text);
-        advise(d, "LimitFSIZE", "f", "unlimited");
+    if (read_limit(d, "Max file size", &soft, &hard) && soft != UINT64_MAX) {
+        vxc_doctor_add_finding(
+            d, VXC_WARNING, "file size",
+            "the limit is %s; the node exits when its state file reaches that size",
+            vxc_doctor_size(soft).text);
+        advise_raising_limit(d, "LimitFSIZE", "f", "unlimited");
     }
 }
 
 /* Checks how often the node was throttled by its cgroup's CPU quota. */
-static void check_processor(struct vxc_doctor *d)
+static void check_cpu_throttling(struct vxc_doctor *d)
 {
     char path[PATH_MAX], line[512], group[400] = "", value[64];
     unsigned long long periods = 0, throttled = 0;
 
-    (void)process(d, "cgroup", line);
-    if (!vxc_apart_line(line, "0::", group, sizeof group)) {
+    (void)proc_path(d, "cgroup", line);
+    if (!vxc_doctor_read_proc_value(line, "0::", group, sizeof group)) {
         return;
     }
     (void)snprintf(path, sizeof path, "/sys/fs/cgroup%s/cpu.stat", group);
-    periods =
-        vxc_apart_line(path, "nr_periods", value, sizeof value) ? strtoull(value, NULL, 10) : 0;
-    throttled =
-        vxc_apart_line(path, "nr_throttled", value, sizeof value) ? strtoull(value, NULL, 10) : 0;
+    periods = vxc_doctor_read_proc_value(path, "nr_periods", value, sizeof value)
+                  ? strtoull(value, NULL, 10)
+                  : 0;
+    throttled = vxc_doctor_read_proc_value(path, "nr_throttled", value, sizeof value)
+                    ? strtoull(value, NULL, 10)
+                    : 0;
     if (d->pid != 0 && periods >= PERIODS_MIN && throttled * 100 > periods * THROTTLED_PERCENT) {
-        vxc_doctor_find(d, VXC_WARNING, "processor",
-                        "the node was throttled by its CPU quota in %llu%% of the scheduling "
-                        "periods; other members may consider it failed",
-                        throttled * 100 / periods);
+        vxc_doctor_add_finding(
+            d, VXC_WARNING, "processor",
+            "the node was throttled by its CPU quota in %llu%% of the scheduling "
+            "periods; other members may consider it failed",
+            throttled * 100 / periods);
         if (d->unit[0] != '\0') {
-            vxc_doctor_do(d, "remove the CPU quota",
-                          "systemctl set-property %s CPUQuota=", d->unit);
+            vxc_doctor_advise(d, "remove the CPU quota",
+                              "systemctl set-property %s CPUQuota=", d->unit);
         } else {
-            vxc_doctor_do(d, "raise or remove the container's CPU limit, then check again",
-                          "cat %s", path);
+            vxc_doctor_advise(d, "raise or remove the container's CPU limit, then check again",
+                              "cat %s", path);
         }
     }
 }
 
 void vxc_doctor_check_limits(struct vxc_doctor *d)
 {
-    check_files(d);
-    check_sizes(d);
-    check_processor(d);
+    check_open_files(d);
+    check_size_limits(d);
+    check_cpu_throttling(d);
 }

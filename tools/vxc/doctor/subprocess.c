@@ -14,28 +14,28 @@
 #include <unistd.h>
 
 enum {
-    PIECE_SIZE = 16 * 1024, /* bytes read at a time */
-    TIDY_MS = 300,          /* for the child to remove its files after SIGTERM */
+    READ_SIZE = 16 * 1024, /* bytes read at a time */
+    CLEANUP_MS = 300,      /* for the child to remove its files after SIGTERM */
 };
 
-static volatile sig_atomic_t over;
+static volatile sig_atomic_t canceled;
 
-static void on_end(int number)
+static void on_termination_signal(int number)
 {
     (void)number;
-    over = 1;
+    canceled = 1;
 }
 
-bool vxc_apart_is_over(void)
+bool vxc_subprocess_is_canceled(void)
 {
-    return over != 0;
+    return canceled != 0;
 }
 
 /* Makes termination signals and the parent's exit cancel the work, so that it can clean up. */
-static void listen_to_the_end(pid_t parent)
+static void install_signal_handlers(pid_t parent)
 {
     static const int numbers[] = {SIGTERM, SIGINT, SIGHUP, SIGQUIT};
-    const struct sigaction action = {.sa_handler = on_end};
+    const struct sigaction action = {.sa_handler = on_termination_signal};
     sigset_t none;
 
     for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
@@ -46,15 +46,15 @@ static void listen_to_the_end(pid_t parent)
     (void)sigprocmask(SIG_SETMASK, &none, NULL);
     (void)prctl(PR_SET_PDEATHSIG, SIGTERM);
     if (getppid() != parent) {
-        over = 1;
+        canceled = 1;
     }
 }
 
-static void do_work(void (*work)(void *data, FILE *out), void *data, int to, pid_t parent)
+static void run_child(void (*work)(void *data, FILE *out), void *data, int to, pid_t parent)
 {
     FILE *out = fdopen(to, "w");
 
-    listen_to_the_end(parent);
+    install_signal_handlers(parent);
     if (out == NULL) {
         _exit(1);
     }
@@ -63,30 +63,30 @@ static void do_work(void (*work)(void *data, FILE *out), void *data, int to, pid
 }
 
 /* Reads until end of file; false on timeout or if out of memory. */
-static bool collect(int from, uint64_t until_ms, struct vxc_buffer *got)
+static bool collect_output(int from, uint64_t until_ms, struct vxc_buffer *output)
 {
     for (;;) {
         const uint64_t now_ms = vxc_clock_now_ms();
         struct pollfd p = {.fd = from, .events = POLLIN};
         ssize_t size;
 
-        if (now_ms >= until_ms || vxc_buffer_reserve(got, PIECE_SIZE) != 0) {
+        if (now_ms >= until_ms || vxc_buffer_reserve(output, READ_SIZE) != 0) {
             return false;
         }
         if (poll(&p, 1, (int)(until_ms - now_ms)) <= 0) {
             continue;
         }
-        size = read(from, got->data + got->size, PIECE_SIZE);
+        size = read(from, output->data + output->size, READ_SIZE);
         if (size == 0 || (size < 0 && errno != EINTR)) {
             return true;
         }
-        got->size += size > 0 ? (size_t)size : 0;
+        output->size += size > 0 ? (size_t)size : 0;
     }
 }
 
-static bool ends_within(pid_t pid, unsigned patience_ms, int *status)
+static bool exits_within(pid_t pid, unsigned timeout_ms, int *status)
 {
-    const uint64_t until_ms = vxc_clock_now_ms() + patience_ms;
+    const uint64_t until_ms = vxc_clock_now_ms() + timeout_ms;
 
     while (waitpid(pid, status, WNOHANG) == 0) {
         if (vxc_clock_now_ms() >= until_ms) {
@@ -98,7 +98,7 @@ static bool ends_within(pid_t pid, unsigned patience_ms, int *status)
 }
 
 enum vxc_subprocess_run vxc_subprocess_run(void (*work)(void *data, FILE *out), void *data,
-                                           unsigned patience_ms, struct vxc_buffer *got)
+                                           unsigned timeout_ms, struct vxc_buffer *output)
 {
     const pid_t parent = getpid();
     int status = 0;
@@ -107,29 +107,31 @@ enum vxc_subprocess_run vxc_subprocess_run(void (*work)(void *data, FILE *out), 
     pid_t pid;
 
     if (pipe(ends) != 0) {
-        return VXC_APART_FAILED;
+        return VXC_SUBPROCESS_FAILED;
     }
     pid = fork();
     if (pid == 0) {
         (void)close(ends[0]); /* unused in the child */
-        do_work(work, data, ends[1], parent);
+        run_child(work, data, ends[1], parent);
     }
     (void)close(ends[1]); /* unused in the parent */
-    done = pid > 0 && collect(ends[0], vxc_clock_now_ms() + patience_ms, got);
+    done = pid > 0 && collect_output(ends[0], vxc_clock_now_ms() + timeout_ms, output);
     (void)close(ends[0]); /* only read */
     if (pid < 0) {
-        return VXC_APART_FAILED;
+        return VXC_SUBPROCESS_FAILED;
     }
     if (!done) {
         (void)kill(pid, SIGTERM); /* our child, not yet reaped */
     }
-    if (!ends_within(pid, TIDY_MS, &status)) {
-        return VXC_APART_HANGS; /* it cleans up and exits once it is unblocked */
+    if (!exits_within(pid, CLEANUP_MS, &status)) {
+        return VXC_SUBPROCESS_TIMED_OUT; /* it cleans up and exits once it is unblocked */
     }
-    return !done ? VXC_APART_HANGS : WIFEXITED(status) ? VXC_APART_DONE : VXC_APART_FAILED;
+    return !done               ? VXC_SUBPROCESS_TIMED_OUT
+           : WIFEXITED(status) ? VXC_SUBPROCESS_DONE
+                               : VXC_SUBPROCESS_FAILED;
 }
 
-bool vxc_apart_line(const char *path, const char *name, char *value, size_t size)
+bool vxc_doctor_read_proc_value(const char *path, const char *name, char *value, size_t size)
 {
     const size_t name_size = strlen(name);
     FILE *file = fopen(path, "re");

@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 /* vxcd's own default, then that of the packages. */
-const char *const vxc_doctor_usual[] = {"vxc-data", "/var/lib/vertx-cluster", NULL};
+const char *const vxc_doctor_default_directories[] = {"vxc-data", "/var/lib/vertx-cluster", NULL};
 
 /* ---- a data directory ---- */
 
@@ -40,7 +40,7 @@ static bool read_endpoint(const char *data, char address[VXC_MEMBER_ADDRESS_SIZE
 
 /* An inaccessible directory counts unless its link count shows that it has no subdirectories, like
  * the unused volume of a client container. */
-static bool is_data(const char *path)
+static bool is_data_directory(const char *path)
 {
     char lock[PATH_MAX + 16];
     struct stat st;
@@ -50,7 +50,7 @@ static bool is_data(const char *path)
 }
 
 /* Returns the pid that holds the directory's lock, as seen in this pid namespace, or 0. */
-static int find_holder(const char *data)
+static int find_lock_holder(const char *data)
 {
     char path[PATH_MAX + 16], line[256];
     int holder = 0;
@@ -100,7 +100,7 @@ static void find_unit(int pid, char *unit, size_t size)
 /* ---- the local node ---- */
 
 /* Whether directory `data` belongs to the node with this address. */
-static bool is_its_data(const char *data, const char *address)
+static bool has_endpoint(const char *data, const char *address)
 {
     char written[VXC_MEMBER_ADDRESS_SIZE];
 
@@ -108,7 +108,7 @@ static bool is_its_data(const char *data, const char *address)
 }
 
 /* Calls on_process for each vxcd of this machine, until it returns true. */
-static bool each_process(void *data, bool (*on_process)(void *data, int pid))
+static bool each_vxcd_process(void *data, bool (*on_process)(void *data, int pid))
 {
     DIR *processes = opendir("/proc");
     const struct dirent *entry;
@@ -119,7 +119,7 @@ static bool each_process(void *data, bool (*on_process)(void *data, int pid))
         char path[64], name[32];
 
         (void)snprintf(path, sizeof path, "/proc/%d/comm", pid);
-        found = pid > 0 && vxc_apart_line(path, "", name, sizeof name) &&
+        found = pid > 0 && vxc_doctor_read_proc_value(path, "", name, sizeof name) &&
                 strcmp(name, "vxcd") == 0 && on_process(data, pid);
     }
     if (processes != NULL) {
@@ -134,24 +134,24 @@ struct search {
     const char *address;
 };
 
-static bool runs_there(void *data, int pid)
+static bool is_data_under_cwd(void *data, int pid)
 {
     const struct search *s = data;
-    char path[64], folder[PATH_MAX / 2];
+    char path[64], cwd[PATH_MAX / 2];
     ssize_t size;
 
     (void)snprintf(path, sizeof path, "/proc/%d/cwd", pid);
-    size = readlink(path, folder, sizeof folder - 1);
+    size = readlink(path, cwd, sizeof cwd - 1);
     if (size <= 0) {
         return false;
     }
-    folder[size] = '\0';
-    (void)snprintf(s->d->data, sizeof s->d->data, "%s/%.2000s", folder, s->data);
-    return is_its_data(s->d->data, s->address);
+    cwd[size] = '\0';
+    (void)snprintf(s->d->data_dir, sizeof s->d->data_dir, "%s/%.2000s", cwd, s->data);
+    return has_endpoint(s->d->data_dir, s->address);
 }
 
 /* Sets d->data_dir from a member's status. Returns true if that member runs on this host. */
-static bool find_data_of(struct vxc_doctor *d, const json_t *status)
+static bool find_member_directory(struct vxc_doctor *d, const json_t *status)
 {
     const char *data = json_string_value(json_object_get(status, "data"));
     const char *address = json_string_value(json_object_get(status, "address"));
@@ -159,14 +159,15 @@ static bool find_data_of(struct vxc_doctor *d, const json_t *status)
     if (data == NULL || address == NULL) {
         return false;
     }
-    (void)snprintf(d->data, sizeof d->data, "%s", data);
-    if (d->census.count == 1 && data[0] == '/' && access(data, F_OK) == 0 &&
+    (void)snprintf(d->data_dir, sizeof d->data_dir, "%s", data);
+    if (d->status_poll.count == 1 && data[0] == '/' && access(data, F_OK) == 0 &&
         access(data, X_OK) != 0) {
         return true; /* inaccessible, but it exists here, so assume that it is local */
     }
     /* A relative path is resolved against the node's working directory. */
-    return is_its_data(data, address) ||
-           (data[0] != '/' && each_process(&(struct search){d, data, address}, runs_there));
+    return has_endpoint(data, address) ||
+           (data[0] != '/' &&
+            each_vxcd_process(&(struct search){d, data, address}, is_data_under_cwd));
 }
 
 /* Finds a member on this host, preferring the one that the client is connected to. */
@@ -175,45 +176,48 @@ static bool find_local_member(struct vxc_doctor *d)
     const char *reached = d->cli->client == NULL ? "" : vxc_client_endpoint(d->cli->client);
     size_t first = 0;
 
-    while (first < d->census.count && strcmp(d->census.rows[first].address, reached) != 0) {
+    while (first < d->status_poll.count &&
+           strcmp(d->status_poll.rows[first].address, reached) != 0) {
         first++;
     }
-    if (first < d->census.count && find_data_of(d, d->census.rows[first].status)) {
+    if (first < d->status_poll.count &&
+        find_member_directory(d, d->status_poll.rows[first].status)) {
         return true;
     }
-    for (size_t i = 0; i < d->census.count; i++) {
-        if (find_data_of(d, d->census.rows[i].status)) {
+    for (size_t i = 0; i < d->status_poll.count; i++) {
+        if (find_member_directory(d, d->status_poll.rows[i].status)) {
             return true;
         }
     }
     return false;
 }
 
-static int find_data(struct vxc_doctor *d)
+static int find_data_directory(struct vxc_doctor *d)
 {
     const char *given = d->cli->value[VXC_OPTION_DATA];
     struct stat st;
 
     if (given != NULL) {
-        if (strlen(given) >= sizeof d->data || stat(given, &st) != 0 || !S_ISDIR(st.st_mode)) {
+        if (strlen(given) >= sizeof d->data_dir || stat(given, &st) != 0 || !S_ISDIR(st.st_mode)) {
             return vxc_cli_fail(
                 d->cli, VXC_EXIT_USAGE,
                 "--data %s: %s; specify a data directory, or any directory on the disk to check",
                 given, stat(given, &st) != 0 ? strerror(errno) : "not a directory");
         }
-        (void)snprintf(d->data, sizeof d->data, "%s", given);
+        (void)snprintf(d->data_dir, sizeof d->data_dir, "%s", given);
         return 0;
     }
     if (find_local_member(d)) {
         return 0;
     }
-    for (size_t i = 0; vxc_doctor_usual[i] != NULL; i++) {
-        if (is_data(vxc_doctor_usual[i])) {
-            (void)snprintf(d->data, sizeof d->data, "%s", vxc_doctor_usual[i]);
+    for (size_t i = 0; vxc_doctor_default_directories[i] != NULL; i++) {
+        if (is_data_directory(vxc_doctor_default_directories[i])) {
+            (void)snprintf(d->data_dir, sizeof d->data_dir, "%s",
+                           vxc_doctor_default_directories[i]);
             return 0;
         }
     }
-    (void)snprintf(d->data, sizeof d->data, ".");
+    (void)snprintf(d->data_dir, sizeof d->data_dir, ".");
     return 0;
 }
 
@@ -221,22 +225,23 @@ static int find_data(struct vxc_doctor *d)
  * one is matched by its data directory. */
 static void find_status(struct vxc_doctor *d)
 {
-    const bool alone = d->census.count == 1;
+    const bool alone = d->status_poll.count == 1;
     char address[VXC_MEMBER_ADDRESS_SIZE];
-    const bool known = read_endpoint(d->data, address);
+    const bool known = read_endpoint(d->data_dir, address);
 
-    for (size_t i = 0; i < d->census.count; i++) {
-        const json_t *status = d->census.rows[i].status;
+    for (size_t i = 0; i < d->status_poll.count; i++) {
+        const json_t *status = d->status_poll.rows[i].status;
         const char *own = json_string_value(json_object_get(status, known ? "address" : "data"));
 
-        if (own != NULL && strcmp(own, known ? address : d->data) == 0 && (known || alone)) {
+        if (own != NULL && strcmp(own, known ? address : d->data_dir) == 0 && (known || alone)) {
             d->status = status;
         }
-        d->was_asked = d->was_asked || (known && strcmp(d->census.rows[i].address, address) == 0);
+        d->was_polled =
+            d->was_polled || (known && strcmp(d->status_poll.rows[i].address, address) == 0);
     }
 }
 
-static bool is_another(void *data, int pid)
+static bool is_second_process(void *data, int pid)
 {
     int *only = data;
     const bool another = *only != 0;
@@ -251,43 +256,44 @@ static int find_only_process(void)
 {
     int only = 0;
 
-    return each_process(&only, is_another) ? 0 : only;
+    return each_vxcd_process(&only, is_second_process) ? 0 : only;
 }
 
 /* Makes the path absolute and quotes it, so that suggested commands work from any directory. */
-static int name_data(struct vxc_doctor *d)
+static int resolve_data_directory(struct vxc_doctor *d)
 {
-    char whole[PATH_MAX];
+    char absolute[PATH_MAX];
     struct vxc_buffer word = {0};
     int rv;
 
-    if (realpath(d->data, whole) != NULL) {
-        (void)snprintf(d->data, sizeof d->data, "%s", whole);
+    if (realpath(d->data_dir, absolute) != NULL) {
+        (void)snprintf(d->data_dir, sizeof d->data_dir, "%s", absolute);
     }
-    rv = vxc_start_put_word(&word, d->data);
+    rv = vxc_start_put_word(&word, d->data_dir);
     rv = rv != 0 ? rv : vxc_buffer_put_u8(&word, 0);
-    d->word = rv == 0 ? vxc_strdup((const char *)word.data) : NULL;
+    d->quoted_data_dir = rv == 0 ? vxc_strdup((const char *)word.data) : NULL;
     vxc_buffer_free(&word);
-    return d->word != NULL ? 0 : vxc_cli_fail_code(d->cli, VXC_ENOMEM, "");
+    return d->quoted_data_dir != NULL ? 0 : vxc_cli_fail_code(d->cli, VXC_ENOMEM, "");
 }
 
-int vxc_doctor_find_place(struct vxc_doctor *d)
+int vxc_doctor_find_target(struct vxc_doctor *d)
 {
     int rv = 0;
 
     if (d->cli->value[VXC_OPTION_DATA] != NULL) {
-        rv = find_data(d); /* rejects a bad --data before any request */
+        rv = find_data_directory(d); /* rejects a bad --data before any request */
     }
-    rv = rv != 0 ? rv : vxc_doctor_ask_cluster(d);
-    rv = rv != 0 ? rv : find_data(d);
-    rv = rv != 0 ? rv : name_data(d);
+    rv = rv != 0 ? rv : vxc_doctor_poll_cluster(d);
+    rv = rv != 0 ? rv : find_data_directory(d);
+    rv = rv != 0 ? rv : resolve_data_directory(d);
     if (rv != 0) {
         return rv;
     }
-    d->has_data = is_data(d->data);
+    d->has_data = is_data_directory(d->data_dir);
     d->is_client = !d->has_data && d->cli->client != NULL && d->cli->value[VXC_OPTION_DATA] == NULL;
     if (d->has_data) {
-        d->pid = access(d->data, X_OK) == 0 ? find_holder(d->data) : find_only_process();
+        d->pid =
+            access(d->data_dir, X_OK) == 0 ? find_lock_holder(d->data_dir) : find_only_process();
         find_status(d);
     }
     if (d->pid != 0) {

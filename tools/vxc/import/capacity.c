@@ -27,14 +27,14 @@ enum {
 
 /* ---- sizes ---- */
 
-static uint64_t object_size(enum vxc_entry_of of, struct vxc_slice name)
+static uint64_t object_size(enum vxc_entry_kind kind, struct vxc_slice name)
 {
-    return of == VXC_ENTRY_OF_COUNTERS ? vxc_counter_cost(name) : vxc_object_cost(name);
+    return kind == VXC_ENTRY_OF_COUNTERS ? vxc_counter_cost(name) : vxc_object_cost(name);
 }
 
 static bool has_element(const struct vxc_entry_line *line)
 {
-    return line->of != VXC_ENTRY_OF_COUNTERS && !line->is_object;
+    return line->kind != VXC_ENTRY_OF_COUNTERS && !line->is_object;
 }
 
 static void add_item(struct vxc_import_size *size, int64_t sign, uint64_t bytes)
@@ -46,7 +46,7 @@ static void add_item(struct vxc_import_size *size, int64_t sign, uint64_t bytes)
 void vxc_import_size_add(struct vxc_import_size *size, const struct vxc_import_input *input,
                          const struct vxc_entry_line *line)
 {
-    add_item(size, 1, object_size(line->of, vxc_slice_of(vxc_import_name_of(input, line))));
+    add_item(size, 1, object_size(line->kind, vxc_slice_of(vxc_import_name_of(input, line))));
     if (has_element(line)) {
         add_item(size, 1, line->key.size + line->value.size);
     }
@@ -56,16 +56,16 @@ void vxc_import_size_add(struct vxc_import_size *size, const struct vxc_import_i
 
 struct simulation {
     struct vxc_import_input *input;
-    struct vxc_source source;
+    struct vxc_fetch_source source;
     struct vxc_size_table items;   /* maps each item to its size plus one */
     struct vxc_import_size growth; /* net change so far; negative after a removal */
     struct vxc_import_size peak;   /* highest `growth` after a growing write, or NO_GROWTH */
-    enum vxc_entry_of of;          /* kind of the current object */
+    enum vxc_entry_kind kind;      /* kind of the current object */
     uint64_t object;               /* fingerprint of the current object */
 };
 
 /* Records an item's size. *previous is its old size, or -1 if it is new. */
-static int store(struct simulation *s, uint64_t item, uint64_t size, int64_t *previous)
+static int record_size(struct simulation *s, uint64_t item, uint64_t size, int64_t *previous)
 {
     uint64_t stored = 0;
     const int error = vxc_size_table_swap(&s->items, item, size + 1, &stored);
@@ -78,20 +78,20 @@ static int store(struct simulation *s, uint64_t item, uint64_t size, int64_t *pr
                                      vxc_temporary_directory(), strerror(error));
 }
 
-static int store_element(struct simulation *s, struct vxc_slice key, struct vxc_slice value,
-                         int64_t *previous)
+static int record_element(struct simulation *s, struct vxc_slice key, struct vxc_slice value,
+                          int64_t *previous)
 {
     const uint64_t item = vxc_fingerprint(s->object, key);
 
-    return store(s, s->of == VXC_ENTRY_OF_MULTIMAP ? vxc_fingerprint(item, value) : item,
-                 key.size + value.size, previous);
+    return record_size(s, s->kind == VXC_ENTRY_OF_MULTIMAP ? vxc_fingerprint(item, value) : item,
+                       key.size + value.size, previous);
 }
 
 static int on_existing_element(void *data, const struct vxc_source_row *row)
 {
     int64_t previous;
 
-    return store_element(data, row->key, row->value, &previous);
+    return record_element(data, row->key, row->value, &previous);
 }
 
 static int on_removed_element(void *data, const struct vxc_source_row *row)
@@ -100,17 +100,17 @@ static int on_removed_element(void *data, const struct vxc_source_row *row)
     return 0;
 }
 
-static int on_removed_object(void *data, enum vxc_entry_of of, struct vxc_slice name)
+static int on_removed_object(void *data, enum vxc_entry_kind kind, struct vxc_slice name)
 {
     struct simulation *s = data;
     const int rv = vxc_import_check_signal(s->input);
 
-    if (s->input->of == VXC_ENTRY_OF_NAMESPACE) { /* a single collection is only cleared */
-        add_item(&s->growth, -1, object_size(of, name));
+    if (s->input->kind == VXC_ENTRY_OF_NAMESPACE) { /* a single collection is only cleared */
+        add_item(&s->growth, -1, object_size(kind, name));
     }
-    return rv != 0 || of == VXC_ENTRY_OF_COUNTERS
+    return rv != 0 || kind == VXC_ENTRY_OF_COUNTERS
                ? rv
-               : vxc_source_scan(&s->source, of, name, s, on_removed_element);
+               : vxc_source_scan(&s->source, kind, name, s, on_removed_element);
 }
 
 /* At an object's first line: loads the items that will remain, or counts its creation. */
@@ -120,19 +120,19 @@ static int load_object(struct simulation *s, struct vxc_slice name)
                                 [VXC_ENTRY_OF_SET] = VXC_CALL_SET_SIZE,
                                 [VXC_ENTRY_OF_MULTIMAP] = VXC_CALL_MULTIMAP_SIZE,
                                 [VXC_ENTRY_OF_COUNTERS] = VXC_CALL_COUNTER_GET};
-    const bool is_replaced = vxc_transfer_replaces(s->input, s->of, name);
-    struct vxc_request request = vxc_request(calls[s->of]);
+    const bool is_replaced = vxc_transfer_replaces(s->input, s->kind, name);
+    struct vxc_request request = vxc_request(calls[s->kind]);
     struct vxc_reply reply = {0};
     int rv = 0;
 
     request.name = vxc_bytes_of(name);
-    if (!is_replaced || s->input->of != VXC_ENTRY_OF_NAMESPACE) {
+    if (!is_replaced || s->input->kind != VXC_ENTRY_OF_NAMESPACE) {
         rv = vxc_cli_call(s->input->cli, &request, &reply);
     }
     if (rv == 0 && !reply.found) {
-        add_item(&s->growth, 1, object_size(s->of, name));
-    } else if (rv == 0 && !is_replaced && s->of != VXC_ENTRY_OF_COUNTERS) {
-        rv = vxc_source_scan(&s->source, s->of, name, s, on_existing_element);
+        add_item(&s->growth, 1, object_size(s->kind, name));
+    } else if (rv == 0 && !is_replaced && s->kind != VXC_ENTRY_OF_COUNTERS) {
+        rv = vxc_source_scan(&s->source, s->kind, name, s, on_existing_element);
     }
     return rv;
 }
@@ -150,12 +150,12 @@ static int on_line(void *data, const struct vxc_entry_line *line)
     int64_t previous;
     int rv;
 
-    s->of = line->of;
-    s->object = vxc_fingerprint(line->of, name);
-    rv = store(s, s->object, 0, &previous);
+    s->kind = line->kind;
+    s->object = vxc_fingerprint(line->kind, name);
+    rv = record_size(s, s->object, 0, &previous);
     rv = rv != 0 || previous >= 0 ? rv : load_object(s, name);
     if (rv == 0 && has_element(line)) {
-        rv = store_element(s, vxc_slice_of(line->key), vxc_slice_of(line->value), &previous);
+        rv = record_element(s, vxc_slice_of(line->key), vxc_slice_of(line->value), &previous);
         add_item(&s->growth, 1, line->key.size + line->value.size);
         if (previous >= 0) {
             add_item(&s->growth, -1, (uint64_t)previous);
@@ -181,20 +181,20 @@ static int simulate(struct vxc_import_input *input, struct vxc_import_size *peak
 
 /* ---- the limits ---- */
 
-struct bound {
+struct resource {
     bool is_known;
     uint64_t limit, used;
 };
 
 struct capacity {
-    struct bound usage, quota, disk;
+    struct resource usage, quota, disk;
 };
 
-static bool exceeds(struct bound bound, int64_t growth)
+static bool exceeds(struct resource resource, int64_t growth)
 {
-    const int64_t total = growth == NO_GROWTH ? 0 : (int64_t)bound.used + growth;
+    const int64_t total = growth == NO_GROWTH ? 0 : (int64_t)resource.used + growth;
 
-    return bound.is_known && total > 0 && (uint64_t)total > bound.limit;
+    return resource.is_known && total > 0 && (uint64_t)total > resource.limit;
 }
 
 static bool on_limit(struct vxc_cli *cli, void *data, struct vxc_bytes name,
@@ -206,7 +206,7 @@ static bool on_limit(struct vxc_cli *cli, void *data, struct vxc_bytes name,
     if (vxc_message_decode(VXC_KIND_LIMIT_INFO, vxc_slice_of(record), &m) == 0 &&
         m.limit_info.resource == VXC_RESOURCE_NAMESPACE_BYTES &&
         vxc_slice_equal(vxc_slice_of(name), vxc_slice_of_string(own != NULL ? own : ""))) {
-        *(struct bound *)data = (struct bound){true, m.limit_info.limit, m.limit_info.used};
+        *(struct resource *)data = (struct resource){true, m.limit_info.limit, m.limit_info.used};
     }
     return false;
 }
@@ -222,12 +222,12 @@ static bool rejects_growth(const struct vxc_import_input *input)
     put.name = input->name; /* for the permission check */
     request.else_calls = &put;
     request.else_count = 1;
-    vxc_reply_free(&cli->kept);
-    return vxc_client_call(cli->client, &request, &cli->kept) == VXC_ENOSPC;
+    vxc_reply_free(&cli->last_reply);
+    return vxc_client_call(cli->client, &request, &cli->last_reply) == VXC_ENOSPC;
 }
 
 /* Reads the limits from the primary, to which the session has connected the client. */
-static int ask_capacity(const struct vxc_import_input *input, struct capacity *c)
+static int read_capacity(const struct vxc_import_input *input, struct capacity *c)
 {
     struct vxc_cli *cli = input->cli;
     struct vxc_request request = vxc_request(VXC_CALL_STATUS);
@@ -243,31 +243,32 @@ static int ask_capacity(const struct vxc_import_input *input, struct capacity *c
     const uint64_t shortfall = vxc_status_number(status, "disk_shortfall_bytes");
     const bool has_limits = vxc_status_number(status, "state_format") >= VXC_FORMAT_ACCESS;
 
-    c->quota = (struct bound){quota != NULL, vxc_status_number(quota, "limit"),
-                              vxc_status_number(quota, "used")};
-    c->disk = (struct bound){json_object_get(status, "disk_headroom_bytes") != NULL,
-                             vxc_status_number(status, "disk_headroom_bytes"), 0};
+    c->quota = (struct resource){quota != NULL, vxc_status_number(quota, "limit"),
+                                 vxc_status_number(quota, "used")};
+    c->disk = (struct resource){json_object_get(status, "disk_headroom_bytes") != NULL,
+                                vxc_status_number(status, "disk_headroom_bytes"), 0};
     json_decref(status);
     /* A full disk accepts writes again only after net removals of this size. */
     if (vxc_cli_has(cli, VXC_OPTION_REPLACE) &&
         (shortfall > 0 ||
          (!exceeds(c->quota, (int64_t)input->name.size) && rejects_growth(input)))) {
-        c->disk = (struct bound){true, 0, shortfall + VXC_DISK_HYSTERESIS_BYTES};
+        c->disk = (struct resource){true, 0, shortfall + VXC_DISK_HYSTERESIS_BYTES};
     }
     request = vxc_request(VXC_CALL_LIMIT_LIST);
     return has_limits ? vxc_cli_select_rows(cli, &request, &c->usage, on_limit) : 0;
 }
 
-static int ask_again(const struct vxc_import_input *input, struct capacity *c)
+static int wait_and_reread_capacity(const struct vxc_import_input *input, struct capacity *c)
 {
     int rv;
 
     (void)vxc_cli_poll(input->cli, input->signal_fd, RECLAIM_POLL_MS);
     rv = vxc_import_check_signal(input);
-    return rv != 0 ? rv : ask_capacity(input, c);
+    return rv != 0 ? rv : read_capacity(input, c);
 }
 
-static int report(const struct vxc_cli *cli, const struct capacity *c, struct vxc_import_size peak)
+static int fail_if_exceeded(const struct vxc_cli *cli, const struct capacity *c,
+                            struct vxc_import_size peak)
 {
     if (exceeds(c->usage, peak.usage)) {
         return vxc_cli_fail(
@@ -303,7 +304,7 @@ int vxc_import_check_capacity(struct vxc_import_input *input, struct vxc_import_
     struct vxc_import_size peak;
     struct capacity c;
     uint64_t due_ms;
-    int rv = ask_capacity(input, &c);
+    int rv = read_capacity(input, &c);
 
     if (rv != 0 || !(exceeds_limits(&c, at_most) || exceeds(c.disk, at_most.usage))) {
         return rv;
@@ -312,19 +313,19 @@ int vxc_import_check_capacity(struct vxc_import_input *input, struct vxc_import_
     due_ms = vxc_clock_now_ms() + RECLAIM_WAIT_MS;
     while (rv == 0 && !exceeds_limits(&c, peak) && exceeds(c.disk, peak.usage) &&
            vxc_clock_now_ms() < due_ms) {
-        rv = ask_again(input, &c);
+        rv = wait_and_reread_capacity(input, &c);
     }
-    return rv != 0 ? rv : report(input->cli, &c, peak);
+    return rv != 0 ? rv : fail_if_exceeded(input->cli, &c, peak);
 }
 
 int vxc_import_await_space(struct vxc_import_input *input, struct vxc_import_size at_most)
 {
     const uint64_t due_ms = vxc_clock_now_ms() + RECLAIM_WAIT_MS;
     struct capacity c;
-    int rv = ask_capacity(input, &c);
+    int rv = read_capacity(input, &c);
 
     while (rv == 0 && exceeds(c.disk, at_most.usage) && vxc_clock_now_ms() < due_ms) {
-        rv = ask_again(input, &c);
+        rv = wait_and_reread_capacity(input, &c);
     }
     return rv;
 }

@@ -32,9 +32,9 @@ enum {
 struct vxc_bytes vxc_import_name_of(const struct vxc_import_input *in,
                                     const struct vxc_entry_line *line)
 {
-    return line->of == VXC_ENTRY_OF_COUNTERS  ? line->key
-           : in->of == VXC_ENTRY_OF_NAMESPACE ? line->name
-                                              : in->name;
+    return line->kind == VXC_ENTRY_OF_COUNTERS  ? line->key
+           : in->kind == VXC_ENTRY_OF_NAMESPACE ? line->name
+                                                : in->name;
 }
 
 struct vxc_request vxc_import_request_of(const struct vxc_import_input *in,
@@ -49,12 +49,12 @@ struct vxc_request vxc_import_request_of(const struct vxc_import_input *in,
         [VXC_ENTRY_OF_COUNTERS] = {.write = VXC_CALL_COUNTER_COMPARE_AND_SET},
     };
     struct vxc_request request =
-        vxc_request(line->is_object ? calls[line->of].create : calls[line->of].write);
+        vxc_request(line->is_object ? calls[line->kind].create : calls[line->kind].write);
 
     request.name = vxc_import_name_of(in, line);
-    if (line->of == VXC_ENTRY_OF_COUNTERS) {
+    if (line->kind == VXC_ENTRY_OF_COUNTERS) {
         request.number = line->number;
-    } else if (line->of == VXC_ENTRY_OF_SET) {
+    } else if (line->kind == VXC_ENTRY_OF_SET) {
         request.value = line->key;
     } else {
         request.key = line->key;
@@ -75,30 +75,30 @@ static int parse_line(struct vxc_import_input *in, struct vxc_slice text,
     const struct vxc_buffer *b = &in->lines.buffer;
 
     if (in->typed->encodes &&
-        !vxc_show_encode_line(in->typed, in->of == VXC_ENTRY_OF_MAP, text, &in->encoded)) {
+        !vxc_show_encode_line(in->typed, in->kind == VXC_ENTRY_OF_MAP, text, &in->encoded)) {
         return fail_line(in, VXC_EXIT_USAGE, in->typed->problem);
     }
-    if (vxc_entry_line_read(in->of, in->typed->encodes ? vxc_buffer_slice(&in->encoded) : text,
+    if (vxc_entry_line_read(in->kind, in->typed->encodes ? vxc_buffer_slice(&in->encoded) : text,
                             line) == VXC_OK) {
         in->has_begun = true;
-        in->has_ended = line->of == VXC_ENTRY_OF_NAMESPACE;
+        in->has_ended = line->kind == VXC_ENTRY_OF_NAMESPACE;
         return 0;
     }
     const struct vxc_slice rest =
         /* this line and all buffered ones */
         vxc_slice(text.data, (size_t)(b->data + b->size - text.data));
-    const bool pairs = in->of == VXC_ENTRY_OF_MAP || in->of == VXC_ENTRY_OF_MULTIMAP;
+    const bool pairs = in->kind == VXC_ENTRY_OF_MAP || in->kind == VXC_ENTRY_OF_MULTIMAP;
 
     in->has_remedy = in->has_begun
                          ? vxc_remedy_of_text(text, &in->remedy)
                          : vxc_remedy_of_lines(rest, in->lines.encoding, pairs, &in->remedy);
-    return fail_line(in, VXC_EXIT_USAGE, line->wrong);
+    return fail_line(in, VXC_EXIT_USAGE, line->error_text);
 }
 
-void vxc_import_input_say_remedy(const struct vxc_import_input *in)
+void vxc_import_input_print_remedy(const struct vxc_import_input *in)
 {
     if (in->has_remedy && !in->cli->quiet) {
-        vxc_remedy_say(&in->remedy, in->lines.encoding, in->path, in->cli);
+        vxc_remedy_print(&in->remedy, in->lines.encoding, in->path, in->cli);
     }
 }
 
@@ -118,7 +118,8 @@ int vxc_import_input_next(struct vxc_import_input *in, struct vxc_entry_line *li
     return parse_line(in, text, line);
 }
 
-static int take_buffered(struct vxc_import_input *in, void *data, vxc_import_line_cb on_line)
+static int process_buffered_lines(struct vxc_import_input *in, void *data,
+                                  vxc_import_line_cb on_line)
 {
     bool has_line = true;
     int rv = 0;
@@ -139,10 +140,10 @@ static int take_buffered(struct vxc_import_input *in, void *data, vxc_import_lin
 int vxc_import_input_check_end(const struct vxc_import_input *in)
 {
     if (!in->has_begun &&
-        (in->of == VXC_ENTRY_OF_NAMESPACE || vxc_cli_has(in->cli, VXC_OPTION_REPLACE))) {
+        (in->kind == VXC_ENTRY_OF_NAMESPACE || vxc_cli_has(in->cli, VXC_OPTION_REPLACE))) {
         return vxc_cli_fail(in->cli, VXC_EXIT_USAGE, "the input is empty; did the export fail?");
     }
-    if (in->of == VXC_ENTRY_OF_NAMESPACE && !in->has_ended) {
+    if (in->kind == VXC_ENTRY_OF_NAMESPACE && !in->has_ended) {
         return vxc_cli_fail(in->cli, VXC_EXIT_INTEGRITY,
                             "the input is truncated: its last line is not " VXC_ENTRY_LINE_END);
     }
@@ -208,7 +209,7 @@ int vxc_import_input_replay(struct vxc_import_input *in, void *data, vxc_import_
 
     while (rv == 0 && !in->lines.at_end) {
         rv = vxc_import_input_read(in);
-        rv = rv != 0 ? rv : take_buffered(in, data, on_line);
+        rv = rv != 0 ? rv : process_buffered_lines(in, data, on_line);
     }
     return rv;
 }
@@ -240,7 +241,7 @@ static int open_spool(struct vxc_import_input *in, struct spool *spool)
 }
 
 /* Appends available pipe data to the spool file, and reads it back. */
-static int copy_some(struct vxc_import_input *in)
+static int spool_chunk(struct vxc_import_input *in)
 {
     uint8_t piece[COPY_SIZE];
     const ssize_t size = read(in->fd, piece, sizeof piece);
@@ -270,8 +271,8 @@ static int validate_pipe(struct vxc_import_input *in, void *data, vxc_import_lin
             return fail_spool(in, spool.error);
         }
         (void)poll(ready, 2, -1); /* after an interruption, neither is ready */
-        rv = ready[0].revents != 0 ? copy_some(in) : 0;
-        rv = rv != 0 ? rv : take_buffered(in, data, on_line);
+        rv = ready[0].revents != 0 ? spool_chunk(in) : 0;
+        rv = rv != 0 ? rv : process_buffered_lines(in, data, on_line);
     }
     return rv;
 }
@@ -295,7 +296,7 @@ static int validate_line(void *data, const struct vxc_entry_line *line)
 
     vxc_buffer_clear(&v->payload);
     code = vxc_payload_write(&request, &v->payload, &err);
-    return code != VXC_OK ? fail_line(v->input, vxc_cli_exit_of(v->input->cli, code),
+    return code != VXC_OK ? fail_line(v->input, vxc_cli_exit_status(v->input->cli, code),
                                       err.text[0] != '\0' ? err.text : vxc_strerror(code))
                           : v->on_line(v->data, line);
 }
@@ -314,7 +315,7 @@ int vxc_import_input_validate(struct vxc_import_input *in, void *data, vxc_impor
         in->start = lseek(in->fd, 0, SEEK_CUR);
         in->size = (uint64_t)(status.st_size - in->start);
     }
-    in->is_stream = in->of != VXC_ENTRY_OF_NAMESPACE && !vxc_cli_has(in->cli, VXC_OPTION_REPLACE);
+    in->is_stream = in->kind != VXC_ENTRY_OF_NAMESPACE && !vxc_cli_has(in->cli, VXC_OPTION_REPLACE);
     if (in->is_stream) {
         return 0;
     }

@@ -17,7 +17,7 @@
 struct vxc_import_input {
     /* set by the caller */
     struct vxc_cli *cli;
-    enum vxc_entry_of of;
+    enum vxc_entry_kind kind;
     struct vxc_bytes name;   /* of the map, set or multimap */
     const char *path;        /* of the file, or "-" */
     struct vxc_typed *typed; /* borrowed */
@@ -64,7 +64,7 @@ int vxc_import_input_next(struct vxc_import_input *input, struct vxc_entry_line 
 int vxc_import_input_check_end(const struct vxc_import_input *input);
 
 /* After an invalid line: prints a command that converts the input, if one is known. */
-void vxc_import_input_say_remedy(const struct vxc_import_input *input);
+void vxc_import_input_print_remedy(const struct vxc_import_input *input);
 
 /* Fails if a signal has arrived. */
 int vxc_import_check_signal(const struct vxc_import_input *input);

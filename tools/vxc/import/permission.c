@@ -30,8 +30,8 @@ static int probe(struct vxc_cli *cli, const struct vxc_buffer *names, size_t cou
     }
     request.else_calls = calls;
     request.else_count = count;
-    vxc_reply_free(&cli->kept);
-    return vxc_client_call(cli->client, &request, &cli->kept);
+    vxc_reply_free(&cli->last_reply);
+    return vxc_client_call(cli->client, &request, &cli->last_reply);
 }
 
 static int fail_denied(struct vxc_cli *cli, const struct vxc_buffer *name)
@@ -41,9 +41,9 @@ static int fail_denied(struct vxc_cli *cli, const struct vxc_buffer *name)
 
     /* The name is truncated if out of memory. */
     (void)vxc_text_escape(&shown, vxc_text_fit(vxc_buffer_slice(name), SHOWN_SIZE_MAX));
-    status = vxc_cli_fail(cli, vxc_cli_exit_of(cli, VXC_EDENIED), "cannot write \"%.*s\": %s",
+    status = vxc_cli_fail(cli, vxc_cli_exit_status(cli, VXC_EDENIED), "cannot write \"%.*s\": %s",
                           (int)shown.size, shown.size > 0 ? (const char *)shown.data : "",
-                          cli->kept.message);
+                          cli->last_reply.message);
     vxc_buffer_free(&shown);
     return status;
 }
@@ -60,7 +60,7 @@ static int flush(struct batch *b)
             return fail_denied(cli, &b->names[i]);
         }
     }
-    return code != VXC_OK ? vxc_cli_fail_code(cli, code, cli->kept.message)
+    return code != VXC_OK ? vxc_cli_fail_code(cli, code, cli->last_reply.message)
                           : vxc_import_check_signal(b->input);
 }
 
@@ -88,9 +88,9 @@ static int on_line(void *data, const struct vxc_entry_line *line)
     return add_name(b, vxc_slice_of(vxc_import_name_of(b->input, line)));
 }
 
-static int on_replaced(void *data, enum vxc_entry_of of, struct vxc_slice name)
+static int on_replaced(void *data, enum vxc_entry_kind kind, struct vxc_slice name)
 {
-    (void)of;
+    (void)kind;
     return add_name(data, name);
 }
 
@@ -99,7 +99,7 @@ int vxc_import_check_permission(struct vxc_import_input *input)
     struct batch b = {.input = input};
     int rv;
 
-    if (input->of != VXC_ENTRY_OF_NAMESPACE) {
+    if (input->kind != VXC_ENTRY_OF_NAMESPACE) {
         return 0; /* a single object: its first write reveals a denial */
     }
     rv = vxc_import_input_replay(input, &b, on_line);

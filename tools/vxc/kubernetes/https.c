@@ -86,7 +86,7 @@ static bool add_header(struct evhttp_request *to, const char *name, const char *
     return evhttp_add_header(evhttp_request_get_output_headers(to), name, value) == 0;
 }
 
-static bool fill(struct evhttp_request *out, const struct vxc_https_request *r)
+static bool fill_request(struct evhttp_request *out, const struct vxc_https_request *r)
 {
     char host[VXC_ENDPOINT_TEXT_SIZE];
     char length[24]; /* libevent adds none for PATCH */
@@ -106,8 +106,8 @@ static bool fill(struct evhttp_request *out, const struct vxc_https_request *r)
 }
 
 /* Sends the request and waits for the response. Returns false only if out of memory. */
-static bool run(struct exchange *x, struct evhttp_connection *connection,
-                const struct vxc_https_request *r)
+static bool send_and_wait(struct exchange *x, struct evhttp_connection *connection,
+                          const struct vxc_https_request *r)
 {
     const long ms = remaining_ms(r);
     const struct timeval timeout = {.tv_sec = ms / 1000, .tv_usec = ms % 1000 * 1000};
@@ -116,7 +116,7 @@ static bool run(struct exchange *x, struct evhttp_connection *connection,
     if (out == NULL) {
         return false;
     }
-    if (!fill(out, r) || event_base_loopexit(x->base, &timeout) != 0) {
+    if (!fill_request(out, r) || event_base_loopexit(x->base, &timeout) != 0) {
         evhttp_request_free(out);
         return false;
     }
@@ -169,7 +169,7 @@ int vxc_https_exchange(const struct vxc_https_request *r, struct vxc_http_respon
         connection = evhttp_connection_base_bufferevent_new(
             x.base, NULL, stream, host, (uint16_t)strtoul(r->server->port, NULL, 10));
     }
-    if (connection == NULL || !run(&x, connection, r)) {
+    if (connection == NULL || !send_and_wait(&x, connection, r)) {
         rv = vxc_error_set(err, VXC_ENOMEM, "out of memory"); /* the command exits */
     } else if (response->status == 0) {
         rv = explain_failure(&x, tls, err);

@@ -92,7 +92,7 @@ static json_t *data_of_pair(const struct vxc_tls_pair *pair)
 /* ---- deciding what to write ---- */
 
 /* Whether the merge patch would leave `object` unchanged. */
-static bool has_all(const json_t *object, json_t *patch)
+static bool is_patch_applied(const json_t *object, json_t *patch)
 {
     const char *key;
     json_t *value;
@@ -111,18 +111,19 @@ static bool has_all(const json_t *object, json_t *patch)
 /* Queues the write, if one is needed, that gives a Secret these keys and annotations. `existing`
  * and `extra_annotations` may be NULL. Takes ownership of `creation`, the fields that only a new
  * Secret gets. */
-static int require(struct provision *p, const char *name, const json_t *old, json_t *data,
-                   json_t *own, json_t *creation)
+static int ensure_secret(struct provision *p, const char *name, const json_t *existing,
+                         json_t *data, json_t *extra_annotations, json_t *creation)
 {
     json_t *annotations = json_copy(p->annotations);
     json_t *write = json_pack("{s:{s:s,s:O},s:O}", "metadata", "name", name, "annotations",
                               annotations, "data", data);
     json_t *metadata = json_object_get(write, "metadata");
-    bool failed = write == NULL || (own != NULL && json_object_update(annotations, own) != 0);
+    bool failed = write == NULL || (extra_annotations != NULL &&
+                                    json_object_update(annotations, extra_annotations) != 0);
     const char *key;
     json_t *value;
 
-    if (old == NULL) {
+    if (existing == NULL) {
         json_object_foreach(p->annotations, key, value)
         {
             failed = failed || (json_is_null(value) && json_object_del(annotations, key) != 0);
@@ -130,9 +131,9 @@ static int require(struct provision *p, const char *name, const json_t *old, jso
         failed = failed || json_object_update(write, creation) != 0 ||
                  json_object_set(metadata, "labels", p->labels) != 0 ||
                  json_array_append(p->writes, write) != 0;
-    } else if (!has_all(json_object_get(old, "data"), data) ||
-               !has_all(annotations_of(old), annotations)) {
-        value = json_object_get(json_object_get(old, "metadata"), "resourceVersion");
+    } else if (!is_patch_applied(json_object_get(existing, "data"), data) ||
+               !is_patch_applied(annotations_of(existing), annotations)) {
+        value = json_object_get(json_object_get(existing, "metadata"), "resourceVersion");
         failed = failed || json_object_set(metadata, "resourceVersion", value) != 0 ||
                  json_array_append(p->writes, write) != 0;
     }
@@ -146,29 +147,29 @@ static int plan_cluster_secret(struct provision *p, const char *name)
 {
     unsigned char random[RANDOM_SIZE];
     char text[HEX_SIZE];
-    json_t *old = NULL;
+    json_t *existing = NULL;
     json_t *data;
-    int rv = vxc_secrets_get(&p->secrets, name, &old, &p->err);
+    int rv = vxc_secrets_get(&p->secrets, name, &existing, &p->err);
 
     if (rv != 0) {
         return rv;
     }
     if (RAND_bytes(random, sizeof random) != 1) {
-        json_decref(old);
+        json_decref(existing);
         return vxc_error_set(&p->err, VXC_EIO, "the random number generator failed");
     }
     to_hex(random, text);
-    data = old != NULL ? json_object()
-                       : json_pack("{s:o}", "secret", encode(vxc_slice_of_string(text)));
-    rv = require(p, name, old, data, NULL, json_object());
+    data = existing != NULL ? json_object()
+                            : json_pack("{s:o}", "secret", encode(vxc_slice_of_string(text)));
+    rv = ensure_secret(p, name, existing, data, NULL, json_object());
     json_decref(data);
-    json_decref(old);
+    json_decref(existing);
     return rv;
 }
 
 /* Adds a CA to the trusted ones; the first becomes the issuer. As in the chart, the fingerprint is
  * computed from the base64 text. */
-static int trust(struct provision *p, const char *name, const json_t *data)
+static int trust_authority(struct provision *p, const char *name, const json_t *data)
 {
     const char *certificate = text_of(data, "tls.crt");
     unsigned char digest[SHA256_DIGEST_LENGTH];
@@ -194,23 +195,24 @@ static int plan_authority(struct provision *p, const char *name)
 {
     struct vxc_tls_pair pair = {0};
     json_t *data = NULL;
-    json_t *old = NULL;
-    int rv = vxc_secrets_get(&p->secrets, name, &old, &p->err);
+    json_t *existing = NULL;
+    int rv = vxc_secrets_get(&p->secrets, name, &existing, &p->err);
 
-    if (rv == 0 && old == NULL) {
+    if (rv == 0 && existing == NULL) {
         rv = vxc_tls_pair_create_authority(&pair, &p->err);
     }
     if (rv == 0) {
-        data = old == NULL ? data_of_pair(&pair) : json_incref(json_object_get(old, "data"));
-        rv = trust(p, name, data);
+        data =
+            existing == NULL ? data_of_pair(&pair) : json_incref(json_object_get(existing, "data"));
+        rv = trust_authority(p, name, data);
     }
     if (rv == 0) {
-        rv = require(p, name, old, data, NULL,
-                     json_pack("{s:s,s:b}", "type", "kubernetes.io/tls", "immutable", true));
+        rv = ensure_secret(p, name, existing, data, NULL,
+                           json_pack("{s:s,s:b}", "type", "kubernetes.io/tls", "immutable", true));
     }
     vxc_tls_pair_deinit(&pair);
     json_decref(data);
-    json_decref(old);
+    json_decref(existing);
     return rv;
 }
 
@@ -241,37 +243,38 @@ static int check_rotation(struct provision *p, const char *name, const json_t *n
 static int plan_certificate(struct provision *p, const char *name, const char *subject,
                             bool is_node)
 {
-    json_t *own = json_pack("{s:O,s:s}", issuer_key, json_array_get(p->fingerprints, 0),
-                            subject_key, subject);
+    json_t *extra_annotations = json_pack("{s:O,s:s}", issuer_key,
+                                          json_array_get(p->fingerprints, 0), subject_key, subject);
     struct vxc_tls_pair pair = {0};
     json_t *data = NULL;
-    json_t *old = NULL;
-    int rv = own == NULL ? no_memory(p) : vxc_secrets_get(&p->secrets, name, &old, &p->err);
+    json_t *existing = NULL;
+    int rv = extra_annotations == NULL ? no_memory(p)
+                                       : vxc_secrets_get(&p->secrets, name, &existing, &p->err);
 
-    if (old != NULL && json_object_get(annotations_of(old), issuer_key) == NULL) {
+    if (existing != NULL && json_object_get(annotations_of(existing), issuer_key) == NULL) {
         rv = vxc_error_set(&p->err, VXC_EINVAL,
                            "the Secret %s was not created by the chart: delete it, or name your "
                            "own certificate in the values",
                            name);
-    } else if (old != NULL && is_node) {
-        rv = check_rotation(p, name, old);
+    } else if (existing != NULL && is_node) {
+        rv = check_rotation(p, name, existing);
     }
-    if (rv == 0 && has_all(annotations_of(old), own)) {
+    if (rv == 0 && is_patch_applied(annotations_of(existing), extra_annotations)) {
         data = json_object();
     } else if (rv == 0) {
         rv = vxc_tls_pair_issue(&pair, subject, &p->issuer, p->issuer_name, &p->err);
         data = rv == 0 ? data_of_pair(&pair) : NULL;
     }
     if (rv == 0) {
-        rv =
-            json_object_set_new(data, "ca.crt", encode(vxc_buffer_slice(&p->trusted))) != 0
-                ? no_memory(p)
-                : require(p, name, old, data, own, json_pack("{s:s}", "type", "kubernetes.io/tls"));
+        rv = json_object_set_new(data, "ca.crt", encode(vxc_buffer_slice(&p->trusted))) != 0
+                 ? no_memory(p)
+                 : ensure_secret(p, name, existing, data, extra_annotations,
+                                 json_pack("{s:s}", "type", "kubernetes.io/tls"));
     }
     vxc_tls_pair_deinit(&pair);
     json_decref(data);
-    json_decref(old);
-    json_decref(own);
+    json_decref(existing);
+    json_decref(extra_annotations);
     return rv;
 }
 
@@ -402,6 +405,6 @@ int vxc_provision_run(struct vxc_cli *cli)
     if (rv == 0) {
         return VXC_EXIT_DONE;
     }
-    return vxc_cli_fail(cli, rv == VXC_EINVAL ? VXC_EXIT_USAGE : VXC_EXIT_UNREACHED, "%s",
+    return vxc_cli_fail(cli, rv == VXC_EINVAL ? VXC_EXIT_USAGE : VXC_EXIT_UNREACHABLE, "%s",
                         p.err.text);
 }

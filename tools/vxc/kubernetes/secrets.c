@@ -97,7 +97,7 @@ int vxc_secrets_open(struct vxc_secrets *s, const struct vxc_cli *cli, const cha
     rv = find_server(&s->server, err);
     rv = rv != 0 ? rv : read_token(s, directory, err);
     rv = rv != 0 ? rv : vxc_tls_context_create(directory, VXC_TLS_CLIENT, &s->tls, err);
-    return rv != 0 ? rv : vxc_tls_external_widen(s->tls, err);
+    return rv != 0 ? rv : vxc_tls_external_allow_tls12(s->tls, err);
 }
 
 void vxc_secrets_close(struct vxc_secrets *s)
@@ -142,8 +142,8 @@ static int code_of(unsigned status)
 }
 
 /* `secret` is NULL for a write. A proxy or a throttling API server responds without JSON. */
-static int interpret(const struct vxc_http_response *response, json_t **secret,
-                     struct vxc_error *err)
+static int parse_response(const struct vxc_http_response *response, json_t **secret,
+                          struct vxc_error *err)
 {
     json_t *reply = json_loadb((const char *)response->body.data, response->body.size, 0, NULL);
     const char *message = json_string_value(json_object_get(reply, "message"));
@@ -163,8 +163,8 @@ static int interpret(const struct vxc_http_response *response, json_t **secret,
     return rv;
 }
 
-static int call(const struct vxc_secrets *s, const struct operation *operation, const char *name,
-                const json_t *body, json_t **secret, struct vxc_error *err)
+static int call_api(const struct vxc_secrets *s, const struct operation *operation,
+                    const char *name, const json_t *body, json_t **secret, struct vxc_error *err)
 {
     char *text = body == NULL ? strdup("") : json_dumps(body, JSON_COMPACT);
     char path[PATH_MAX];
@@ -188,7 +188,7 @@ static int call(const struct vxc_secrets *s, const struct operation *operation, 
 
         request.deadline_ms = vxc_min_u64(s->deadline_ms, vxc_clock_now_ms() + ATTEMPT_MS);
         rv = vxc_https_exchange(&request, &response, err);
-        rv = rv != 0 ? rv : interpret(&response, secret, err);
+        rv = rv != 0 ? rv : parse_response(&response, secret, err);
         vxc_buffer_free(&response.body);
         if (rv != 0) {
             (void)vxc_error_prefix(err, "cannot %s the Secret %s at %s port %s", operation->verb,
@@ -204,17 +204,17 @@ static int call(const struct vxc_secrets *s, const struct operation *operation, 
 int vxc_secrets_get(const struct vxc_secrets *s, const char *name, json_t **secret,
                     struct vxc_error *err)
 {
-    return call(s, &get, name, NULL, secret, err);
+    return call_api(s, &get, name, NULL, secret, err);
 }
 
 int vxc_secrets_create(const struct vxc_secrets *s, const char *name, const json_t *secret,
                        struct vxc_error *err)
 {
-    return call(s, &create, name, secret, NULL, err);
+    return call_api(s, &create, name, secret, NULL, err);
 }
 
 int vxc_secrets_patch(const struct vxc_secrets *s, const char *name, const json_t *patch,
                       struct vxc_error *err)
 {
-    return call(s, &update, name, patch, NULL, err);
+    return call_api(s, &update, name, patch, NULL, err);
 }

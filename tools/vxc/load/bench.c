@@ -24,7 +24,7 @@ static const char *const op_names[] = {
 static int find_op(struct vxc_cli *cli, struct vxc_load_options *options)
 {
     const char *text = cli->value[VXC_OPTION_OP] == NULL ? "map-put" : cli->value[VXC_OPTION_OP];
-    const char *meant;
+    const char *suggestion;
 
     for (size_t i = 0; i < OPS_COUNT; i++) {
         if (strcmp(op_names[i], text) == 0) {
@@ -32,12 +32,12 @@ static int find_op(struct vxc_cli *cli, struct vxc_load_options *options)
             return 0;
         }
     }
-    meant = vxc_text_suggest(text, op_names, OPS_COUNT);
+    suggestion = vxc_text_suggest(text, op_names, OPS_COUNT);
     return vxc_cli_fail(cli, VXC_EXIT_USAGE,
                         "--op \"%s\": expected map-put, map-get, counter-add, lock, mixed or "
                         "ping%s%s%s",
-                        text, meant == NULL ? "" : "; did you mean \"", meant == NULL ? "" : meant,
-                        meant == NULL ? "" : "\"?");
+                        text, suggestion == NULL ? "" : "; did you mean \"",
+                        suggestion == NULL ? "" : suggestion, suggestion == NULL ? "" : "\"?");
 }
 
 /* Accepts a bare number of seconds, or a duration with units. */
@@ -91,8 +91,8 @@ static int read_options(struct vxc_cli *cli, struct vxc_load_options *options)
 /* ---- filling ---- */
 
 /* Checks whether the key has a value of the requested size. */
-static int look_at_key(struct vxc_cli *cli, const struct vxc_load_options *options, uint64_t key,
-                       bool *right)
+static int check_key(struct vxc_cli *cli, const struct vxc_load_options *options, uint64_t key,
+                     bool *matches)
 {
     struct vxc_request request = vxc_request(VXC_CALL_MAP_GET);
     struct vxc_reply reply;
@@ -103,7 +103,7 @@ static int look_at_key(struct vxc_cli *cli, const struct vxc_load_options *optio
     request.name = vxc_text("bench");
     request.key = vxc_bytes(name, VXC_LOAD_KEY_SIZE);
     rv = vxc_cli_call(cli, &request, &reply);
-    *right = rv == 0 && reply.found && reply.value.size == options->value_size;
+    *matches = rv == 0 && reply.found && reply.value.size == options->value_size;
     return rv;
 }
 
@@ -121,7 +121,7 @@ static int decide_fill(struct vxc_cli *cli, struct vxc_load_options *options)
     const uint64_t samples[] = {0, keys / 3, keys / 2, keys - 1};
     struct vxc_request request = vxc_request(VXC_CALL_MAP_SIZE);
     struct vxc_reply reply;
-    bool right;
+    bool matches;
     int rv;
 
     request.name = vxc_text("bench");
@@ -129,11 +129,11 @@ static int decide_fill(struct vxc_cli *cli, struct vxc_load_options *options)
     if (rv != 0 || vxc_cli_has(cli, VXC_OPTION_NO_FILL) || !uses_map(options)) {
         return rv;
     }
-    right = reply.number >= 0 && (uint64_t)reply.number == keys;
-    for (size_t i = 0; rv == 0 && right && i < sizeof samples / sizeof samples[0]; i++) {
-        rv = look_at_key(cli, options, samples[i], &right);
+    matches = reply.number >= 0 && (uint64_t)reply.number == keys;
+    for (size_t i = 0; rv == 0 && matches && i < sizeof samples / sizeof samples[0]; i++) {
+        rv = check_key(cli, options, samples[i], &matches);
     }
-    options->fill = rv == 0 && !right;
+    options->fill = rv == 0 && !matches;
     if (options->fill) {
         vxc_cli_print_message(
             cli, "filling map bench with %" PRIu64 " keys of %" PRIu32 " bytes (not timed)", keys,
@@ -162,21 +162,21 @@ static void put_us(struct vxc_cli *cli, uint64_t ns)
 }
 
 /* Prints the error counts by error text: {"busy":3}. */
-static void put_faults(struct vxc_cli *cli, const struct vxc_load_report *r)
+static void put_error_counts(struct vxc_cli *cli, const struct vxc_load_report *r)
 {
-    char text[VXC_LOAD_FAULTS_MAX * 128] = "{";
+    char text[VXC_LOAD_ERROR_KINDS_MAX * 128] = "{";
     size_t size = 1;
 
-    for (unsigned i = 0; i < r->faults_count; i++) {
+    for (unsigned i = 0; i < r->error_kinds_count; i++) {
         size += (size_t)snprintf(text + size, sizeof text - size, "%s\"%.80s\":%" PRIu64,
-                                 i == 0 ? "" : ",", vxc_strerror(r->faults[i].code),
-                                 r->faults[i].count);
+                                 i == 0 ? "" : ",", vxc_strerror(r->error_kinds[i].code),
+                                 r->error_kinds[i].count);
     }
     text[size] = '}';
     vxc_out_json(&cli->out, vxc_slice(text, size + 1));
 }
 
-static void put_seconds(struct vxc_cli *cli, const struct vxc_load_report *r)
+static void put_per_second(struct vxc_cli *cli, const struct vxc_load_report *r)
 {
     struct vxc_buffer text = {0};
     char number[24];
@@ -192,8 +192,8 @@ static void put_seconds(struct vxc_cli *cli, const struct vxc_load_report *r)
     vxc_buffer_free(&text);
 }
 
-static void report(struct vxc_cli *cli, const struct vxc_load_options *options,
-                   const struct vxc_load_report *r)
+static void print_report(struct vxc_cli *cli, const struct vxc_load_options *options,
+                         const struct vxc_load_report *r)
 {
     static const char *const columns[] = {
         "op",       "connections",    "pipeline",       "keys",   "value_size", "operations",
@@ -221,16 +221,16 @@ static void report(struct vxc_cli *cli, const struct vxc_load_options *options,
     put_us(cli, r->latency_ns.max);
     put_us(cli, r->stall_ns);
     vxc_out_u64(&cli->out, r->errors);
-    put_faults(cli, r);
+    put_error_counts(cli, r);
     if (json) {
-        put_seconds(cli, r);
+        put_per_second(cli, r);
     }
     vxc_out_end_row(&cli->out);
     vxc_out_end(&cli->out);
 }
 
 /* Fails the benchmark after a change of primary. A request makes the client find the new one. */
-static int tell_primary(struct vxc_cli *cli, const char *before)
+static int fail_primary_changed(struct vxc_cli *cli, const char *before)
 {
     struct vxc_request request = vxc_request(VXC_CALL_MAP_SIZE);
     struct vxc_reply reply;
@@ -239,7 +239,7 @@ static int tell_primary(struct vxc_cli *cli, const char *before)
     request.name = vxc_text("bench");
     rv = vxc_cli_call(cli, &request, &reply);
     return rv != 0 ? rv
-                   : vxc_cli_fail(cli, VXC_EXIT_UNREACHED,
+                   : vxc_cli_fail(cli, VXC_EXIT_UNREACHABLE,
                                   "the primary changed from %s to %s; run the benchmark again",
                                   before, vxc_client_endpoint(cli->client));
 }
@@ -255,16 +255,16 @@ static int run_load(struct vxc_cli *cli, struct vxc_load_options *options,
     options->endpoint = endpoint;
     rv = vxc_load_run(options, result, &err);
     if (rv == VXC_ENOTPRIMARY) {
-        return tell_primary(cli, endpoint);
+        return fail_primary_changed(cli, endpoint);
     }
     if (rv != VXC_OK) {
         return vxc_cli_fail_code(cli, rv, err.text);
     }
-    report(cli, options, result);
+    print_report(cli, options, result);
     if (result->errors > 0) {
         return vxc_cli_fail(cli, VXC_EXIT_REFUSED,
                             "%" PRIu64 " of %" PRIu64 " operations failed: %s", result->errors,
-                            result->operations, vxc_strerror(result->faults[0].code));
+                            result->operations, vxc_strerror(result->error_kinds[0].code));
     }
     return VXC_EXIT_DONE;
 }

@@ -26,13 +26,14 @@ int vxc_load_out_of_memory(struct load *l)
 }
 
 /* Fills a connection's pipeline, while its unsent output is below 1 MiB. */
-static int issue(struct load *l, struct load_conn *c)
+static int issue_requests(struct load *l, struct load_conn *c)
 {
-    const size_t room = vxc_load_request_size_max(l->options);
+    const size_t request_size_max = vxc_load_request_size_max(l->options);
     const uint64_t before = c->sent;
 
     while (c->sent - c->answered < l->window && c->out.size < VXC_MIB && may_issue(l)) {
-        if (c->out.capacity - c->out.size < room && vxc_buffer_reserve(&c->out, room) != VXC_OK) {
+        if (c->out.capacity - c->out.size < request_size_max &&
+            vxc_buffer_reserve(&c->out, request_size_max) != VXC_OK) {
             return vxc_load_out_of_memory(l);
         }
         if (l->phase == PHASE_FILL) {
@@ -45,7 +46,7 @@ static int issue(struct load *l, struct load_conn *c)
     }
     if (c->sent > before) {
         c->batches[c->end++ % l->window_max] =
-            (struct batch){.ns = l->now_ns, .left = c->sent - before};
+            (struct batch){.sent_ns = l->now_ns, .left = c->sent - before};
     }
     return VXC_OK;
 }
@@ -129,31 +130,32 @@ static int on_handshake(struct load *l, struct load_conn *c, const struct vxc_fr
     return VXC_OK;
 }
 
-static void count_fault(struct vxc_load_report *r, int code)
+static void count_error(struct vxc_load_report *r, int code)
 {
     unsigned i = 0;
 
-    while (i < r->faults_count && r->faults[i].code != code && i < VXC_LOAD_FAULTS_MAX - 1) {
+    while (i < r->error_kinds_count && r->error_kinds[i].code != code &&
+           i < VXC_LOAD_ERROR_KINDS_MAX - 1) {
         i++;
     }
-    if (i == r->faults_count) {
-        r->faults[r->faults_count++].code = code;
+    if (i == r->error_kinds_count) {
+        r->error_kinds[r->error_kinds_count++].code = code;
     }
-    r->faults[i].count++;
+    r->error_kinds[i].count++;
     r->errors++;
 }
 
 /* Records the latency of the `count` oldest requests in flight, one batch at a time. */
-static void take_latency(struct load *l, struct load_conn *c, uint64_t count)
+static void record_latency(struct load *l, struct load_conn *c, uint64_t count)
 {
     while (count > 0) {
         struct batch *b = &c->batches[c->first % l->window_max];
-        const uint64_t now = count < b->left ? count : b->left;
+        const uint64_t answered = count < b->left ? count : b->left;
         if (l->phase == PHASE_MEASURE) {
-            vxc_histogram_record_many(&l->report->latency_ns, l->now_ns - b->ns, now);
+            vxc_histogram_record_many(&l->report->latency_ns, l->now_ns - b->sent_ns, answered);
         }
-        b->left -= now;
-        count -= now;
+        b->left -= answered;
+        count -= answered;
         c->first += b->left == 0;
     }
 }
@@ -172,7 +174,7 @@ static int fail_fill(struct load *l, const struct vxc_frame *frame, int code)
                          (const char *)why.data);
 }
 
-static int on_answer(struct load *l, struct load_conn *c, const struct vxc_frame *frame)
+static int on_response(struct load *l, struct load_conn *c, const struct vxc_frame *frame)
 {
     int code;
 
@@ -183,17 +185,17 @@ static int on_answer(struct load *l, struct load_conn *c, const struct vxc_frame
         return VXC_EPROTO;
     }
     if (l->phase == PHASE_FILL) {
-        code = vxc_load_judge_fill(frame);
+        code = vxc_load_check_put_reply(frame);
         if (code != VXC_OK) {
             return fail_fill(l, frame, code);
         }
     } else {
-        code = vxc_load_judge(&l->ops, c->index, c->answered, frame);
+        code = vxc_load_check_reply(&l->ops, c->index, c->answered, frame);
         if (code == VXC_ENOTPRIMARY) { /* only the primary can be measured */
             return vxc_error_set(l->err, code, "connection %u: %s", c->index, vxc_strerror(code));
         }
         if (code != VXC_OK) {
-            count_fault(l->report, code);
+            count_error(l->report, code);
         } else {
             l->second_successes++;
         }
@@ -208,7 +210,7 @@ static int on_frame(struct load *l, struct load_conn *c, const struct vxc_frame 
     if (c->stage < STAGE_RUNNING) {
         return on_handshake(l, c, frame);
     }
-    return (frame->flags & VXC_FRAME_EVENT) != 0 ? VXC_OK : on_answer(l, c, frame);
+    return (frame->flags & VXC_FRAME_EVENT) != 0 ? VXC_OK : on_response(l, c, frame);
 }
 
 static int bad_frame(struct load *l, const struct load_conn *c, int code)
@@ -217,9 +219,9 @@ static int bad_frame(struct load *l, const struct load_conn *c, int code)
 }
 
 /* Checksums the next bytes of a streamed frame, and handles the frame once it is complete. */
-static int pass(struct load *l, struct load_conn *c, struct vxc_slice *bytes)
+static int continue_streamed_frame(struct load *l, struct load_conn *c, struct vxc_slice *bytes)
 {
-    struct passing *p = &c->passing;
+    struct streamed_frame *p = &c->streamed_frame;
     const size_t size = p->left < bytes->size ? p->left : bytes->size;
     struct vxc_frame frame;
     uint32_t checksum;
@@ -240,9 +242,9 @@ static int pass(struct load *l, struct load_conn *c, struct vxc_slice *bytes)
 }
 
 /* `bytes` holds the start, at least VXC_LOAD_HEAD_SIZE bytes, of a frame of `need` bytes. */
-static void begin_passing(struct load_conn *c, struct vxc_slice *bytes, uint32_t need)
+static void begin_streamed_frame(struct load_conn *c, struct vxc_slice *bytes, uint32_t need)
 {
-    struct passing *p = &c->passing;
+    struct streamed_frame *p = &c->streamed_frame;
 
     memcpy(p->head, bytes->data, VXC_LOAD_HEAD_SIZE);
     p->crc =
@@ -252,17 +254,17 @@ static void begin_passing(struct load_conn *c, struct vxc_slice *bytes, uint32_t
 }
 
 /* Handles the complete frames at the start of `bytes`, and advances past them. */
-static int take_frames(struct load *l, struct load_conn *c, struct vxc_slice *bytes)
+static int process_frames(struct load *l, struct load_conn *c, struct vxc_slice *bytes)
 {
-    int rv = c->passing.left > 0 ? pass(l, c, bytes) : VXC_OK;
+    int rv = c->streamed_frame.left > 0 ? continue_streamed_frame(l, c, bytes) : VXC_OK;
 
     while (rv == VXC_OK) {
         struct vxc_frame frame;
         uint32_t need;
         rv = vxc_frame_decode(*bytes, VXC_FRAME_SIZE_MAX, &frame, &need);
         if (rv == VXC_EBUSY) {
-            if (need > VXC_LOAD_REST_MAX && bytes->size >= VXC_LOAD_HEAD_SIZE) {
-                begin_passing(c, bytes, need);
+            if (need > VXC_LOAD_PARTIAL_MAX && bytes->size >= VXC_LOAD_HEAD_SIZE) {
+                begin_streamed_frame(c, bytes, need);
             }
             return VXC_OK;
         }
@@ -277,35 +279,36 @@ static int take_frames(struct load *l, struct load_conn *c, struct vxc_slice *by
 
 /* Handles `size` new bytes in the shared buffer, which follow a gap for this connection's partial
  * frame. */
-static int take_input(struct load *l, struct load_conn *c, size_t size)
+static int process_input(struct load *l, struct load_conn *c, size_t size)
 {
-    const size_t kept = c->rest.size;
+    const size_t kept = c->partial_frame.size;
     const uint64_t answered = c->answered;
     struct vxc_slice bytes;
     int rv;
 
     if (kept > 0) {
-        memcpy(l->input, c->rest.data, kept);
-        vxc_buffer_clear(&c->rest);
+        memcpy(l->input, c->partial_frame.data, kept);
+        vxc_buffer_clear(&c->partial_frame);
     }
     bytes = vxc_slice(l->input, kept + size);
-    rv = take_frames(l, c, &bytes);
-    take_latency(l, c, c->answered - answered);
-    if (rv == VXC_OK && vxc_buffer_append(&c->rest, bytes.data, bytes.size) != VXC_OK) {
+    rv = process_frames(l, c, &bytes);
+    record_latency(l, c, c->answered - answered);
+    if (rv == VXC_OK && vxc_buffer_append(&c->partial_frame, bytes.data, bytes.size) != VXC_OK) {
         rv = vxc_load_out_of_memory(l);
     }
     return rv;
 }
 
 /* Decrypts `in` and handles the plaintext. */
-static int take_sealed(struct load *l, struct load_conn *c, struct vxc_slice in)
+static int process_tls_input(struct load *l, struct load_conn *c, struct vxc_slice in)
 {
     size_t got;
     int rv;
 
     do {
-        rv = vxc_tls_open(c->tls, &in, l->input + c->rest.size, VXC_LOAD_READ_SIZE, &got, l->err);
-        rv = rv != VXC_OK || got == 0 ? rv : take_input(l, c, got);
+        rv = vxc_tls_decrypt(c->tls, &in, l->input + c->partial_frame.size, VXC_LOAD_READ_SIZE,
+                             &got, l->err);
+        rv = rv != VXC_OK || got == 0 ? rv : process_input(l, c, got);
     } while (rv == VXC_OK && got == VXC_LOAD_READ_SIZE);
     return rv;
 }
@@ -313,7 +316,7 @@ static int take_sealed(struct load *l, struct load_conn *c, struct vxc_slice in)
 /* All connections read into one buffer. */
 static int read_conn(struct load *l, struct load_conn *c)
 {
-    uint8_t *to = c->tls == NULL ? l->input + c->rest.size : l->sealed;
+    uint8_t *to = c->tls == NULL ? l->input + c->partial_frame.size : l->sealed;
     const ssize_t got = recv(c->fd, to, VXC_LOAD_READ_SIZE, 0);
 
     if (got < 0 && (errno == EAGAIN || errno == EINTR)) {
@@ -322,9 +325,9 @@ static int read_conn(struct load *l, struct load_conn *c)
     if (got <= 0) {
         return fail_conn(l, c, got == 0 ? "closed by the server" : strerror(errno));
     }
-    l->now_ns = l->heard_ns = l->clock->monotonic_ns(l->clock->data);
-    return c->tls == NULL ? take_input(l, c, (size_t)got)
-                          : take_sealed(l, c, vxc_slice(to, (size_t)got));
+    l->now_ns = l->last_receive_ns = l->clock->monotonic_ns(l->clock->data);
+    return c->tls == NULL ? process_input(l, c, (size_t)got)
+                          : process_tls_input(l, c, vxc_slice(to, (size_t)got));
 }
 
 static int send_hello(struct load *l, struct load_conn *c)
@@ -380,16 +383,16 @@ int vxc_load_conn_serve(struct load *l, struct load_conn *c, uint32_t events)
         if (rv != VXC_OK) {
             return rv;
         }
-        c->stage = l->tls == NULL ? c->stage : STAGE_SHAKING;
+        c->stage = l->tls == NULL ? c->stage : STAGE_TLS_HANDSHAKE;
     }
-    if (c->stage == STAGE_SHAKING) {
+    if (c->stage == STAGE_TLS_HANDSHAKE) {
         rv = vxc_load_tls_handshake(l, c);
         rv = rv == VXC_OK ? send_hello(l, c) : rv == VXC_EBUSY ? VXC_OK : rv;
     } else if ((events & (EPOLLIN | EPOLLHUP | EPOLLERR)) != 0) {
         rv = read_conn(l, c);
     }
     if (rv == VXC_OK && c->stage == STAGE_RUNNING && l->phase != PHASE_CONNECT) {
-        rv = issue(l, c);
+        rv = issue_requests(l, c);
         if (rv == VXC_OK && l->phase == PHASE_MEASURE && c->sent == c->answered && !may_issue(l)) {
             c->stage = STAGE_DONE;
             l->done++;

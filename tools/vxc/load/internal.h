@@ -12,13 +12,13 @@
 #include "tools/vxc/load/load.h"
 #include "tools/vxc/load/ops.h"
 
-#define VXC_LOAD_READ_SIZE (256u * VXC_KIB) /* bytes per read; fits the L2 cache */
-#define VXC_LOAD_REST_MAX  (4u * VXC_KIB)   /* larger partial frames are streamed */
-#define VXC_LOAD_HEAD_SIZE 64u              /* bytes kept of a streamed frame, for checking */
+#define VXC_LOAD_READ_SIZE   (256u * VXC_KIB) /* bytes per read; fits the L2 cache */
+#define VXC_LOAD_PARTIAL_MAX (4u * VXC_KIB)   /* larger partial frames are streamed */
+#define VXC_LOAD_HEAD_SIZE   64u              /* bytes kept of a streamed frame, for checking */
 
 enum stage {
     STAGE_CONNECTING,
-    STAGE_SHAKING,
+    STAGE_TLS_HANDSHAKE,
     STAGE_HELLO,
     STAGE_SESSION,
     STAGE_RUNNING,
@@ -28,12 +28,12 @@ enum phase { PHASE_CONNECT, PHASE_FILL, PHASE_MEASURE };
 
 /* Requests that were sent together and share a timestamp. */
 struct batch {
-    uint64_t ns;
+    uint64_t sent_ns;
     uint64_t left; /* requests without a response yet */
 };
 
 /* A large frame that is checksummed as it arrives, without being buffered. */
-struct passing {
+struct streamed_frame {
     uint8_t head[VXC_LOAD_HEAD_SIZE];
     uint32_t left; /* bytes still to come; 0 = no frame */
     uint32_t crc;  /* of the bytes so far */
@@ -43,12 +43,12 @@ struct load_conn {
     int fd;
     enum stage stage;
     unsigned index;
-    uint32_t request_id;     /* of the last request */
-    uint64_t sent, answered; /* requests after the handshake */
-    struct batch *batches;   /* requests in flight; a ring of `window_max` batches */
-    uint64_t first, end;     /* ring positions, taken modulo `window_max` */
-    struct vxc_buffer rest;  /* the start of an incomplete frame */
-    struct passing passing;
+    uint32_t request_id;             /* of the last request */
+    uint64_t sent, answered;         /* requests after the handshake */
+    struct batch *batches;           /* requests in flight; a ring of `window_max` batches */
+    uint64_t first, end;             /* ring positions, taken modulo `window_max` */
+    struct vxc_buffer partial_frame; /* the start of an incomplete frame */
+    struct streamed_frame streamed_frame;
     struct vxc_buffer out;
     struct vxc_tls_stream *tls; /* NULL = plaintext */
     struct vxc_buffer sealed;   /* with TLS: the encrypted output */
@@ -73,11 +73,11 @@ struct load {
     uint64_t issued, answered;   /* requests in this phase */
     uint64_t began_ns, end_ns;   /* of the measurement; UINT64_MAX = no time limit */
     uint64_t now_ns;             /* when the connection's turn began */
-    uint64_t heard_ns;
-    uint64_t success_ns;  /* time of the last turn with a successful operation */
-    uint64_t second_ends; /* end of the second being counted */
+    uint64_t last_receive_ns;
+    uint64_t last_success_ns; /* time of the last turn with a successful operation */
+    uint64_t second_end_ns;   /* end of the second being counted */
     uint64_t second_successes;
-    size_t per_second_room;
+    size_t per_second_capacity;
     uint8_t *input;              /* VXC_LOAD_PARTIAL_MAX + VXC_LOAD_READ_SIZE bytes */
     struct vxc_tls_context *tls; /* NULL = plaintext */
     uint8_t *sealed;             /* VXC_LOAD_READ_SIZE bytes of encrypted input */

@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #define EVENTS_MAX      256
-#define CONNECT_AT_ONCE 256u            /* concurrent handshakes; listen queues are short */
+#define CONNECTING_MAX  256u            /* concurrent handshakes; listen queues are short */
 #define FILL_BYTES_MAX  (16u * VXC_MIB) /* in flight on all connections; below any server's limit */
 #define FILL_WINDOW_MAX 256u            /* requests in flight per connection */
 #define SECOND_NS       1000000000ull
@@ -14,8 +14,9 @@
 /* Requests in flight per connection while the map is filled. */
 static unsigned fill_window(const struct vxc_load_options *options)
 {
-    const uint64_t one = (uint64_t)options->connections * vxc_load_request_size_max(options);
-    const uint64_t window = FILL_BYTES_MAX / one;
+    const uint64_t round_bytes =
+        (uint64_t)options->connections * vxc_load_request_size_max(options);
+    const uint64_t window = FILL_BYTES_MAX / round_bytes;
 
     return window < 1 ? 1 : window > FILL_WINDOW_MAX ? FILL_WINDOW_MAX : (unsigned)window;
 }
@@ -28,10 +29,10 @@ static int begin_phase(struct load *l, enum phase phase)
     l->phase = phase;
     l->issued = l->answered = 0;
     l->window = phase == PHASE_FILL ? fill_window(l->options) : l->options->pipeline;
-    l->now_ns = l->heard_ns = l->clock->monotonic_ns(l->clock->data);
+    l->now_ns = l->last_receive_ns = l->clock->monotonic_ns(l->clock->data);
     if (phase == PHASE_MEASURE) {
-        l->began_ns = l->success_ns = l->now_ns;
-        l->second_ends = l->now_ns + SECOND_NS;
+        l->began_ns = l->last_success_ns = l->now_ns;
+        l->second_end_ns = l->now_ns + SECOND_NS;
         l->end_ns =
             l->options->seconds == 0 ? UINT64_MAX : l->now_ns + l->options->seconds * SECOND_NS;
     }
@@ -52,22 +53,22 @@ static int begin_next_phase(struct load *l)
     return VXC_OK;
 }
 
-static int close_second(struct load *l)
+static int finish_second(struct load *l)
 {
     struct vxc_load_report *r = l->report;
 
-    if (r->per_second_count == l->per_second_room) {
-        const size_t room = l->per_second_room == 0 ? 64 : l->per_second_room * 2;
-        uint64_t *larger = realloc(r->per_second, room * sizeof *larger);
+    if (r->per_second_count == l->per_second_capacity) {
+        const size_t capacity = l->per_second_capacity == 0 ? 64 : l->per_second_capacity * 2;
+        uint64_t *larger = realloc(r->per_second, capacity * sizeof *larger);
         if (larger == NULL) {
             return vxc_load_out_of_memory(l);
         }
         r->per_second = larger;
-        l->per_second_room = room;
+        l->per_second_capacity = capacity;
     }
     r->per_second[r->per_second_count++] = l->second_successes;
     l->second_successes = 0;
-    l->second_ends += SECOND_NS;
+    l->second_end_ns += SECOND_NS;
     if (l->options->on_second != NULL) {
         l->options->on_second(l->options->data, r->per_second_count,
                               r->per_second[r->per_second_count - 1]);
@@ -77,7 +78,7 @@ static int close_second(struct load *l)
 
 /* After a turn, updates the longest stall and the per-second counts. `successes_before` is
  * l->second_successes at the start of the turn. */
-static int look_at_time(struct load *l, uint64_t successes_before)
+static int update_time_stats(struct load *l, uint64_t successes_before)
 {
     int rv = VXC_OK;
 
@@ -85,24 +86,24 @@ static int look_at_time(struct load *l, uint64_t successes_before)
         return VXC_OK;
     }
     if (l->second_successes > successes_before) {
-        const uint64_t stall = l->now_ns - l->success_ns;
+        const uint64_t stall = l->now_ns - l->last_success_ns;
         l->report->stall_ns = stall > l->report->stall_ns ? stall : l->report->stall_ns;
-        l->success_ns = l->now_ns;
+        l->last_success_ns = l->now_ns;
     }
-    while (rv == VXC_OK && l->now_ns >= l->second_ends) {
-        rv = close_second(l);
+    while (rv == VXC_OK && l->now_ns >= l->second_end_ns) {
+        rv = finish_second(l);
     }
     return rv;
 }
 
-static int turn(struct load *l)
+static int run_turn(struct load *l)
 {
     struct epoll_event events[EVENTS_MAX];
     const uint64_t successes = l->second_successes;
     int rv = VXC_OK;
 
     while (rv == VXC_OK && l->begun < l->options->connections &&
-           l->begun - l->running < CONNECT_AT_ONCE) {
+           l->begun - l->running < CONNECTING_MAX) {
         rv = vxc_load_conn_begin(l);
     }
     if (rv != VXC_OK) {
@@ -113,15 +114,15 @@ static int turn(struct load *l)
     for (int i = 0; rv == VXC_OK && i < count; i++) {
         rv = vxc_load_conn_serve(l, events[i].data.ptr, events[i].events);
     }
-    if (rv == VXC_OK && l->now_ns - l->heard_ns > l->options->timeout_ms * 1000000ull) {
+    if (rv == VXC_OK && l->now_ns - l->last_receive_ns > l->options->timeout_ms * 1000000ull) {
         return vxc_error_set(l->err, VXC_ETIMEOUT, "no response from the server for %llu ms",
                              (unsigned long long)l->options->timeout_ms);
     }
-    rv = rv == VXC_OK ? look_at_time(l, successes) : rv;
+    rv = rv == VXC_OK ? update_time_stats(l, successes) : rv;
     return rv == VXC_OK ? begin_next_phase(l) : rv;
 }
 
-static void raise_descriptors(unsigned connections)
+static void raise_descriptor_limit(unsigned connections)
 {
     struct rlimit limit;
 
@@ -147,10 +148,10 @@ static int prepare(struct load *l)
         return l->err->code;
     }
     l->endpoint = parsed[0];
-    raise_descriptors(options->connections);
+    raise_descriptor_limit(options->connections);
     l->clock->random(l->clock->data, &seed, sizeof seed);
     l->epoll = epoll_create1(EPOLL_CLOEXEC);
-    l->input = malloc(VXC_LOAD_REST_MAX + VXC_LOAD_READ_SIZE);
+    l->input = malloc(VXC_LOAD_PARTIAL_MAX + VXC_LOAD_READ_SIZE);
     l->conns = calloc(options->connections, sizeof *l->conns);
     l->window_max = fill_window(options);
     l->window_max = l->window_max > options->pipeline ? l->window_max : options->pipeline;
@@ -178,7 +179,7 @@ static void clean_up(struct load *l)
             (void)close(c->fd); /* no more responses are needed */
         }
         free(c->batches);
-        vxc_buffer_free(&c->rest);
+        vxc_buffer_free(&c->partial_frame);
         vxc_buffer_free(&c->out);
         vxc_buffer_free(&c->sealed);
         vxc_tls_stream_free(c->tls);
@@ -205,10 +206,10 @@ int vxc_load_run(const struct vxc_load_options *options, struct vxc_load_report 
     int rv;
 
     *report = (struct vxc_load_report){0};
-    l.now_ns = l.heard_ns = l.clock->monotonic_ns(l.clock->data);
+    l.now_ns = l.last_receive_ns = l.clock->monotonic_ns(l.clock->data);
     rv = prepare(&l);
     while (rv == VXC_OK && l.done < options->connections) {
-        rv = turn(&l);
+        rv = run_turn(&l);
     }
     report->operations = l.answered;
     report->seconds = (double)(l.now_ns - l.began_ns) / 1e9;

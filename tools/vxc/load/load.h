@@ -19,9 +19,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define VXC_LOAD_PIPELINE_MAX 4096u
-#define VXC_LOAD_KEYS_MAX     1000000000u
-#define VXC_LOAD_FAULTS_MAX   16u /* distinct error codes counted; others add to the last */
+#define VXC_LOAD_PIPELINE_MAX    4096u
+#define VXC_LOAD_KEYS_MAX        1000000000u
+#define VXC_LOAD_ERROR_KINDS_MAX 16u /* distinct error codes counted; others add to the last */
 
 /* X(ID, name) */
 #define VXC_LOAD_OP_MAP(X)                                                                         \
@@ -60,7 +60,7 @@ struct vxc_load_options {
     void (*on_second)(void *data, uint64_t second, uint64_t successes); /* may be NULL */
 };
 
-struct vxc_load_fault {
+struct vxc_load_error_count {
     int code; /* VXC_E… */
     uint64_t count;
 };
@@ -68,8 +68,9 @@ struct vxc_load_fault {
 struct vxc_load_report {
     uint64_t operations; /* completed, successfully or not */
     uint64_t errors;
-    struct vxc_load_fault faults[VXC_LOAD_FAULTS_MAX]; /* in order of first occurrence */
-    unsigned faults_count;
+    struct vxc_load_error_count
+        error_kinds[VXC_LOAD_ERROR_KINDS_MAX]; /* in order of first occurrence */
+    unsigned error_kinds_count;
     double seconds;
     uint64_t stall_ns;    /* longest time without a successful operation */
     uint64_t *per_second; /* successes of each whole second; owned */

@@ -5,17 +5,17 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define POOL_SIZE (256u * VXC_KIB) /* a power of two that fits the L2 cache */
-#define KEY_SIZE  VXC_LOAD_KEY_SIZE
-#define PUT_TAIL  9u /* ttl u64, want_old u8: both 0 */
-#define NAME_MAP  "bench"
-#define NAME_ADD  "bench/"
+#define POOL_SIZE      (256u * VXC_KIB) /* a power of two that fits the L2 cache */
+#define KEY_SIZE       VXC_LOAD_KEY_SIZE
+#define PUT_TAIL       9u /* ttl u64, want_old u8: both 0 */
+#define MAP_NAME       "bench"
+#define COUNTER_PREFIX "bench/"
 
 /* Offsets of the variable fields in a template frame. */
 enum {
-    AT_KEY = VXC_FRAME_HEADER_SIZE + 4 + (sizeof NAME_MAP - 1) + 4,
-    AT_VALUE = AT_KEY + KEY_SIZE + 4,
-    AT_NUMBER = VXC_FRAME_HEADER_SIZE + 4 + (sizeof NAME_ADD - 1)
+    KEY_OFFSET = VXC_FRAME_HEADER_SIZE + 4 + (sizeof MAP_NAME - 1) + 4,
+    VALUE_OFFSET = KEY_OFFSET + KEY_SIZE + 4,
+    NUMBER_OFFSET = VXC_FRAME_HEADER_SIZE + 4 + (sizeof COUNTER_PREFIX - 1)
 };
 
 /* ---- randomness, keys ---- */
@@ -67,7 +67,7 @@ static int make_get(struct vxc_buffer *out)
     const size_t at = vxc_frame_begin(out, VXC_FRAME_REQUEST, VXC_KIND_MAP_GET, 0);
 
     vxc_load_key(key, 0);
-    (void)vxc_buffer_put_bytes(out, vxc_slice_of_string(NAME_MAP)); /* space was reserved */
+    (void)vxc_buffer_put_bytes(out, vxc_slice_of_string(MAP_NAME)); /* space was reserved */
     (void)vxc_buffer_put_bytes(out, vxc_slice(key, KEY_SIZE));
     return vxc_frame_finish(out, at);
 }
@@ -80,23 +80,23 @@ static int make_put(struct vxc_buffer *out, struct vxc_slice value)
     int rv;
 
     vxc_load_key(key, 0);
-    (void)vxc_buffer_put_bytes(out, vxc_slice_of_string(NAME_MAP)); /* space was reserved */
+    (void)vxc_buffer_put_bytes(out, vxc_slice_of_string(MAP_NAME)); /* space was reserved */
     (void)vxc_buffer_put_bytes(out, vxc_slice(key, KEY_SIZE));
     (void)vxc_buffer_put_bytes(out, value);
     (void)vxc_buffer_put_u64(out, 0); /* no ttl */
     (void)vxc_buffer_put_u8(out, 0);  /* the old value is not wanted */
     rv = vxc_frame_finish(out, at);
-    out->size = rv == VXC_OK ? AT_VALUE : out->size;
+    out->size = rv == VXC_OK ? VALUE_OFFSET : out->size;
     return rv;
 }
 
 static int make_add(struct vxc_buffer *out, unsigned digits)
 {
-    uint8_t name[sizeof NAME_ADD + VXC_LOAD_DIGITS_MAX] = NAME_ADD "000000000";
+    uint8_t name[sizeof COUNTER_PREFIX + VXC_LOAD_DIGITS_MAX] = COUNTER_PREFIX "000000000";
     const size_t at = vxc_frame_begin(out, VXC_FRAME_REQUEST, VXC_KIND_COUNTER_ADD, 0);
 
     /* space was reserved */
-    (void)vxc_buffer_put_bytes(out, vxc_slice(name, sizeof NAME_ADD - 1 + digits));
+    (void)vxc_buffer_put_bytes(out, vxc_slice(name, sizeof COUNTER_PREFIX - 1 + digits));
     (void)vxc_buffer_put_u64(out, 1);
     (void)vxc_buffer_put_u8(out, 0); /* the old number is not wanted */
     return vxc_frame_finish(out, at);
@@ -115,14 +115,14 @@ static void fill_pool(struct vxc_load_ops *ops, size_t size)
 int vxc_load_ops_init(struct vxc_load_ops *ops, const struct vxc_load_options *options,
                       uint64_t seed)
 {
-    const size_t room = vxc_load_request_size_max(options);
+    const size_t request_size_max = vxc_load_request_size_max(options);
     int rv = VXC_OK;
 
     *ops = (struct vxc_load_ops){.options = options, .random = seed};
     ops->pool = malloc(POOL_SIZE + options->value_size);
-    if (ops->pool == NULL || vxc_buffer_reserve(&ops->get, room) != VXC_OK ||
-        vxc_buffer_reserve(&ops->put, room) != VXC_OK ||
-        vxc_buffer_reserve(&ops->ping, room) != VXC_OK) {
+    if (ops->pool == NULL || vxc_buffer_reserve(&ops->get, request_size_max) != VXC_OK ||
+        vxc_buffer_reserve(&ops->put, request_size_max) != VXC_OK ||
+        vxc_buffer_reserve(&ops->ping, request_size_max) != VXC_OK) {
         return VXC_ENOMEM;
     }
     fill_pool(ops, POOL_SIZE + options->value_size);
@@ -134,7 +134,7 @@ int vxc_load_ops_init(struct vxc_load_ops *ops, const struct vxc_load_options *o
                                 vxc_frame_begin(&ops->ping, VXC_FRAME_REQUEST | VXC_FRAME_PING,
                                                 VXC_KIND_PING, 0));
     for (unsigned i = 0; rv == VXC_OK && i < VXC_LOAD_DIGITS_MAX; i++) {
-        rv = vxc_buffer_reserve(&ops->add[i], room);
+        rv = vxc_buffer_reserve(&ops->add[i], request_size_max);
         rv = rv != VXC_OK ? rv : make_add(&ops->add[i], i + 1);
     }
     return rv;
@@ -168,11 +168,11 @@ static uint8_t *copy_frame(struct vxc_buffer *out, const struct vxc_buffer *fram
     return at;
 }
 
-static void put_get(struct vxc_load_ops *ops, uint32_t request_id, struct vxc_buffer *out)
+static void append_get(struct vxc_load_ops *ops, uint32_t request_id, struct vxc_buffer *out)
 {
     uint8_t *frame = copy_frame(out, &ops->get);
 
-    write_digits(frame + AT_KEY + 4, KEY_SIZE - 4, random_below(ops, ops->options->keys));
+    write_digits(frame + KEY_OFFSET + 4, KEY_SIZE - 4, random_below(ops, ops->options->keys));
     vxc_frame_seal(frame, request_id);
 }
 
@@ -182,27 +182,28 @@ void vxc_load_put_fill(struct vxc_load_ops *ops, uint64_t key, uint32_t request_
     const uint32_t value_size = ops->options->value_size;
     uint8_t *frame = copy_frame(out, &ops->put);
 
-    write_digits(frame + AT_KEY + 4, KEY_SIZE - 4, key);
+    write_digits(frame + KEY_OFFSET + 4, KEY_SIZE - 4, key);
     memcpy(out->data + out->size, ops->pool + next_random(ops) % POOL_SIZE, value_size);
     memset(out->data + out->size + value_size, 0, PUT_TAIL);
     out->size += value_size + PUT_TAIL;
     vxc_frame_seal(frame, request_id);
 }
 
-static void put_add(struct vxc_load_ops *ops, uint32_t request_id, struct vxc_buffer *out)
+static void append_counter_add(struct vxc_load_ops *ops, uint32_t request_id,
+                               struct vxc_buffer *out)
 {
     const uint64_t number = random_below(ops, ops->options->keys);
     const unsigned digits = digits_of(number);
     uint8_t *frame = copy_frame(out, &ops->add[digits - 1]);
 
-    write_digits(frame + AT_NUMBER, digits, number);
+    write_digits(frame + NUMBER_OFFSET, digits, number);
     vxc_frame_seal(frame, request_id);
 }
 
 /* Only lock requests need a session. Their sequence numbers start at 1, and the floor acknowledges
  * all requests that are at least a full pipeline old. */
-static void put_lock(const struct vxc_load_ops *ops, unsigned connection, uint64_t nth,
-                     uint32_t request_id, struct vxc_buffer *out)
+static void append_lock_request(const struct vxc_load_ops *ops, unsigned connection, uint64_t nth,
+                                uint32_t request_id, struct vxc_buffer *out)
 {
     char name[32];
     const int size = snprintf(name, sizeof name, "bench-%u", connection);
@@ -220,13 +221,13 @@ static void put_lock(const struct vxc_load_ops *ops, unsigned connection, uint64
 /* Returns the operation of a connection's `nth` request. */
 static enum vxc_load_op op_of(const struct vxc_load_ops *ops, unsigned connection, uint64_t nth)
 {
-    uint64_t dice;
+    uint64_t decile;
 
     if (ops->options->op != VXC_LOAD_MIXED) {
         return ops->options->op;
     }
-    dice = (((nth + connection) * UINT64_C(0x9e3779b97f4a7c15)) >> 32) * 10 >> 32;
-    return dice < 7 ? VXC_LOAD_MAP_GET : dice < 9 ? VXC_LOAD_MAP_PUT : VXC_LOAD_COUNTER_ADD;
+    decile = (((nth + connection) * UINT64_C(0x9e3779b97f4a7c15)) >> 32) * 10 >> 32;
+    return decile < 7 ? VXC_LOAD_MAP_GET : decile < 9 ? VXC_LOAD_MAP_PUT : VXC_LOAD_COUNTER_ADD;
 }
 
 void vxc_load_put_request(struct vxc_load_ops *ops, unsigned connection, uint64_t nth,
@@ -237,13 +238,13 @@ void vxc_load_put_request(struct vxc_load_ops *ops, unsigned connection, uint64_
         vxc_load_put_fill(ops, random_below(ops, ops->options->keys), request_id, out);
         break;
     case VXC_LOAD_MAP_GET:
-        put_get(ops, request_id, out);
+        append_get(ops, request_id, out);
         break;
     case VXC_LOAD_COUNTER_ADD:
-        put_add(ops, request_id, out);
+        append_counter_add(ops, request_id, out);
         break;
     case VXC_LOAD_LOCK:
-        put_lock(ops, connection, nth, request_id, out);
+        append_lock_request(ops, connection, nth, request_id, out);
         break;
     default:
         vxc_frame_seal(copy_frame(out, &ops->ping), request_id);
@@ -252,7 +253,7 @@ void vxc_load_put_request(struct vxc_load_ops *ops, unsigned connection, uint64_
 
 /* ---- replies ---- */
 
-static int judge_error(const struct vxc_frame *reply)
+static int error_code_of(const struct vxc_frame *reply)
 {
     int64_t code;
 
@@ -264,7 +265,7 @@ static int judge_error(const struct vxc_frame *reply)
 }
 
 /* Payload: index u64, present u8, length u32, value. */
-static int judge_value(const struct vxc_load_ops *ops, const struct vxc_frame *reply)
+static int check_value_reply(const struct vxc_load_ops *ops, const struct vxc_frame *reply)
 {
     const uint32_t value_size = ops->options->value_size;
 
@@ -281,39 +282,40 @@ static int judge_value(const struct vxc_load_ops *ops, const struct vxc_frame *r
 }
 
 /* Payload: index u64, then acquired u8 or truth u8. */
-static int judge_lock(const struct vxc_frame *reply)
+static int check_lock_reply(const struct vxc_frame *reply)
 {
     return reply->payload.size < 9       ? VXC_EPROTO
            : reply->payload.data[8] == 1 ? VXC_OK
                                          : VXC_ENOTHELD;
 }
 
-int vxc_load_judge_fill(const struct vxc_frame *reply)
+int vxc_load_check_put_reply(const struct vxc_frame *reply)
 {
-    return reply->kind != VXC_KIND_VALUE_REPLY ? judge_error(reply)
+    return reply->kind != VXC_KIND_VALUE_REPLY ? error_code_of(reply)
            : reply->payload.size >= 9          ? VXC_OK
                                                : VXC_EPROTO;
 }
 
-int vxc_load_judge(const struct vxc_load_ops *ops, unsigned connection, uint64_t nth,
-                   const struct vxc_frame *reply)
+int vxc_load_check_reply(const struct vxc_load_ops *ops, unsigned connection, uint64_t nth,
+                         const struct vxc_frame *reply)
 {
     static const uint16_t lock_kinds[] = {VXC_KIND_LOCK_REPLY, VXC_KIND_TRUTH_REPLY};
 
     switch (op_of(ops, connection, nth)) {
     case VXC_LOAD_MAP_PUT:
-        return vxc_load_judge_fill(reply);
+        return vxc_load_check_put_reply(reply);
     case VXC_LOAD_MAP_GET:
-        return reply->kind == VXC_KIND_VALUE_REPLY ? judge_value(ops, reply) : judge_error(reply);
+        return reply->kind == VXC_KIND_VALUE_REPLY ? check_value_reply(ops, reply)
+                                                   : error_code_of(reply);
     case VXC_LOAD_COUNTER_ADD: /* index u64, number i64, found u8 */
-        return reply->kind != VXC_KIND_NUMBER_REPLY ? judge_error(reply)
+        return reply->kind != VXC_KIND_NUMBER_REPLY ? error_code_of(reply)
                : reply->payload.size >= 17          ? VXC_OK
                                                     : VXC_EPROTO;
     case VXC_LOAD_LOCK:
-        return reply->kind == lock_kinds[nth % 2] ? judge_lock(reply) : judge_error(reply);
+        return reply->kind == lock_kinds[nth % 2] ? check_lock_reply(reply) : error_code_of(reply);
     default:
         return reply->kind == VXC_KIND_PONG && (reply->flags & VXC_FRAME_PONG) != 0
                    ? VXC_OK
-                   : judge_error(reply);
+                   : error_code_of(reply);
     }
 }

@@ -47,9 +47,9 @@ void vxc_load_put_fill(struct vxc_load_ops *ops, uint64_t key, uint32_t request_
 /* Returns VXC_OK if the request succeeded and, for a get, the value has the right size. Otherwise
  * returns the server's code, VXC_ENOTFOUND, VXC_ENOTHELD, or VXC_EPROTO for an unexpected reply.
  * Reads only the first bytes of the payload. */
-int vxc_load_judge(const struct vxc_load_ops *ops, unsigned connection, uint64_t nth,
-                   const struct vxc_frame *reply);
+int vxc_load_check_reply(const struct vxc_load_ops *ops, unsigned connection, uint64_t nth,
+                         const struct vxc_frame *reply);
 /* Checks the reply to vxc_load_put_fill(). */
-int vxc_load_judge_fill(const struct vxc_frame *reply);
+int vxc_load_check_put_reply(const struct vxc_frame *reply);
 
 #endif

@@ -54,7 +54,7 @@ int vxc_load_tls_seal(struct load *l, struct load_conn *c)
     if (c->tls == NULL || c->out.size == 0 || c->sealed.size >= VXC_MIB) {
         return VXC_OK;
     }
-    rv = vxc_tls_seal(c->tls, vxc_buffer_slice(&c->out), &c->sealed, l->err);
+    rv = vxc_tls_encrypt(c->tls, vxc_buffer_slice(&c->out), &c->sealed, l->err);
     vxc_buffer_clear(&c->out);
     return rv;
 }

@@ -16,7 +16,7 @@ struct process {
 
 struct processes {
     struct process *list;
-    size_t count, room;
+    size_t count, capacity;
 };
 
 /* Parses /proc/PID/stat: "PID (NAME) STATE PARENT …". NAME may contain spaces and parentheses. */
@@ -58,15 +58,15 @@ static bool list_processes(struct processes *all)
         if (!isdigit((unsigned char)entry->d_name[0])) {
             continue;
         }
-        if (all->count == all->room) {
-            const size_t room = all->room == 0 ? 256 : 2 * all->room;
-            struct process *list = realloc(all->list, room * sizeof *list);
+        if (all->count == all->capacity) {
+            const size_t capacity = all->capacity == 0 ? 256 : 2 * all->capacity;
+            struct process *list = realloc(all->list, capacity * sizeof *list);
             if (list == NULL) {
                 done = false;
                 break;
             }
             all->list = list;
-            all->room = room;
+            all->capacity = capacity;
         }
         all->count += read_process(entry->d_name, &all->list[all->count]);
     }
@@ -76,16 +76,17 @@ static bool list_processes(struct processes *all)
     return done;
 }
 
-static void tell(const struct process *process, int number, struct vxc_descendants *result)
+static void signal_process(const struct process *process, int number,
+                           struct vxc_descendants_result *result)
 {
     if (kill(process->id, number) == 0) {
-        result->told++;
+        result->signaled++;
         if (number != 0 && process->stopped) {
             (void)kill(process->id, SIGCONT); /* fails only if it has just exited */
         }
     } else if (errno == EPERM) {
-        result->refused = process->id;
-        (void)snprintf(result->name, sizeof result->name, "%s", process->name);
+        result->denied_pid = process->id;
+        (void)snprintf(result->denied_name, sizeof result->denied_name, "%s", process->name);
     }
 }
 
@@ -100,8 +101,9 @@ static bool is_spared(const struct vxc_descendants_spared *spared, pid_t id)
 }
 
 /* Breadth-first traversal, which uses the front of the list as its queue. */
-static void tell_below(struct processes *all, pid_t root, int number,
-                       const struct vxc_descendants_spared *spared, struct vxc_descendants *result)
+static void signal_descendants(struct processes *all, pid_t root, int number,
+                               const struct vxc_descendants_spared *spared,
+                               struct vxc_descendants_result *result)
 {
     size_t found = 0;
 
@@ -112,21 +114,21 @@ static void tell_below(struct processes *all, pid_t root, int number,
             if (child.parent == parent && !is_spared(spared, child.id)) {
                 all->list[i] = all->list[found];
                 all->list[found++] = child;
-                tell(&child, number, result);
+                signal_process(&child, number, result);
             }
         }
     }
 }
 
 bool vxc_descendants_signal(pid_t root, int number, const struct vxc_descendants_spared *spared,
-                            struct vxc_descendants *result)
+                            struct vxc_descendants_result *result)
 {
     struct processes all = {0};
     const bool listed = list_processes(&all);
 
-    *result = (struct vxc_descendants){0};
+    *result = (struct vxc_descendants_result){0};
     if (listed) {
-        tell_below(&all, root, number, spared, result);
+        signal_descendants(&all, root, number, spared, result);
     }
     free(all.list);
     return listed;

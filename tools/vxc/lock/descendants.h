@@ -15,17 +15,17 @@ struct vxc_descendants_spared {
 };
 
 /* The result of signaling all descendants. */
-struct vxc_descendants {
-    size_t told;   /* number of processes */
-    pid_t refused; /* a process of another user that could not be signaled; 0 = none */
-    char name[32]; /* program name of `denied_pid` */
+struct vxc_descendants_result {
+    size_t signaled;      /* number of processes */
+    pid_t denied_pid;     /* a process of another user that could not be signaled; 0 = none */
+    char denied_name[32]; /* program name of `denied_pid` */
 };
 
 /* Sends signal `number` to all descendants of `root`, parents first; 0 only counts them. Stopped
  * processes also get SIGCONT. Returns false if /proc is missing or memory runs out. `spared` may be
  * NULL. */
 bool vxc_descendants_signal(pid_t root, int number, const struct vxc_descendants_spared *spared,
-                            struct vxc_descendants *result);
+                            struct vxc_descendants_result *result);
 
 /* Records the current children of `root`. Returns false if they cannot be listed or are too
  * many. */

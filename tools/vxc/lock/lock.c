@@ -48,7 +48,7 @@ static void put_lock(struct vxc_out *out, struct vxc_bytes name, const struct vx
     vxc_out_u64(out, l->waiting);
 }
 
-static void end_lock(struct vxc_out *out, const struct vxc_msg_lock_info *l, uint64_t now_ms)
+static void end_lock_row(struct vxc_out *out, const struct vxc_msg_lock_info *l, uint64_t now_ms)
 {
     if (vxc_out_is_json(out) && l->held) {
         vxc_out_u64(out, age_of(l->since_ms, now_ms));
@@ -67,7 +67,7 @@ static bool on_lock(struct vxc_cli *cli, void *now_ms, struct vxc_bytes first,
 {
     struct vxc_message m;
 
-    if (!vxc_view_is_listed(cli, vxc_slice_of(first))) {
+    if (!vxc_view_matches_prefix(cli, vxc_slice_of(first))) {
         return false;
     }
     if (vxc_message_decode(VXC_KIND_LOCK_INFO, vxc_slice_of(second), &m) != VXC_OK) {
@@ -75,7 +75,7 @@ static bool on_lock(struct vxc_cli *cli, void *now_ms, struct vxc_bytes first,
         return false;
     }
     put_lock(&cli->out, first, &m.lock_info);
-    end_lock(&cli->out, &m.lock_info, *(const uint64_t *)now_ms);
+    end_lock_row(&cli->out, &m.lock_info, *(const uint64_t *)now_ms);
     return true;
 }
 
@@ -171,7 +171,7 @@ static int info_row(struct vxc_cli *cli)
     vxc_out_begin_single(&cli->out, is_json ? json_columns : columns);
     put_lock(&cli->out, request.name, &m.lock_info);
     vxc_out_json(&cli->out, vxc_buffer_slice(&queue));
-    end_lock(&cli->out, &m.lock_info, now_ms);
+    end_lock_row(&cli->out, &m.lock_info, now_ms);
     vxc_out_end(&cli->out);
     vxc_buffer_free(&queue);
     return VXC_EXIT_DONE;
@@ -297,7 +297,7 @@ static int run_release(struct vxc_cli *cli)
 
 #define WAIT_HELP    "exit 4 if the lock is not acquired within TIME; default: wait indefinitely"
 #define NO_WAIT_HELP "exit 4 immediately if the lock is held"
-#define WAITS        (VXC_OPTION_BIT(WAIT) | VXC_OPTION_BIT(NO_WAIT) | VXC_OPTION_BIT(LEASE))
+#define WAIT_OPTIONS (VXC_OPTION_BIT(WAIT) | VXC_OPTION_BIT(NO_WAIT) | VXC_OPTION_BIT(LEASE))
 
 const struct vxc_cli_command vxc_lock_commands[] = {
     {.name = "run",
@@ -317,7 +317,7 @@ const struct vxc_cli_command vxc_lock_commands[] = {
                                             "with the cluster, from 100ms to 1h; default 20s"}),
      .args_min = 2,
      .args_max = -1,
-     .options = WAITS | VXC_OPTION_BIT(KILL_AFTER),
+     .options = WAIT_OPTIONS | VXC_OPTION_BIT(KILL_AFTER),
      .stop_after = 2,
      .run = vxc_run_lock_run},
     {.name = "list",
@@ -354,7 +354,7 @@ const struct vxc_cli_command vxc_lock_commands[] = {
          {VXC_OPTION_LEASE, "how long to hold the lock, from 100ms to 1h; default 20s"}),
      .args_min = 1,
      .args_max = 1,
-     .options = WAITS,
+     .options = WAIT_OPTIONS,
      .run = run_acquire},
     {.name = "release",
      .arguments = "LOCK HANDLE",
@@ -377,7 +377,7 @@ const struct vxc_cli_command vxc_lock_commands[] = {
      .args_max = 1,
      .operation = VXC_CALL_LOCK_DESTROY,
      .fields = "n",
-     .show = VXC_SHOW_DONE,
+     .show = VXC_SHOW_CHANGED,
      .destructive = true},
     {0},
 };

@@ -18,19 +18,19 @@
 
 struct front {
     struct vxc_cli *cli;
-    struct vxc_lock_page *page;
-    pid_t keeper;
+    struct vxc_lock_shared *shared;
+    pid_t supervisor;
     int signals;
     struct vxc_descendants_spared spared; /* children that predate the supervisor */
-    bool adopts;                          /* adopts the supervisor's orphans */
-    bool told;                            /* because the supervisor is unresponsive */
+    bool is_subreaper;                    /* adopts the supervisor's orphans */
+    bool sigterm_sent;                    /* because the supervisor is unresponsive */
     bool interrupted;                     /* by Ctrl-C */
-    int quit;         /* a terminating signal received before the lock; 0 = none */
-    uint64_t quit_ms; /* by then the supervisor must have left the lock's queue */
+    int quit_signal;           /* a terminating signal received before the lock; 0 = none */
+    uint64_t quit_deadline_ms; /* by then the supervisor must have left the lock's queue */
 };
 
 /* Routes termination, job control and user-defined signals to a signalfd. */
-static int take_signals(struct front *f, sigset_t *inherited)
+static int open_signal_fd(struct front *f, sigset_t *inherited)
 {
     static const int numbers[] = {SIGHUP,  SIGINT,  SIGQUIT, SIGTERM, SIGUSR1,
                                   SIGUSR2, SIGTSTP, SIGCONT, SIGCHLD};
@@ -51,43 +51,43 @@ static int take_signals(struct front *f, sigset_t *inherited)
 }
 
 /* Stops this process like Ctrl-Z. That has no effect if no shell could resume it. */
-static void stop(struct front *f)
+static void suspend_self(struct front *f)
 {
     sigset_t set;
 
     (void)sigemptyset(&set);
     (void)sigaddset(&set, SIGTSTP);
-    atomic_store(&f->page->stopped, true);
+    atomic_store(&f->shared->front_stopped, true);
     (void)raise(SIGTSTP);
     (void)sigprocmask(SIG_UNBLOCK, &set, NULL); /* the process stops here */
     (void)sigprocmask(SIG_BLOCK, &set, NULL);
-    atomic_store(&f->page->stopped, false);
+    atomic_store(&f->shared->front_stopped, false);
 }
 
-static bool ends_a_program(int number)
+static bool is_terminating_signal(int number)
 {
     return number == SIGINT || number == SIGTERM || number == SIGHUP || number == SIGQUIT;
 }
 
-static void pass_signals_on(struct front *f)
+static void forward_signals(struct front *f)
 {
     struct signalfd_siginfo info;
 
     while (read(f->signals, &info, sizeof info) > 0) {
         const int number = (int)info.ssi_signo;
         const bool by_terminal = info.ssi_code == SI_KERNEL;
-        const bool running = atomic_load(&f->page->command) != 0;
-        const union sigval sender = {.sival_int =
-                                         by_terminal ? VXC_LOCK_SENT_TO_ALL : VXC_LOCK_SENT_TO_US};
+        const bool running = atomic_load(&f->shared->command_pid) != 0;
+        const union sigval sender = {.sival_int = by_terminal ? VXC_LOCK_SENT_TO_GROUP
+                                                              : VXC_LOCK_SENT_TO_FRONT};
         f->interrupted = f->interrupted || (number == SIGINT && by_terminal);
         if (number == SIGTSTP && !running) {
-            stop(f); /* once the command runs, the supervisor stops us with it */
+            suspend_self(f); /* once the command runs, the supervisor stops us with it */
         } else if (number != SIGCHLD && (running || number != SIGCONT) &&
-                   !(by_terminal && vxc_cli_ignores(number))) { /* as under nohup */
-            (void)sigqueue(f->keeper, number, sender); /* fails only if it has just exited */
-            if (!running && ends_a_program(number) && f->quit == 0) {
-                f->quit = number;
-                f->quit_ms = vxc_lock_now_ms(f->page) + VXC_LOCK_QUIT_MS;
+                   !(by_terminal && vxc_cli_signal_is_ignored(number))) { /* as under nohup */
+            (void)sigqueue(f->supervisor, number, sender); /* fails only if it has just exited */
+            if (!running && is_terminating_signal(number) && f->quit_signal == 0) {
+                f->quit_signal = number;
+                f->quit_deadline_ms = vxc_lock_now_ms(f->shared) + VXC_LOCK_QUIT_MS;
             }
         }
     }
@@ -102,7 +102,7 @@ static bool has_children(void)
 }
 
 /* Reaps exited children, and stores the command's exit status in *result. */
-static void bury(pid_t command, int *result)
+static void reap_children(pid_t command, int *result)
 {
     int status;
     pid_t child;
@@ -116,23 +116,23 @@ static void bury(pid_t command, int *result)
 
 /* The supervisor was killed, so the lock is not being renewed. Kills the command's processes, which
  * this process has adopted. */
-static int end_orphans(const struct front *f)
+static int kill_orphans(const struct front *f)
 {
-    const uint64_t give_up_ms = vxc_lock_now_ms(f->page) + VXC_LOCK_KILL_MS;
-    const pid_t command = (pid_t)atomic_load(&f->page->command);
+    const uint64_t give_up_ms = vxc_lock_now_ms(f->shared) + VXC_LOCK_KILL_MS;
+    const pid_t command = (pid_t)atomic_load(&f->shared->command_pid);
     int result = VXC_EXIT_SIGNAL + SIGKILL;
-    struct vxc_descendants told;
+    struct vxc_descendants_result signal_result;
 
     if (command == 0) { /* the supervisor was still waiting for the lock */
-        return f->quit != 0 ? VXC_EXIT_SIGNAL + f->quit : result;
+        return f->quit_signal != 0 ? VXC_EXIT_SIGNAL + f->quit_signal : result;
     }
-    while (f->adopts) { /* otherwise PR_SET_PDEATHSIG has killed the command */
-        const bool listed = vxc_descendants_signal(getpid(), SIGKILL, &f->spared, &told);
-        bury(command, &result);
-        if (!listed || (told.told == 0 && told.refused == 0)) {
+    while (f->is_subreaper) { /* otherwise PR_SET_PDEATHSIG has killed the command */
+        const bool listed = vxc_descendants_signal(getpid(), SIGKILL, &f->spared, &signal_result);
+        reap_children(command, &result);
+        if (!listed || (signal_result.signaled == 0 && signal_result.denied_pid == 0)) {
             break;
         }
-        if (vxc_lock_now_ms(f->page) >= give_up_ms) {
+        if (vxc_lock_now_ms(f->shared) >= give_up_ms) {
             (void)vxc_cli_fail(f->cli, result,
                                "cannot kill the remaining processes of the command");
             return result;
@@ -140,8 +140,8 @@ static int end_orphans(const struct front *f)
         (void)poll(NULL, 0, 10);
     }
     /* Best effort: close the session, so that waiters need not wait for the lease to expire. */
-    if (!f->told && vxc_cli_client(f->cli) == 0 &&
-        vxc_client_session_resume(f->cli->client, &f->page->session) == VXC_OK) {
+    if (!f->sigterm_sent && vxc_cli_client(f->cli) == 0 &&
+        vxc_client_session_resume(f->cli->client, &f->shared->session) == VXC_OK) {
         (void)vxc_client_session_close(f->cli->client);
     }
     return result;
@@ -149,63 +149,64 @@ static int end_orphans(const struct front *f)
 
 /* Enforces the lease if the supervisor is stopped or stuck and does not report renewals. Returns
  * the time until the next check in ms, or -1. */
-static int watch_keeper(struct front *f)
+static int check_supervisor(struct front *f)
 {
-    const uint64_t now_ms = vxc_lock_now_ms(f->page);
-    const uint64_t expiry_ms = atomic_load(&f->page->expiry_ms);
-    const uint64_t tell_ms = (atomic_load(&f->page->doubt_ms) + expiry_ms) / 2;
-    struct vxc_descendants told;
+    const uint64_t now_ms = vxc_lock_now_ms(f->shared);
+    const uint64_t expiry_ms = atomic_load(&f->shared->expiry_ms);
+    const uint64_t sigterm_at_ms = (atomic_load(&f->shared->lost_at_ms) + expiry_ms) / 2;
+    struct vxc_descendants_result signal_result;
 
-    if (expiry_ms == 0 && f->quit != 0) { /* it may be blocked on an unresponsive server */
-        if (now_ms >= f->quit_ms) {
-            (void)kill(f->keeper, SIGKILL); /* fails only if it has just exited */
+    if (expiry_ms == 0 && f->quit_signal != 0) { /* it may be blocked on an unresponsive server */
+        if (now_ms >= f->quit_deadline_ms) {
+            (void)kill(f->supervisor, SIGKILL); /* fails only if it has just exited */
             return -1;
         }
-        return (int)(f->quit_ms - now_ms) + 1;
+        return (int)(f->quit_deadline_ms - now_ms) + 1;
     }
-    if (expiry_ms == 0 || atomic_load(&f->page->ending)) {
+    if (expiry_ms == 0 || atomic_load(&f->shared->lock_lost)) {
         return -1; /* no lock yet, or the supervisor is handling its loss */
     }
-    if (now_ms < tell_ms) {
-        f->told = false;
-        return (int)(tell_ms - now_ms) + 1;
+    if (now_ms < sigterm_at_ms) {
+        f->sigterm_sent = false;
+        return (int)(sigterm_at_ms - now_ms) + 1;
     }
     if (now_ms >= expiry_ms) {
-        (void)kill(f->keeper, SIGKILL); /* its exit wakes us up */
+        (void)kill(f->supervisor, SIGKILL); /* its exit wakes us up */
         return -1;
     }
-    if (!f->told) {
-        f->told = true;
+    if (!f->sigterm_sent) {
+        f->sigterm_sent = true;
         (void)vxc_cli_fail(f->cli, 0,
                            "the lock is lost: the lock keeper process is not responding; sending "
                            "SIGTERM to the command");
-        (void)vxc_descendants_signal(f->keeper, SIGTERM, NULL, &told); /* SIGKILL follows */
+        (void)vxc_descendants_signal(f->supervisor, SIGTERM, NULL,
+                                     &signal_result); /* SIGKILL follows */
     }
     return (int)(expiry_ms - now_ms) + 1;
 }
 
-static int follow_keeper(struct front *f)
+static int wait_for_supervisor(struct front *f)
 {
     struct pollfd poller = {.fd = f->signals, .events = POLLIN};
 
     for (;;) {
         int status;
-        const pid_t ended = waitpid(f->keeper, &status, WNOHANG);
-        if (ended == f->keeper) {
-            return WIFEXITED(status) ? WEXITSTATUS(status) : end_orphans(f);
+        const pid_t ended = waitpid(f->supervisor, &status, WNOHANG);
+        if (ended == f->supervisor) {
+            return WIFEXITED(status) ? WEXITSTATUS(status) : kill_orphans(f);
         }
-        (void)poll(&poller, 1, watch_keeper(f)); /* the loop rechecks everything anyway */
-        pass_signals_on(f);
+        (void)poll(&poller, 1, check_supervisor(f)); /* the loop rechecks everything anyway */
+        forward_signals(f);
     }
 }
 
 /* If Ctrl-C killed the command, dies from SIGINT too; otherwise a calling shell would continue its
  * script. */
-static void end_as_interrupted(const struct front *f)
+static void reraise_sigint(const struct front *f)
 {
     sigset_t set;
 
-    if (f->interrupted && atomic_load(&f->page->killed_by) == SIGINT) {
+    if (f->interrupted && atomic_load(&f->shared->killed_by) == SIGINT) {
         (void)signal(SIGINT, SIG_DFL);
         (void)sigemptyset(&set);
         (void)sigaddset(&set, SIGINT);
@@ -225,33 +226,34 @@ int vxc_run_lock_run(struct vxc_cli *cli)
     if (rv != 0) {
         return rv;
     }
-    f.page = mmap(NULL, sizeof *f.page, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-    if (f.page == MAP_FAILED) {
+    f.shared =
+        mmap(NULL, sizeof *f.shared, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    if (f.shared == MAP_FAILED) {
         return vxc_cli_fail_code(cli, VXC_ENOMEM, "");
     }
-    rv = take_signals(&f, &inherited);
+    rv = open_signal_fd(&f, &inherited);
     if (rv == 0) {
         (void)fflush(NULL); /* or the child would repeat buffered output */
         /* Adopt orphans only if they can be distinguished from the children to spare. */
-        f.adopts = !has_children() || vxc_descendants_spare(getpid(), &f.spared);
-        (void)prctl(PR_SET_CHILD_SUBREAPER, f.adopts ? 1 : 0); /* supported since Linux 3.4 */
-        f.keeper = fork();
-        if (f.keeper == 0) {
+        f.is_subreaper = !has_children() || vxc_descendants_spare(getpid(), &f.spared);
+        (void)prctl(PR_SET_CHILD_SUBREAPER, f.is_subreaper ? 1 : 0); /* supported since Linux 3.4 */
+        f.supervisor = fork();
+        if (f.supervisor == 0) {
             (void)close(f.signals);
             if (cli->client != NULL) { /* the existing client belongs to the front */
                 vxc_client_abandon(cli->client);
                 cli->client = NULL;
             }
-            return vxc_lock_keep(cli, &wait, f.page, front, &inherited);
+            return vxc_lock_supervise(cli, &wait, f.shared, front, &inherited);
         }
         (void)signal(SIGPIPE, SIG_IGN); /* a closed stderr must not kill us */
-        rv = f.keeper > 0 ? follow_keeper(&f)
-                          : vxc_cli_fail(cli, VXC_EXIT_CANNOT_RUN, "fork: %s", strerror(errno));
+        rv = f.supervisor > 0 ? wait_for_supervisor(&f)
+                              : vxc_cli_fail(cli, VXC_EXIT_CANNOT_RUN, "fork: %s", strerror(errno));
     }
     if (f.signals >= 0) {
         (void)close(f.signals); /* only read */
     }
-    end_as_interrupted(&f);
-    (void)munmap(f.page, sizeof *f.page);
+    reraise_sigint(&f);
+    (void)munmap(f.shared, sizeof *f.shared);
     return rv;
 }

@@ -18,27 +18,30 @@
 #include <stdatomic.h>
 
 /* Memory shared by the front and the supervisor. Times are from vxc_lock_now_ms(). */
-struct vxc_lock_page {
-    _Atomic bool server_is_here;       /* so it is suspended together with this host */
+struct vxc_lock_shared {
+    _Atomic bool server_is_local;      /* so it is suspended together with this host */
     struct vxc_session_handle session; /* the lock's session; valid once `command_pid` is set */
-    _Atomic int64_t command;           /* 0 until the command runs */
+    _Atomic int64_t command_pid;       /* 0 until the command runs */
     _Atomic int killed_by;             /* the signal that killed the command, or 0 */
-    _Atomic uint64_t doubt_ms;         /* without a renewal by then, the lock is treated as lost */
+    _Atomic uint64_t lost_at_ms;       /* without a renewal by then, the lock is treated as lost */
     _Atomic uint64_t expiry_ms;        /* without a renewal by then, the command is killed */
-    _Atomic bool stopped;              /* by Ctrl-Z, while waiting for the lock */
-    _Atomic bool ending;               /* the supervisor is terminating the command */
+    _Atomic bool front_stopped;        /* by Ctrl-Z, while waiting for the lock */
+    _Atomic bool lock_lost;            /* the supervisor is terminating the command */
 };
 
 /* Accompanies each signal that the front forwards: whether the command has received it too. */
-enum vxc_lock_sender { VXC_LOCK_SENT_TO_US = 1, VXC_LOCK_SENT_TO_ALL = 2 /* by the terminal */ };
+enum vxc_lock_signal_target {
+    VXC_LOCK_SENT_TO_FRONT = 1,
+    VXC_LOCK_SENT_TO_GROUP = 2 /* by the terminal */
+};
 
 /* Returns a time that advances like the server's: it includes system suspend, unless the server is
  * on this host. */
-uint64_t vxc_lock_now_ms(const struct vxc_lock_page *page);
+uint64_t vxc_lock_now_ms(const struct vxc_lock_shared *shared);
 
 /* Runs the supervisor: acquires the lock, runs the command and returns its exit status. `front` is
  * the parent process; `inherited` is the signal mask that the front started with. */
-int vxc_lock_keep(struct vxc_cli *cli, struct vxc_lock_wait *wait, struct vxc_lock_page *page,
-                  pid_t front, const sigset_t *inherited);
+int vxc_lock_supervise(struct vxc_cli *cli, struct vxc_lock_wait *wait,
+                       struct vxc_lock_shared *shared, pid_t front, const sigset_t *inherited);
 
 #endif

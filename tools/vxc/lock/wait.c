@@ -23,7 +23,7 @@ int vxc_lock_wait_options(struct vxc_cli *cli, struct vxc_lock_wait *wait)
     return rv;
 }
 
-struct acquiring {
+struct acquire_result {
     bool done;
     int code;
     bool found;
@@ -33,7 +33,7 @@ struct acquiring {
 
 static void on_acquired(void *data, const struct vxc_reply *reply)
 {
-    struct acquiring *a = data;
+    struct acquire_result *a = data;
 
     a->done = true;
     a->code = reply->code;
@@ -48,12 +48,12 @@ static void on_queued(void *data, const struct vxc_notice *notice)
 
     if (notice->type == VXC_NOTICE_LOCK_QUEUED) {
         vxc_cli_print_message(cli, "%s: waiting for the lock, at position %lld in the queue",
-                              cli->doing, (long long)notice->number);
+                              cli->label, (long long)notice->number);
     }
 }
 
 /* Whether the server has been silent for longer than both the timeout and the lease. */
-static bool is_lost(const struct vxc_cli *cli, const struct vxc_lock_wait *wait)
+static bool is_server_unresponsive(const struct vxc_cli *cli, const struct vxc_lock_wait *wait)
 {
     const int64_t silence_ms = vxc_client_silence_ms(cli->client);
     return silence_ms > (int64_t)cli->timeout_ms && silence_ms > (int64_t)wait->lease_ms;
@@ -71,7 +71,7 @@ int vxc_lock_wait_acquire(struct vxc_cli *cli, struct vxc_lock_wait *wait, const
                           int signals)
 {
     struct vxc_request request = vxc_request(VXC_CALL_LOCK_ACQUIRE);
-    struct acquiring a = {0};
+    struct acquire_result a = {0};
     struct signalfd_siginfo info;
     int rv;
 
@@ -88,7 +88,7 @@ int vxc_lock_wait_acquire(struct vxc_cli *cli, struct vxc_lock_wait *wait, const
             (void)vxc_client_session_close(cli->client); /* leaves the lock's queue */
             return give_up(cli, VXC_EXIT_SIGNAL + (int)info.ssi_signo);
         }
-        if (!a.done && is_lost(cli, wait)) {
+        if (!a.done && is_server_unresponsive(cli, wait)) {
             return give_up(
                 cli, vxc_cli_fail(cli, VXC_EXIT_TIMEOUT,
                                   "the server stopped responding during the wait for the lock: %s",

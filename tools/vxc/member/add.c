@@ -20,25 +20,25 @@
 
 enum {
     POLL_MS = 200,
-    ANSWER_MS = 1000,
+    RESPONSE_TIMEOUT_MS = 1000,
     CAUGHT_UP_LAG_MS = 1000, /* a distant standby under load never reaches the primary's index */
 };
 
 /* ---- the start command ---- */
 
 /* Parses an address. Returns false if it is invalid, empty or a wildcard such as 0.0.0.0. */
-static bool read_place(const char *address, struct vxc_endpoint *endpoint)
+static bool parse_concrete_address(const char *address, struct vxc_endpoint *endpoint)
 {
     return vxc_endpoint_parse(address, strlen(address), endpoint) == VXC_OK &&
            !vxc_host_is_wildcard(endpoint->host);
 }
 
-static int put_place(struct vxc_buffer *out, const char *address, bool *exposed)
+static int put_join_address(struct vxc_buffer *out, const char *address, bool *exposed)
 {
     struct vxc_endpoint endpoint;
     int rv = 0;
 
-    if (read_place(address, &endpoint)) {
+    if (parse_concrete_address(address, &endpoint)) {
         *exposed = *exposed || !vxc_host_is_loopback(endpoint.host);
         rv = vxc_buffer_append(out, ",", out->size > 0 ? 1 : 0);
         rv = rv != 0 ? rv : vxc_buffer_append(out, address, strlen(address));
@@ -48,8 +48,8 @@ static int put_place(struct vxc_buffer *out, const char *address, bool *exposed)
 
 /* Appends the NUL-terminated --join list, primary first. If no member knows its own address, uses
  * the connected endpoint. */
-static int put_places(struct vxc_cli *cli, const struct vxc_members *members, uint64_t new_id,
-                      struct vxc_buffer *out, bool *exposed)
+static int put_join_list(struct vxc_cli *cli, const struct vxc_members *members, uint64_t new_id,
+                         struct vxc_buffer *out, bool *exposed)
 {
     int rv = 0;
 
@@ -60,12 +60,12 @@ static int put_places(struct vxc_cli *cli, const struct vxc_members *members, ui
                 /* skip standbys that never connected */
                 m->rank != VXC_RANK_STANDBY || m->match_index > 0;
             if (m->id != new_id && seen && (m->rank == VXC_RANK_PRIMARY) == (round == 0)) {
-                rv = put_place(out, m->address, exposed);
+                rv = put_join_address(out, m->address, exposed);
             }
         }
     }
     if (rv == 0 && out->size == 0) {
-        rv = put_place(out, vxc_client_endpoint(cli->client), exposed);
+        rv = put_join_address(out, vxc_client_endpoint(cli->client), exposed);
     }
     return rv != 0 ? rv : vxc_buffer_put_u8(out, 0);
 }
@@ -89,7 +89,7 @@ static int put_host(struct vxc_buffer *out, const struct vxc_endpoint *endpoint,
 }
 
 /* Settings of the existing members that the new node must share. */
-struct habits {
+struct shared_settings {
     bool secret; /* required off loopback */
     bool tls;
     bool require_auth;
@@ -98,26 +98,30 @@ struct habits {
     char pinned_id[VXC_CLUSTER_ID_TEXT_SIZE];    /* "" = none */
 };
 
-static struct habits habits_of(struct vxc_cli *cli)
+static struct shared_settings read_shared_settings(struct vxc_cli *cli)
 {
     /* The primary's advertised address may not be valid from this machine, so use the connected
      * endpoint. */
-    json_t *status = vxc_poll_once_request(cli, vxc_client_endpoint(cli->client), ANSWER_MS, NULL);
+    json_t *status =
+        vxc_poll_once_request(cli, vxc_client_endpoint(cli->client), RESPONSE_TIMEOUT_MS, NULL);
     const char *cluster_id = json_string_value(json_object_get(status, "cluster_id"));
     const char *admin_name = json_string_value(json_object_get(status, "admin_name"));
-    struct habits habits = {.secret = json_is_true(json_object_get(status, "secret")),
-                            .tls = json_is_true(json_object_get(status, "tls")),
-                            .require_auth = json_is_true(json_object_get(status, "require_auth"))};
+    struct shared_settings shared_settings = {
+        .secret = json_is_true(json_object_get(status, "secret")),
+        .tls = json_is_true(json_object_get(status, "tls")),
+        .require_auth = json_is_true(json_object_get(status, "require_auth"))};
 
     if (cluster_id != NULL && json_is_true(json_object_get(status, "cluster_id_pinned"))) {
-        (void)snprintf(habits.pinned_id, sizeof habits.pinned_id, "%s", cluster_id);
+        (void)snprintf(shared_settings.pinned_id, sizeof shared_settings.pinned_id, "%s",
+                       cluster_id);
     }
     if (admin_name != NULL && strcmp(admin_name, vxc_config_defaults().admin_name) != 0) {
-        (void)snprintf(habits.admin_name, sizeof habits.admin_name, "%s", admin_name);
+        (void)snprintf(shared_settings.admin_name, sizeof shared_settings.admin_name, "%s",
+                       admin_name);
     }
-    habits.held_format = vxc_status_number(status, "state_format_held");
+    shared_settings.held_format = vxc_status_number(status, "state_format_held");
     json_decref(status);
-    return habits;
+    return shared_settings;
 }
 
 static int put_tls(struct vxc_cli *cli, struct vxc_buffer *out)
@@ -166,28 +170,28 @@ static int put_command(struct vxc_cli *cli, const struct new_node *node,
 {
     const char *secret = getenv("VERTX_CLUSTER_SECRET_FILE");
     const bool off_loopback = !vxc_host_is_loopback(node->endpoint.host);
-    const struct habits habits = habits_of(cli);
-    struct vxc_buffer places = {0};
+    const struct shared_settings shared_settings = read_shared_settings(cli);
+    struct vxc_buffer join_list = {0};
     bool exposed = false; /* some member has a non-loopback address */
     char text[96];
-    int rv = put_places(cli, members, node->id, &places, &exposed);
+    int rv = put_join_list(cli, members, node->id, &join_list, &exposed);
 
     (void)snprintf(text, sizeof text, "vxcd --data ./vxc-data-%" PRIu64 " --node-id %" PRIu64,
                    node->id, node->id);
     rv = rv != 0 ? rv : vxc_buffer_append(out, text, strlen(text));
     rv = rv != 0 ? rv : put_site(cli, members, out);
-    rv = rv != 0 ? rv : put_host(out, &node->endpoint, node->address, habits.tls);
-    rv = rv != 0 || !habits.tls ? rv : put_tls(cli, out);
+    rv = rv != 0 ? rv : put_host(out, &node->endpoint, node->address, shared_settings.tls);
+    rv = rv != 0 || !shared_settings.tls ? rv : put_tls(cli, out);
     rv = rv != 0 ? rv : vxc_start_put_option(out, "port", node->endpoint.port);
-    rv = rv != 0 ? rv : vxc_start_put_option(out, "join", (const char *)places.data);
+    rv = rv != 0 ? rv : vxc_start_put_option(out, "join", (const char *)join_list.data);
     if (rv == 0 && off_loopback && !exposed) {
         vxc_cli_print_message(
             cli,
             "the existing members use the loopback address %s, which other machines cannot "
             "reach: restart them with --host or --advertise first",
-            (const char *)places.data);
+            (const char *)join_list.data);
     }
-    if (rv == 0 && (off_loopback || exposed || habits.secret)) {
+    if (rv == 0 && (off_loopback || exposed || shared_settings.secret)) {
         const bool named = secret != NULL && secret[0] != '\0';
         rv = vxc_start_put_option(out, "secret-file", named ? secret : "secret");
         if (!named) {
@@ -195,20 +199,20 @@ static int put_command(struct vxc_cli *cli, const struct new_node *node,
                                   "\"secret\" must be a copy of the other members' --secret-file");
         }
     }
-    if (rv == 0 && habits.require_auth) {
+    if (rv == 0 && shared_settings.require_auth) {
         rv = vxc_start_put_option(out, "require-auth", NULL);
     }
-    if (rv == 0 && habits.admin_name[0] != '\0') {
-        rv = vxc_start_put_option(out, "admin-name", habits.admin_name);
+    if (rv == 0 && shared_settings.admin_name[0] != '\0') {
+        rv = vxc_start_put_option(out, "admin-name", shared_settings.admin_name);
     }
-    if (rv == 0 && habits.held_format != 0) {
-        (void)snprintf(text, sizeof text, "%" PRIu64, habits.held_format);
+    if (rv == 0 && shared_settings.held_format != 0) {
+        (void)snprintf(text, sizeof text, "%" PRIu64, shared_settings.held_format);
         rv = vxc_start_put_option(out, "state-format", text);
     }
-    if (rv == 0 && habits.pinned_id[0] != '\0') {
-        rv = vxc_start_put_option(out, "cluster-id", habits.pinned_id);
+    if (rv == 0 && shared_settings.pinned_id[0] != '\0') {
+        rv = vxc_start_put_option(out, "cluster-id", shared_settings.pinned_id);
     }
-    vxc_buffer_free(&places);
+    vxc_buffer_free(&join_list);
     return rv != 0 ? rv : vxc_buffer_put_u8(out, 0);
 }
 
@@ -242,23 +246,24 @@ static int show_command(struct vxc_cli *cli, const struct new_node *node,
 
 /* ---- waiting for the node to catch up ---- */
 
-struct joining {
+struct catch_up {
     uint64_t id;
     int signals;
-    uint64_t give_up_ms;           /* UINT64_MAX = never */
-    uint64_t goal;                 /* the primary's index at the previous poll */
+    uint64_t deadline_ms;          /* UINT64_MAX = never */
+    uint64_t target_index;         /* the primary's index at the previous poll */
     char site[VXC_SITE_TEXT_SIZE]; /* from the last poll; "" = unknown */
     struct vxc_bar bar;
 };
 
 /* Draws the progress of a node without log entries: it has not started, or is fetching a
  * snapshot. */
-static void draw_beginning(struct vxc_cli *cli, struct joining *j, const char *address)
+static void draw_initial_progress(struct vxc_cli *cli, struct catch_up *j, const char *address)
 {
-    json_t *status = j->bar.shown ? vxc_poll_once_request(cli, address, ANSWER_MS, NULL) : NULL;
-    const json_t *image = json_object_get(status, "image");
-    const uint64_t done = vxc_status_number(image, "fetched_bytes");
-    const uint64_t total = vxc_status_number(image, "fetched_of_bytes");
+    json_t *status =
+        j->bar.enabled ? vxc_poll_once_request(cli, address, RESPONSE_TIMEOUT_MS, NULL) : NULL;
+    const json_t *snapshot = json_object_get(status, "image");
+    const uint64_t done = vxc_status_number(snapshot, "fetched_bytes");
+    const uint64_t total = vxc_status_number(snapshot, "fetched_of_bytes");
     char text[64];
 
     if (total == 0) {
@@ -275,14 +280,14 @@ static void draw_beginning(struct vxc_cli *cli, struct joining *j, const char *a
 
 /* Whether the node has reached the primary's index of the previous poll, or lags only slightly.
  * Errors return false, so the caller retries. */
-static bool has_caught_up(struct vxc_cli *cli, struct joining *j)
+static bool has_caught_up(struct vxc_cli *cli, struct catch_up *j)
 {
     const struct vxc_member *member, *primary;
     struct vxc_members members;
-    uint64_t goal = j->goal;
+    uint64_t target_index = j->target_index;
     char text[64];
 
-    if (vxc_members_ask(cli, false, ANSWER_MS, &members) != VXC_OK) {
+    if (vxc_members_request(cli, false, RESPONSE_TIMEOUT_MS, &members) != VXC_OK) {
         vxc_bar_draw(&j->bar, "waiting", 0, "  for a response from the primary");
         return false;
     }
@@ -291,17 +296,18 @@ static bool has_caught_up(struct vxc_cli *cli, struct joining *j)
     if (member == NULL || primary == NULL) {
         return false;
     }
-    j->goal = primary->match_index;
+    j->target_index = primary->match_index;
     (void)snprintf(j->site, sizeof j->site, "%s", member->site);
     if (member->match_index == 0) {
-        draw_beginning(cli, j, member->address);
+        draw_initial_progress(cli, j, member->address);
         return false;
     }
     (void)snprintf(text, sizeof text, "  index %" PRIu64 " of %" PRIu64, member->match_index,
-                   j->goal);
+                   j->target_index);
     vxc_bar_draw(&j->bar, "catching up",
-                 (double)member->match_index / (double)(j->goal > 0 ? j->goal : 1), text);
-    return (goal > 0 && member->match_index >= goal) ||
+                 (double)member->match_index / (double)(j->target_index > 0 ? j->target_index : 1),
+                 text);
+    return (target_index > 0 && member->match_index >= target_index) ||
            (member->lag_ms >= 0 && member->lag_ms <= CAUGHT_UP_LAG_MS);
 }
 
@@ -316,7 +322,7 @@ static int promote(struct vxc_cli *cli, uint64_t id)
 }
 
 /* Sleeps for one poll interval. Returns the number of an interrupting signal, or 0. */
-static int nap(struct vxc_cli *cli, const struct joining *j)
+static int sleep_between_polls(struct vxc_cli *cli, const struct catch_up *j)
 {
     const uint64_t until_ms = vxc_clock_now_ms() + POLL_MS;
     struct signalfd_siginfo info;
@@ -332,7 +338,7 @@ static int nap(struct vxc_cli *cli, const struct joining *j)
 
 /* Compares --site with the site that the node reports. Returns 0, or an exit status after a
  * message. */
-static int check_site(struct vxc_cli *cli, struct joining *j)
+static int check_site(struct vxc_cli *cli, struct catch_up *j)
 {
     const char *wanted = cli->value[VXC_OPTION_SITE];
 
@@ -347,7 +353,7 @@ static int check_site(struct vxc_cli *cli, struct joining *j)
                         j->id, j->site, wanted, wanted);
 }
 
-static int see_through(struct vxc_cli *cli, struct joining *j)
+static int wait_and_promote(struct vxc_cli *cli, struct catch_up *j)
 {
     const bool standby = vxc_cli_has(cli, VXC_OPTION_STANDBY);
 
@@ -367,10 +373,10 @@ static int see_through(struct vxc_cli *cli, struct joining *j)
         }
         if (rv != VXC_EBUSY && rv != VXC_ENOTPRIMARY && rv != VXC_ETIMEOUT) {
             vxc_bar_clear(&j->bar);
-            return vxc_member_refused(cli, rv, vxc_client_message(cli->client));
+            return vxc_member_fail_change(cli, rv, vxc_client_message(cli->client));
         }
-        const int signal_number = nap(cli, j);
-        if (signal_number == 0 && vxc_clock_now_ms() < j->give_up_ms) {
+        const int signal_number = sleep_between_polls(cli, j);
+        if (signal_number == 0 && vxc_clock_now_ms() < j->deadline_ms) {
             continue;
         }
         vxc_bar_clear(&j->bar);
@@ -395,7 +401,7 @@ static int see_through(struct vxc_cli *cli, struct joining *j)
 
 static int await_member(struct vxc_cli *cli, uint64_t id)
 {
-    struct joining j = {.id = id, .signals = -1};
+    struct catch_up j = {.id = id, .signals = -1};
     uint64_t wait_ms;
     int rv = vxc_cli_time(cli, VXC_OPTION_WAIT, 0, &wait_ms);
 
@@ -405,22 +411,22 @@ static int await_member(struct vxc_cli *cli, uint64_t id)
     if (rv != 0) {
         return rv;
     }
-    j.give_up_ms = vxc_cli_has(cli, VXC_OPTION_WAIT) ? vxc_clock_now_ms() + wait_ms : UINT64_MAX;
+    j.deadline_ms = vxc_cli_has(cli, VXC_OPTION_WAIT) ? vxc_clock_now_ms() + wait_ms : UINT64_MAX;
     vxc_bar_init(&j.bar, cli);
     vxc_cli_print_message(
         cli, "node %" PRIu64 " is a standby: start it with this command%s", id,
         vxc_cli_has(cli, VXC_OPTION_STANDBY)
             ? ""
             : "; it becomes a voter when it has caught up (Ctrl-C leaves it a standby)");
-    rv = see_through(cli, &j);
+    rv = wait_and_promote(cli, &j);
     (void)close(j.signals); /* the signals stay blocked until exit */
     return rv;
 }
 
 /* Checks that the voters can reach `address`, which a primary before 0.3.0 omits. Returns 0, or an
  * exit status after a message. */
-static int check_is_reached(struct vxc_cli *cli, const char *address,
-                            const struct vxc_members *members)
+static int check_reachable(struct vxc_cli *cli, const char *address,
+                           const struct vxc_members *members)
 {
     struct vxc_error err = {0};
 
@@ -435,32 +441,34 @@ static int check_is_reached(struct vxc_cli *cli, const char *address,
 
 /* The cluster compares addresses as text, so this queries `address` to detect a member under
  * another name. Returns 0, or an exit status after a message. */
-static int check_place(struct vxc_cli *cli, const char *address)
+static int check_address(struct vxc_cli *cli, const char *address)
 {
     struct vxc_members members;
-    json_t *there, *ours;
+    json_t *remote_status, *own_status;
     uint64_t id;
     int rv = vxc_cli_client(cli);
 
-    if (rv != 0 || vxc_members_ask(cli, false, 0, &members) != VXC_OK) {
+    if (rv != 0 || vxc_members_request(cli, false, 0, &members) != VXC_OK) {
         return rv; /* the membership request will report the error */
     }
-    rv = check_is_reached(cli, address, &members);
-    there = rv == 0 ? vxc_poll_once_request(cli, address, ANSWER_MS, NULL) : NULL;
-    if (there == NULL) {
+    rv = check_reachable(cli, address, &members);
+    remote_status = rv == 0 ? vxc_poll_once_request(cli, address, RESPONSE_TIMEOUT_MS, NULL) : NULL;
+    if (remote_status == NULL) {
         return rv;
     }
-    id = vxc_status_number(there, "node_id");
-    ours = vxc_poll_once_request(cli, vxc_client_endpoint(cli->client), ANSWER_MS, NULL);
+    id = vxc_status_number(remote_status, "node_id");
+    own_status =
+        vxc_poll_once_request(cli, vxc_client_endpoint(cli->client), RESPONSE_TIMEOUT_MS, NULL);
     if (vxc_members_find(&members, id) != NULL &&
-        json_equal(json_object_get(there, "cluster_id"), json_object_get(ours, "cluster_id"))) {
+        json_equal(json_object_get(remote_status, "cluster_id"),
+                   json_object_get(own_status, "cluster_id"))) {
         rv = vxc_cli_fail(cli, VXC_EXIT_CONFLICT,
                           "member %" PRIu64 " is already running at %s: use another address, or "
                           "remove that member first (vxc member remove %" PRIu64 ")",
                           id, address, id);
     }
-    json_decref(ours);
-    json_decref(there);
+    json_decref(own_status);
+    json_decref(remote_status);
     return rv;
 }
 
@@ -491,7 +499,7 @@ int vxc_run_member_add(struct vxc_cli *cli)
             "invalid node address \"%s\": expected HOST:PORT, such as 127.0.0.1:7400",
             node.address);
     }
-    rv = check_place(cli, node.address);
+    rv = check_address(cli, node.address);
     if (rv != 0) {
         return rv;
     }
@@ -502,7 +510,7 @@ int vxc_run_member_add(struct vxc_cli *cli)
     }
     node.id = (uint64_t)reply.number;
     node.endpoint = endpoints[0];
-    rv = vxc_members_ask(cli, false, 0, &members);
+    rv = vxc_members_request(cli, false, 0, &members);
     if (rv != VXC_OK) {
         return vxc_cli_fail_code(cli, rv, vxc_client_message(cli->client));
     }

@@ -33,8 +33,8 @@ enum {
 };
 
 /* One poll of the cluster. */
-struct survey {
-    struct vxc_status_poll census;
+struct cluster_view {
+    struct vxc_status_poll status_poll;
     const struct vxc_status_poll_row *own; /* the endpoint's row */
     /* By row: the log index of the node's first announcement; 0 = none. */
     uint64_t announced[VXC_STATUS_POLL_MAX];
@@ -42,10 +42,10 @@ struct survey {
 
 /* ---- announcements ---- */
 
-static void note_announcement(struct survey *s, const struct vxc_session_record *session)
+static void note_announcement(struct cluster_view *s, const struct vxc_session_record *session)
 {
-    for (size_t i = 0; i < s->census.count; i++) {
-        const struct vxc_status *status = s->census.rows[i].parsed;
+    for (size_t i = 0; i < s->status_poll.count; i++) {
+        const struct vxc_status *status = s->status_poll.rows[i].parsed;
         char name[sizeof ANNOUNCEMENT + VXC_STATUS_WORD_SIZE];
 
         if (status == NULL || s->announced[i] != 0) {
@@ -59,7 +59,7 @@ static void note_announcement(struct survey *s, const struct vxc_session_record 
 }
 
 /* An operator sees the sessions of all namespaces, but other tenants must have no influence. */
-static int read_announcements(struct vxc_cli *cli, struct survey *s)
+static int read_announcements(struct vxc_cli *cli, struct cluster_view *s)
 {
     const char *name = cli->value[VXC_OPTION_NAMESPACE];
     const struct vxc_slice own_namespace = vxc_slice_of_string(name != NULL ? name : "");
@@ -87,7 +87,7 @@ static int read_announcements(struct vxc_cli *cli, struct survey *s)
 }
 
 /* Announces before it reads, so that of two concurrent commands at least one sees the other. */
-static int exchange_announcements(struct vxc_cli *cli, struct survey *s)
+static int exchange_announcements(struct vxc_cli *cli, struct cluster_view *s)
 {
     char name[sizeof ANNOUNCEMENT + VXC_STATUS_WORD_SIZE];
     int rv = VXC_OK;
@@ -101,11 +101,11 @@ static int exchange_announcements(struct vxc_cli *cli, struct survey *s)
 
 /* ---- the decision ---- */
 
-static const struct vxc_status_poll_row *find_row(const struct survey *s, uint64_t id)
+static const struct vxc_status_poll_row *find_row(const struct cluster_view *s, uint64_t id)
 {
-    for (size_t i = 0; i < s->census.count; i++) {
-        if (s->census.rows[i].id == id) {
-            return &s->census.rows[i];
+    for (size_t i = 0; i < s->status_poll.count; i++) {
+        if (s->status_poll.rows[i].id == id) {
+            return &s->status_poll.rows[i];
         }
     }
     return NULL;
@@ -129,7 +129,7 @@ static bool shares_quorum(const struct vxc_status *own)
 }
 
 /* Whether every other voter is down or about to stop, so that waiting would preserve nothing. */
-static bool is_shutdown(const struct survey *s)
+static bool is_shutdown(const struct cluster_view *s)
 {
     const struct vxc_status *own = s->own->parsed;
 
@@ -137,7 +137,7 @@ static bool is_shutdown(const struct survey *s)
         const struct vxc_status_poll_row *row = find_row(s, own->members[i].id);
 
         if (is_other_voter(own, &own->members[i]) && row != NULL && row->parsed != NULL &&
-            s->announced[row - s->census.rows] == 0) {
+            s->announced[row - s->status_poll.rows] == 0) {
             return false;
         }
     }
@@ -145,8 +145,8 @@ static bool is_shutdown(const struct survey *s)
 }
 
 /* Why the node must wait for this voter, or NULL. The result may point into `why`. */
-static const char *obstacle(const struct survey *s, const struct vxc_status_poll_row *row,
-                            char why[CHECK_WHY_SIZE])
+static const char *wait_reason(const struct cluster_view *s, const struct vxc_status_poll_row *row,
+                               char why[CHECK_WHY_SIZE])
 {
     if (row == NULL || row->parsed == NULL) {
         return "it is not responding";
@@ -154,26 +154,26 @@ static const char *obstacle(const struct survey *s, const struct vxc_status_poll
     if (!vxc_checks_in_sync(row->parsed, why)) {
         return why;
     }
-    const uint64_t its_turn = s->announced[row - s->census.rows];
-    const uint64_t own_turn = s->announced[s->own - s->census.rows];
+    const uint64_t other_position = s->announced[row - s->status_poll.rows];
+    const uint64_t own_position = s->announced[s->own - s->status_poll.rows];
 
     /* A lagging node skips the queue, because the earlier node is waiting for it. A node whose
      * announcement has expired comes last. */
-    return its_turn != 0 && (own_turn == 0 || its_turn < own_turn) &&
+    return other_position != 0 && (own_position == 0 || other_position < own_position) &&
                    vxc_checks_in_sync(s->own->parsed, why)
                ? "it is being stopped first"
                : NULL;
 }
 
 /* Writes `reason` only if the node must wait. */
-static bool must_wait(const struct survey *s, char reason[REASON_SIZE])
+static bool must_wait(const struct cluster_view *s, char reason[REASON_SIZE])
 {
     const struct vxc_status *own = s->own->parsed;
 
     for (size_t i = 0; !is_shutdown(s) && i < own->member_count; i++) {
         const struct vxc_status_poll_row *row = find_row(s, own->members[i].id);
         char why[CHECK_WHY_SIZE];
-        const char *text = is_other_voter(own, &own->members[i]) ? obstacle(s, row, why) : NULL;
+        const char *text = is_other_voter(own, &own->members[i]) ? wait_reason(s, row, why) : NULL;
 
         if (text != NULL) {
             (void)snprintf(reason, REASON_SIZE, "member %" PRIu64 " (%s): %s", own->members[i].id,
@@ -196,7 +196,7 @@ struct waiter {
 enum { WAIT = -1 }; /* not an exit status: poll again */
 
 /* Returns an exit status, after a message if it is a failure, or WAIT. */
-static int decide(struct vxc_cli *cli, struct survey *s, struct waiter *w)
+static int decide(struct vxc_cli *cli, struct cluster_view *s, struct waiter *w)
 {
     const struct vxc_status *own = s->own->parsed;
 
@@ -228,19 +228,19 @@ static int decide(struct vxc_cli *cli, struct survey *s, struct waiter *w)
 /* Returns like decide(). */
 static int poll_cluster(struct vxc_cli *cli, struct waiter *w)
 {
-    struct survey s = {.own = NULL};
+    struct cluster_view s = {.own = NULL};
     int rv = vxc_poll_once_discover(cli, vxc_min_u64(cli->timeout_ms, VXC_STATUS_POLL_MS),
-                                    &s.census, NULL, NULL);
+                                    &s.status_poll, NULL, NULL);
 
-    for (size_t i = 0; i < s.census.count; i++) {
-        if (vxc_status_poll_is_endpoint(&s.census, s.census.rows[i].address)) {
-            s.own = &s.census.rows[i];
+    for (size_t i = 0; i < s.status_poll.count; i++) {
+        if (vxc_status_poll_is_endpoint(&s.status_poll, s.status_poll.rows[i].address)) {
+            s.own = &s.status_poll.rows[i];
         }
     }
     if (rv == 0) {
         rv = s.own != NULL ? decide(cli, &s, w) : vxc_cli_fail_code(cli, VXC_EADDRESS, "");
     }
-    vxc_status_poll_free(&s.census);
+    vxc_status_poll_free(&s.status_poll);
     return rv;
 }
 

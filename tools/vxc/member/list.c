@@ -3,7 +3,7 @@
 #include "base/error.h"
 #include "node/diagnosis/status.h"
 
-static bool take_member(struct vxc_bytes bytes, struct vxc_member *member)
+static bool decode_member(struct vxc_bytes bytes, struct vxc_member *member)
 {
     struct vxc_member_record record;
     struct vxc_member_site_record site;
@@ -25,7 +25,8 @@ static bool take_member(struct vxc_bytes bytes, struct vxc_member *member)
     return true;
 }
 
-static int ask(struct vxc_cli *cli, bool any_node, uint64_t timeout_ms, struct vxc_members *members)
+static int request_list(struct vxc_cli *cli, bool any_node, uint64_t timeout_ms,
+                        struct vxc_members *members)
 {
     struct vxc_request request = vxc_request(VXC_CALL_MEMBER_LIST);
     struct vxc_reply reply;
@@ -38,7 +39,7 @@ static int ask(struct vxc_cli *cli, bool any_node, uint64_t timeout_ms, struct v
     members->count = 0;
     while (rv == VXC_OK && members->count < VXC_SHOWN_MEMBERS_MAX &&
            vxc_rows_next(&reply.rows, &id, &record)) {
-        members->count += take_member(record, &members->list[members->count]);
+        members->count += decode_member(record, &members->list[members->count]);
     }
     vxc_reply_free(&reply);
     return rv;
@@ -55,11 +56,11 @@ static int find_primary(struct vxc_cli *cli, uint64_t timeout_ms)
     return vxc_client_call(cli->client, &request, NULL);
 }
 
-int vxc_members_ask(struct vxc_cli *cli, bool any_node, uint64_t timeout_ms,
-                    struct vxc_members *members)
+int vxc_members_request(struct vxc_cli *cli, bool any_node, uint64_t timeout_ms,
+                        struct vxc_members *members)
 {
     const struct vxc_member *primary;
-    int rv = ask(cli, any_node, timeout_ms, members);
+    int rv = request_list(cli, any_node, timeout_ms, members);
 
     if (rv != VXC_OK || any_node) {
         return rv;
@@ -69,7 +70,7 @@ int vxc_members_ask(struct vxc_cli *cli, bool any_node, uint64_t timeout_ms,
         return VXC_OK;
     }
     rv = find_primary(cli, timeout_ms);
-    return rv != VXC_OK ? rv : ask(cli, any_node, timeout_ms, members);
+    return rv != VXC_OK ? rv : request_list(cli, any_node, timeout_ms, members);
 }
 
 const struct vxc_member *vxc_members_find(const struct vxc_members *members, uint64_t id)

@@ -12,13 +12,13 @@
 
 enum {
     SILENT_MS = 3000, /* a voter that is silent this long counts as failed */
-    AGAIN_MS = 100,   /* between attempts while the cluster is busy */
+    RETRY_MS = 100,   /* between attempts while the cluster is busy */
     CONTACT_POLL_MS = 20,
 };
 
 /* ---- requests ---- */
 
-int vxc_member_refused(const struct vxc_cli *cli, int code, const char *text)
+int vxc_member_fail_change(const struct vxc_cli *cli, int code, const char *text)
 {
     return code == VXC_EINVAL ? vxc_cli_fail(cli, VXC_EXIT_REFUSED, "%s", text)
                               : vxc_cli_fail_code(cli, code, text);
@@ -40,23 +40,23 @@ bool vxc_member_pause(struct vxc_cli *cli, int fd, uint64_t ms)
 int vxc_member_change(struct vxc_cli *cli, const struct vxc_request *request,
                       struct vxc_reply *reply)
 {
-    const uint64_t give_up_ms = vxc_clock_now_ms() + cli->timeout_ms;
+    const uint64_t deadline_ms = vxc_clock_now_ms() + cli->timeout_ms;
     int rv = vxc_cli_client(cli);
 
     if (rv != 0) {
         return rv;
     }
     for (;;) {
-        vxc_reply_free(&cli->kept);
-        rv = vxc_client_call(cli->client, request, &cli->kept);
-        if (rv != VXC_EBUSY || vxc_clock_now_ms() + AGAIN_MS >= give_up_ms) {
+        vxc_reply_free(&cli->last_reply);
+        rv = vxc_client_call(cli->client, request, &cli->last_reply);
+        if (rv != VXC_EBUSY || vxc_clock_now_ms() + RETRY_MS >= deadline_ms) {
             break;
         }
-        vxc_cli_detail(cli, "%s", cli->kept.message);
-        (void)vxc_member_pause(cli, -1, AGAIN_MS);
+        vxc_cli_print_verbose(cli, "%s", cli->last_reply.message);
+        (void)vxc_member_pause(cli, -1, RETRY_MS);
     }
-    *reply = cli->kept;
-    return rv == VXC_OK ? 0 : vxc_member_refused(cli, rv, reply->message);
+    *reply = cli->last_reply;
+    return rv == VXC_OK ? 0 : vxc_member_fail_change(cli, rv, reply->message);
 }
 
 /* Whether the primary still counts the member as reachable although it may have failed more than
@@ -83,7 +83,8 @@ void vxc_member_await_contact(struct vxc_cli *cli, uint64_t ignored_id)
         const uint64_t elapsed_ms = vxc_clock_now_ms() - start_ms;
         size_t doubts = 0;
 
-        if (elapsed_ms >= limit_ms || vxc_members_ask(cli, false, limit_ms, &members) != VXC_OK) {
+        if (elapsed_ms >= limit_ms ||
+            vxc_members_request(cli, false, limit_ms, &members) != VXC_OK) {
             return;
         }
         for (const struct vxc_member *m = members.list; m < members.list + members.count; m++) {
@@ -148,7 +149,7 @@ static int run_promote(struct vxc_cli *cli)
     if (rv != 0) {
         return rv;
     }
-    rv = vxc_members_ask(cli, true, 0, &members);
+    rv = vxc_members_request(cli, true, 0, &members);
     if (rv != VXC_OK) {
         return vxc_cli_fail_code(cli, rv, vxc_client_message(cli->client));
     }
@@ -164,11 +165,11 @@ static int run_promote(struct vxc_cli *cli)
 /* ---- remove and demote ---- */
 
 /* The number of voters, and how many of them are up. */
-struct strength {
+struct voter_counts {
     int voters, up;
 };
 
-static int may_fail(const struct strength *s)
+static int failure_tolerance(const struct voter_counts *s)
 {
     return s->up - (s->voters / 2 + 1);
 }
@@ -179,13 +180,13 @@ static bool is_up(const struct vxc_member *member)
            (member->silent_ms >= 0 && member->silent_ms < SILENT_MS);
 }
 
-static struct strength strength_of(const struct vxc_members *members, uint64_t without)
+static struct voter_counts count_voters(const struct vxc_members *members, uint64_t excluded_id)
 {
-    struct strength s = {0};
+    struct voter_counts s = {0};
 
     for (size_t i = 0; i < members->count; i++) {
         const struct vxc_member *member = &members->list[i];
-        if (member->rank != VXC_RANK_STANDBY && member->id != without) {
+        if (member->rank != VXC_RANK_STANDBY && member->id != excluded_id) {
             s.voters++;
             s.up += is_up(member);
         }
@@ -194,7 +195,7 @@ static struct strength strength_of(const struct vxc_members *members, uint64_t w
 }
 
 /* "3 voters, failure tolerance 1" */
-static const char *say_strength(const struct strength *s, char text[96])
+static const char *format_voter_counts(const struct voter_counts *s, char text[96])
 {
     char down[32] = "";
 
@@ -202,30 +203,31 @@ static const char *say_strength(const struct strength *s, char text[96])
         (void)snprintf(down, sizeof down, " (%d down)", s->voters - s->up);
     }
     (void)snprintf(text, 96, "%d voters%s, failure tolerance %d", s->voters, down,
-                   may_fail(s) > 0 ? may_fail(s) : 0);
+                   failure_tolerance(s) > 0 ? failure_tolerance(s) : 0);
     return text;
 }
 
 /* Prompts before removing a voter; scripts continue without a prompt. Returns 0 or
  * VXC_EXIT_UNSAFE. */
-static int ask_about_voter(struct vxc_cli *cli, const struct vxc_member *member,
-                           const struct strength *now, const struct strength *then)
+static int confirm_voter_removal(struct vxc_cli *cli, const struct vxc_member *member,
+                                 const struct voter_counts *now, const struct voter_counts *then)
 {
     char before[96], after[96], question[VXC_MEMBER_ADDRESS_SIZE + 512];
 
-    if (vxc_cli_has(cli, VXC_OPTION_YES) || !vxc_cli_can_ask()) {
+    if (vxc_cli_has(cli, VXC_OPTION_YES) || !vxc_cli_can_prompt()) {
         return 0;
     }
-    (void)snprintf(
-        question, sizeof question,
-        "node %" PRIu64 " (%s) is a voter, and its id cannot be reused after removal\n"
-        "  now         %s\n"
-        "  without it  %s%s\n"
-        "  remove it?",
-        member->id, member->address[0] == '\0' ? "address unknown" : member->address,
-        say_strength(now, before), say_strength(then, after),
-        may_fail(then) < may_fail(now) ? "; to replace it, first run: vxc member add ADDRESS" : "");
-    return vxc_cli_ask(cli, question);
+    (void)snprintf(question, sizeof question,
+                   "node %" PRIu64 " (%s) is a voter, and its id cannot be reused after removal\n"
+                   "  now         %s\n"
+                   "  without it  %s%s\n"
+                   "  remove it?",
+                   member->id, member->address[0] == '\0' ? "address unknown" : member->address,
+                   format_voter_counts(now, before), format_voter_counts(then, after),
+                   failure_tolerance(then) < failure_tolerance(now)
+                       ? "; to replace it, first run: vxc member add ADDRESS"
+                       : "");
+    return vxc_cli_prompt(cli, question);
 }
 
 static int run_remove_or_demote(struct vxc_cli *cli)
@@ -234,7 +236,7 @@ static int run_remove_or_demote(struct vxc_cli *cli)
     const bool removes = cli->command->operation == VXC_CALL_MEMBER_REMOVE;
     const struct vxc_member *member = NULL;
     struct vxc_members members = {.count = 0};
-    struct strength now, then;
+    struct voter_counts now, then;
     struct vxc_reply reply;
     char before[96], after[96];
     int rv = read_id(cli, cli->argv[0], &request.id);
@@ -243,17 +245,17 @@ static int run_remove_or_demote(struct vxc_cli *cli)
     if (rv != 0) {
         return rv;
     }
-    if (vxc_members_ask(cli, false, 0, &members) == VXC_OK) {
+    if (vxc_members_request(cli, false, 0, &members) == VXC_OK) {
         /* on failure, the change reports the error */
         member = vxc_members_find(&members, request.id);
     }
     const bool voter = member != NULL && member->rank != VXC_RANK_STANDBY;
     if (voter) {
-        now = strength_of(&members, 0);
-        then = strength_of(&members, request.id);
+        now = count_voters(&members, 0);
+        then = count_voters(&members, request.id);
         /* The server refuses to remove the primary or the second-to-last voter. */
         if (removes && member->rank != VXC_RANK_PRIMARY && then.voters > 1) {
-            rv = ask_about_voter(cli, member, &now, &then);
+            rv = confirm_voter_removal(cli, member, &now, &then);
         }
     }
     if (rv == 0 && voter) {
@@ -263,9 +265,9 @@ static int run_remove_or_demote(struct vxc_cli *cli)
     if (rv == 0) {
         vxc_cli_show_done(cli, &reply);
         if (voter) {
-            vxc_cli_print_message(cli, "%s node %" PRIu64 "; before: %s; now: %s",
-                                  removes ? "removed" : "demoted", request.id,
-                                  say_strength(&now, before), say_strength(&then, after));
+            vxc_cli_print_message(
+                cli, "%s node %" PRIu64 "; before: %s; now: %s", removes ? "removed" : "demoted",
+                request.id, format_voter_counts(&now, before), format_voter_counts(&then, after));
         }
     }
     return rv;
@@ -292,11 +294,11 @@ static void put_site(struct vxc_cli *cli, const struct vxc_member *member)
     put_optional(cli, member->lag_ms);
 }
 
-static const char *trouble_of(const struct vxc_diagnosis *diagnosis, uint64_t id)
+static const char *problem_text(const struct vxc_diagnosis *diagnosis, uint64_t id)
 {
     for (size_t i = 0; i < diagnosis->node_count; i++) {
         if (diagnosis->nodes[i].id == id) {
-            return vxc_trouble_text(diagnosis, i);
+            return vxc_problem_text(diagnosis, i);
         }
     }
     return "";
@@ -309,17 +311,17 @@ static int show_list(struct vxc_cli *cli, const struct vxc_members *members)
     const char *columns[VXC_OUT_COLUMNS_MAX] = {"id", "address", "role", "match_index",
                                                 "silent_ms"};
     const bool is_table = cli->out.mode == VXC_OUT_TABLE;
-    struct vxc_status_poll census = {.count = 0};
+    struct vxc_status_poll status_poll = {.count = 0};
     struct vxc_diagnosis diagnosis;
     struct vxc_topology topology;
     size_t count = 5;
-    const int rv = is_table ? vxc_poll_once(cli, members, &census) : 0;
+    const int rv = is_table ? vxc_poll_once(cli, members, &status_poll) : 0;
 
     if (rv != 0) {
-        vxc_status_poll_free(&census);
+        vxc_status_poll_free(&status_poll);
         return rv;
     }
-    vxc_poll_once_diagnose(&census, &diagnosis);
+    vxc_poll_once_diagnose(&status_poll, &diagnosis);
     vxc_topology_of_members(members, &topology);
     const bool has_sites =
         vxc_topology_has_sites(&topology) || (!is_table && cli->out.mode != VXC_OUT_RAW);
@@ -339,13 +341,13 @@ static int show_list(struct vxc_cli *cli, const struct vxc_members *members)
             put_site(cli, m);
         }
         if (is_table) {
-            vxc_out_text(&cli->out, trouble_of(&diagnosis, m->id));
+            vxc_out_text(&cli->out, problem_text(&diagnosis, m->id));
         }
         vxc_out_end_row(&cli->out);
     }
     vxc_out_end(&cli->out);
     (void)vxc_findings_warn(&diagnosis, "one_cluster"); /* the list is still valid */
-    vxc_status_poll_free(&census);
+    vxc_status_poll_free(&status_poll);
     return 0;
 }
 
@@ -358,18 +360,19 @@ static int run_list(struct vxc_cli *cli)
     if (rv != 0) {
         return rv;
     }
-    rv = vxc_members_ask(cli, false, 0, &members);
+    rv = vxc_members_request(cli, false, 0, &members);
     const bool primary = rv == VXC_OK;
     if (!primary) { /* fall back to a possibly stale list */
         (void)snprintf(why, sizeof why, "%s", vxc_client_message(cli->client));
-        if (!vxc_client_reached(cli->client) || vxc_members_ask(cli, true, 0, &members) != VXC_OK) {
+        if (!vxc_client_reached(cli->client) ||
+            vxc_members_request(cli, true, 0, &members) != VXC_OK) {
             return vxc_cli_fail_code(cli, rv, why);
         }
     }
     rv = show_list(cli, &members);
     if (rv == 0 && !primary) {
         rv = vxc_cli_fail(
-            cli, VXC_EXIT_UNREACHED, "this list comes from a follower and may be stale: %s",
+            cli, VXC_EXIT_UNREACHABLE, "this list comes from a follower and may be stale: %s",
             vxc_members_primary(&members) != NULL ? why : "the cluster has no primary");
     }
     return rv;

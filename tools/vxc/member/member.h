@@ -20,7 +20,7 @@ void vxc_member_await_contact(struct vxc_cli *cli, uint64_t ignored_id);
 
 /* Reports a rejected change and returns the exit status. VXC_EINVAL does not count as a usage error
  * here. */
-int vxc_member_refused(const struct vxc_cli *cli, int code, const char *text);
+int vxc_member_fail_change(const struct vxc_cli *cli, int code, const char *text);
 
 /* Warns if a voter in this site is the first one outside the active site. */
 void vxc_member_warn_about_site(const struct vxc_members *members, const char *site);

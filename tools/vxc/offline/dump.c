@@ -91,7 +91,7 @@ static int dump(struct vxc_cli *cli, struct vxc_dump_filter *filter)
                             "(the node may be running)");
     }
     vxc_out_begin(&cli->out, columns);
-    cli->out.cuts_text = true;
+    cli->out.truncates_last_column = true;
     rv = vxc_cli_select_rows(cli, &request, filter, vxc_dump_select);
     if (rv == 0 || cli->out.rows > 0) {
         vxc_out_end(&cli->out);

@@ -29,15 +29,15 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define TRIES 3 /* a running node may compact the entries about to be read */
+#define OPEN_ATTEMPTS_MAX 3 /* a running node may compact the entries about to be read */
 
-struct offline {
+struct offline_reader {
     struct vxc_cli *cli;
     struct vxc_dump_filter *filter;
     const char *data;
     char log_path[1024];
     /* restored but never started: skip the last entry, the restore entry */
-    bool waits;
+    bool has_pending_restore;
     bool only_writes; /* omit internal entries and commands */
     bool verified;
     uint64_t missing_index; /* the entry that the previous attempt found in neither state nor log */
@@ -51,7 +51,7 @@ struct offline {
 
 /* ---- opening ---- */
 
-static int find_folders(struct offline *o, const char *data)
+static int locate_directories(struct offline_reader *o, const char *data)
 {
     struct stat st;
     const int size = snprintf(o->log_path, sizeof o->log_path, "%s/log", data);
@@ -76,7 +76,7 @@ static int find_folders(struct offline *o, const char *data)
     return 0;
 }
 
-static int open_log(struct offline *o)
+static int open_log(struct offline_reader *o)
 {
     const struct vxc_log_options options = {.read_only = true};
     const int rv = vxc_await_pending_writes(o->data, NULL, &o->err);
@@ -85,7 +85,7 @@ static int open_log(struct offline *o)
 }
 
 /* Opens an empty store: a node killed before its first commit has everything in its log. */
-static int open_nothing(struct offline *o)
+static int open_empty_store(struct offline_reader *o)
 {
     const struct vxc_store_options options = {.synchronous = true};
     struct vxc_scratch scratch = {.parent = vxc_temporary_directory(), .fd = -1};
@@ -95,7 +95,7 @@ static int open_nothing(struct offline *o)
 
 /* Verification uses a separate view, because it can take minutes, after which a running node may
  * have compacted the entries that follow that view. */
-static int verify_state(struct offline *o)
+static int verify_state(struct offline_reader *o)
 {
     struct vxc_inspection *view = NULL;
     int rv = vxc_state_view_open(o->data, &view, &o->err);
@@ -108,7 +108,7 @@ static int verify_state(struct offline *o)
 }
 
 /* An installation replaces the state before the log, whose entries may contradict the new state. */
-static int check_no_installation(struct offline *o)
+static int check_no_installation(struct offline_reader *o)
 {
     char path[PATH_MAX];
 
@@ -122,23 +122,23 @@ static int check_no_installation(struct offline *o)
                          o->data);
 }
 
-static int open_state(struct offline *o)
+static int open_state(struct offline_reader *o)
 {
     int rv = o->verified ? VXC_OK : verify_state(o);
 
     rv = rv != VXC_OK ? rv : vxc_state_view_open(o->data, &o->view, &o->err);
     if (rv == VXC_ENOTFOUND) {
-        rv = open_nothing(o);
+        rv = open_empty_store(o);
     } else if (rv == VXC_OK) {
         rv = vxc_state_view_open_store(o->data, o->view, &o->store, &o->err);
     }
-    if (rv == VXC_OK && vxc_table_create(o->store, VXC_CLEAN_BYTES_USUAL, &o->table) != VXC_OK) {
+    if (rv == VXC_OK && vxc_table_create(o->store, VXC_CLEAN_BYTES_DEFAULT, &o->table) != VXC_OK) {
         rv = vxc_error_set(&o->err, VXC_ENOMEM, "%s", vxc_strerror(VXC_ENOMEM));
     }
     return rv != VXC_OK ? rv : vxc_fsm_create(o->table, &o->fsm, &o->err);
 }
 
-static void close_all(struct offline *o)
+static void close_all(struct offline_reader *o)
 {
     vxc_fsm_free(o->fsm);
     vxc_table_free(o->table);
@@ -154,9 +154,9 @@ static void close_all(struct offline *o)
 
 /* ---- the state ---- */
 
-static int replay(struct offline *o)
+static int replay(struct offline_reader *o)
 {
-    const uint64_t last = vxc_log_last_index(o->log) - (o->waits ? 1 : 0);
+    const uint64_t last = vxc_log_last_index(o->log) - (o->has_pending_restore ? 1 : 0);
     uint32_t skip = vxc_store_meta(o->store)->applied_position;
 
     for (uint64_t i = vxc_fsm_applied_index(o->fsm) + 1; i <= last; i++) {
@@ -176,7 +176,7 @@ static int replay(struct offline *o)
 
 /* A node drops only entries that its state contains. So a gap is corruption only if the state has
  * not advanced when it is opened again. */
-static int fail_gap(struct offline *o)
+static int fail_gap(struct offline_reader *o)
 {
     const uint64_t applied_index = vxc_fsm_applied_index(o->fsm);
 
@@ -193,14 +193,15 @@ static int fail_gap(struct offline *o)
                          o->log_path, vxc_log_first_index(o->log), applied_index);
 }
 
-static int try_open_and_replay(struct offline *o)
+static int try_open_and_replay(struct offline_reader *o)
 {
     int rv = open_state(o);
 
     rv = rv != VXC_OK ? rv : check_no_installation(o);
     rv = rv != VXC_OK ? rv : open_log(o);
-    o->waits = rv == VXC_OK && vxc_restore_entry_waiting(o->data) == vxc_log_last_index(o->log) &&
-               vxc_log_last_index(o->log) > 0;
+    o->has_pending_restore =
+        rv == VXC_OK && vxc_restore_entry_pending_index(o->data) == vxc_log_last_index(o->log) &&
+        vxc_log_last_index(o->log) > 0;
     if (rv == VXC_OK && vxc_log_last_index(o->log) > vxc_fsm_applied_index(o->fsm) &&
         vxc_log_first_index(o->log) > vxc_fsm_applied_index(o->fsm) + 1) {
         rv = fail_gap(o);
@@ -209,11 +210,11 @@ static int try_open_and_replay(struct offline *o)
     return vxc_state_view_check(o->view, rv, &o->err);
 }
 
-static int open_and_replay(struct offline *o)
+static int open_and_replay(struct offline_reader *o)
 {
     int rv = try_open_and_replay(o);
 
-    for (int i = 1; i < TRIES && rv == VXC_EBUSY; i++) {
+    for (int i = 1; i < OPEN_ATTEMPTS_MAX && rv == VXC_EBUSY; i++) {
         close_all(o);
         rv = try_open_and_replay(o);
     }
@@ -221,7 +222,7 @@ static int open_and_replay(struct offline *o)
 }
 
 /* Returns 0 if the rows that were read can be printed, or an exit status after a message. */
-static int check_reads(struct offline *o)
+static int check_reads(struct offline_reader *o)
 {
     const int code = o->table != NULL ? vxc_table_error(o->table, &o->err) : VXC_OK;
     const int rv = vxc_state_view_check(o->view, code, &o->err);
@@ -231,7 +232,7 @@ static int check_reads(struct offline *o)
 
 /* Prints one page of (database, row) pairs, encoded as a flat list. *left is the remaining
  * --limit. */
-static int show_page(struct offline *o, struct vxc_slice rows, uint64_t *left)
+static int show_page(struct offline_reader *o, struct vxc_slice rows, uint64_t *left)
 {
     struct vxc_slice database, line;
     struct vxc_list list;
@@ -246,7 +247,7 @@ static int show_page(struct offline *o, struct vxc_slice rows, uint64_t *left)
     return 0;
 }
 
-static int show_rows(struct offline *o, uint64_t left)
+static int show_rows(struct offline_reader *o, uint64_t left)
 {
     static const char *const columns[] = {"database", "row", NULL};
     struct vxc_command query = {.op = VXC_OP_DUMP};
@@ -278,7 +279,7 @@ static int show_rows(struct offline *o, uint64_t left)
     return rv;
 }
 
-static int dump_state(struct offline *o, uint64_t left)
+static int dump_state(struct offline_reader *o, uint64_t left)
 {
     const int rv = open_and_replay(o);
 
@@ -288,7 +289,7 @@ static int dump_state(struct offline *o, uint64_t left)
 /* ---- the log ---- */
 
 /* Prints one JSON line: the entry's index, term and type, then the fields of `described`. */
-static void show_line(struct offline *o, const struct vxc_log_entry *entry, const char *type,
+static void show_line(struct offline_reader *o, const struct vxc_log_entry *entry, const char *type,
                       const struct vxc_entry_head *head, uint32_t position,
                       struct vxc_slice described)
 {
@@ -318,14 +319,15 @@ static void show_line(struct offline *o, const struct vxc_log_entry *entry, cons
     cli->out.rows++;
 }
 
-static int fail_entry(struct offline *o, uint64_t index, int code, const char *what)
+static int fail_entry(struct offline_reader *o, uint64_t index, int code, const char *what)
 {
-    return vxc_cli_fail(o->cli, vxc_cli_exit_of(o->cli, code), "%s: entry %" PRIu64 ": %s",
+    return vxc_cli_fail(o->cli, vxc_cli_exit_status(o->cli, code), "%s: entry %" PRIu64 ": %s",
                         o->log_path, index, what);
 }
 
 /* Appends the command as a JSON object, with the name of its namespace if the state is open. */
-static int describe(struct offline *o, const struct vxc_command *command, struct vxc_buffer *out)
+static int describe(struct offline_reader *o, const struct vxc_command *command,
+                    struct vxc_buffer *out)
 {
     struct vxc_slice name;
     int rv = vxc_command_describe(command, out);
@@ -339,7 +341,8 @@ static int describe(struct offline *o, const struct vxc_command *command, struct
     return rv;
 }
 
-static int show_commands(struct offline *o, const struct vxc_log_entry *entry, uint64_t *left)
+static int show_commands(struct offline_reader *o, const struct vxc_log_entry *entry,
+                         uint64_t *left)
 {
     struct vxc_buffer described = {0};
     struct vxc_entry_head head;
@@ -373,7 +376,7 @@ static int show_commands(struct offline *o, const struct vxc_log_entry *entry, u
                : status;
 }
 
-static int show_entries(struct offline *o, uint64_t after, uint64_t left)
+static int show_entries(struct offline_reader *o, uint64_t after, uint64_t left)
 {
     int rv = 0;
 
@@ -408,7 +411,7 @@ void vxc_offline_end_entries(struct vxc_cli *cli, int status)
     }
 }
 
-static int dump_log(struct offline *o, uint64_t left)
+static int dump_log(struct offline_reader *o, uint64_t left)
 {
     int rv = open_log(o);
 
@@ -422,7 +425,7 @@ static int dump_log(struct offline *o, uint64_t left)
 }
 
 /* The state only supplies names, so the log is listed even if the state is corrupt. */
-static int list_writes(struct offline *o, const char *source, uint64_t after,
+static int list_writes(struct offline_reader *o, const char *source, uint64_t after,
                        struct vxc_log_listing *listing)
 {
     const uint64_t rows = o->cli->out.rows;
@@ -454,14 +457,14 @@ static int list_writes(struct offline *o, const char *source, uint64_t after,
 
 int vxc_offline_check(struct vxc_cli *cli, const char *data)
 {
-    return find_folders(&(struct offline){.cli = cli}, data);
+    return locate_directories(&(struct offline_reader){.cli = cli}, data);
 }
 
 int vxc_offline_list_writes(struct vxc_cli *cli, const char *data, const char *source,
                             uint64_t after, struct vxc_log_listing *listing)
 {
-    struct offline o = {.cli = cli, .only_writes = true};
-    int rv = find_folders(&o, data);
+    struct offline_reader o = {.cli = cli, .only_writes = true};
+    int rv = locate_directories(&o, data);
 
     vxc_terminal_expect_json();
     rv = rv != 0 ? rv : list_writes(&o, source, after, listing);
@@ -471,7 +474,7 @@ int vxc_offline_list_writes(struct vxc_cli *cli, const char *data, const char *s
 
 int vxc_run_dump_offline(struct vxc_cli *cli, struct vxc_dump_filter *filter)
 {
-    struct offline *o = calloc(1, sizeof *o);
+    struct offline_reader *o = calloc(1, sizeof *o);
     uint64_t left;
     int rv;
 
@@ -481,7 +484,7 @@ int vxc_run_dump_offline(struct vxc_cli *cli, struct vxc_dump_filter *filter)
     o->cli = cli;
     o->filter = filter;
     rv = vxc_cli_count(cli, VXC_OPTION_LIMIT, 0, UINT64_MAX, UINT64_MAX, &left);
-    rv = rv != 0 ? rv : find_folders(o, cli->value[VXC_OPTION_DATA]);
+    rv = rv != 0 ? rv : locate_directories(o, cli->value[VXC_OPTION_DATA]);
     if (rv == 0) {
         rv = vxc_cli_has(cli, VXC_OPTION_LOG) ? dump_log(o, left) : dump_state(o, left);
     }

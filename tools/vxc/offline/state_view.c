@@ -29,12 +29,12 @@ static const int crash_signals[] = {SIGSEGV, SIGBUS, SIGABRT};
 enum { CRASH_SIGNAL_COUNT = sizeof crash_signals / sizeof crash_signals[0] };
 
 static struct vxc_inspection *guarded;
-static struct sigaction previous[CRASH_SIGNAL_COUNT];
+static struct sigaction previous_handlers[CRASH_SIGNAL_COUNT];
 
 static void restore_handlers(void)
 {
     for (size_t i = 0; i < CRASH_SIGNAL_COUNT; i++) {
-        (void)sigaction(crash_signals[i], &previous[i], NULL); /* cannot fail */
+        (void)sigaction(crash_signals[i], &previous_handlers[i], NULL); /* cannot fail */
     }
 }
 
@@ -51,14 +51,14 @@ static void on_crash(int number)
     (void)raise(number);
 }
 
-static void guard(struct vxc_inspection *view)
+static void install_crash_handlers(struct vxc_inspection *view)
 {
     const struct sigaction action = {.sa_handler = on_crash};
 
     vxc_check(guarded == NULL);
     guarded = view;
     for (size_t i = 0; i < CRASH_SIGNAL_COUNT; i++) {
-        (void)sigaction(crash_signals[i], &action, &previous[i]); /* cannot fail */
+        (void)sigaction(crash_signals[i], &action, &previous_handlers[i]); /* cannot fail */
     }
 }
 
@@ -85,7 +85,7 @@ static bool node_lacks_lock_file(const char *data)
     return true;
 }
 
-static int refuse(const char *data, int errnum, struct vxc_error *err)
+static int fail_locked(const char *data, int errnum, struct vxc_error *err)
 {
     return vxc_error_set(err, VXC_ELOCKED,
                          "%s is in use by a node, so reading it requires write access to "
@@ -99,7 +99,7 @@ int vxc_state_view_open(const char *data, struct vxc_inspection **view, struct v
     char path[PATH_MAX];
 
     if (node_lacks_lock_file(data)) {
-        return refuse(data, ENOENT, err);
+        return fail_locked(data, ENOENT, err);
     }
     (void)snprintf(path, sizeof path, "%s/state", data);
     const int rv = vxc_inspection_open(path, &opened, err);
@@ -111,10 +111,10 @@ int vxc_state_view_open(const char *data, struct vxc_inspection **view, struct v
 
     if (lock_error != 0 && vxc_has_running_node(data)) {
         vxc_inspection_close(opened);
-        return refuse(data, lock_error, err);
+        return fail_locked(data, lock_error, err);
     }
     (void)vxc_owner_inherit(path, NULL); /* LMDB may have created lock.mdb as root */
-    guard(opened);
+    install_crash_handlers(opened);
     *view = opened;
     return 0;
 }

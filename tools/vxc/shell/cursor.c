@@ -12,7 +12,7 @@ enum { CHOICES_MAX = 1000 };
 /* ---- choices ---- */
 
 /* Adds the text if it starts with `word`. */
-static void add(struct vxc_choices *choices, const char *text, size_t size, const char *word)
+static void add_choice(struct vxc_choices *choices, const char *text, size_t size, const char *word)
 {
     char **list;
 
@@ -39,26 +39,28 @@ void vxc_choices_free(struct vxc_choices *choices)
     *choices = (struct vxc_choices){.count = 0};
 }
 
-static void add_files(struct vxc_choices *choices, const char *word, bool folders_only)
+static void add_files(struct vxc_choices *choices, const char *word, bool directories_only)
 {
     const char *slash = strrchr(word, '/');
-    const int before = slash == NULL ? 0 : (int)(slash - word) + 1;
-    char *folder = before == 0 ? strdup(".") : strndup(word, (size_t)before);
-    DIR *stream = folder == NULL ? NULL : opendir(folder);
+    const int directory_size = slash == NULL ? 0 : (int)(slash - word) + 1;
+    char *directory = directory_size == 0 ? strdup(".") : strndup(word, (size_t)directory_size);
+    DIR *stream = directory == NULL ? NULL : opendir(directory);
     const struct dirent *entry;
     char *path;
 
     while (stream != NULL && (entry = readdir(stream)) != NULL) {
-        const bool is_folder = entry->d_type == DT_DIR;
-        if ((entry->d_name[0] == '.' && word[before] != '.') || (folders_only && !is_folder) ||
-            asprintf(&path, "%.*s%s%s", before, word, entry->d_name, is_folder ? "/" : "") < 0) {
+        const bool is_directory = entry->d_type == DT_DIR;
+        if ((entry->d_name[0] == '.' && word[directory_size] != '.') ||
+            (directories_only && !is_directory) ||
+            asprintf(&path, "%.*s%s%s", directory_size, word, entry->d_name,
+                     is_directory ? "/" : "") < 0) {
             continue;
         }
-        add(choices, path, strlen(path), word);
+        add_choice(choices, path, strlen(path), word);
         free(path);
     }
     (void)(stream != NULL ? closedir(stream) : 0); /* opened for reading */
-    free(folder);
+    free(directory);
 }
 
 /* Parses the output of `vxc completion words`: "WORD<TAB>HELP" or "<TAB>files". */
@@ -71,7 +73,7 @@ static void add_lines(struct vxc_choices *choices, struct vxc_slice lines, const
         const size_t line = (size_t)((newline == NULL ? end : newline) - at);
         const char *tab = memchr(at, '\t', line);
         if (tab != at) {
-            add(choices, at, tab == NULL ? line : (size_t)(tab - at), word);
+            add_choice(choices, at, tab == NULL ? line : (size_t)(tab - at), word);
         } else if (line > 2) {
             add_files(choices, word, strncmp(at, "\tfolders", line) == 0);
         }
@@ -80,38 +82,38 @@ static void add_lines(struct vxc_choices *choices, struct vxc_slice lines, const
 }
 
 void vxc_choices_find(const struct vxc_words *words, struct vxc_worker *worker,
-                      const struct vxc_words *before, struct vxc_choices *choices)
+                      const struct vxc_words *base_args, struct vxc_choices *choices)
 {
-    static const char *const question[] = {"vxc", "completion", "words", "--"};
-    const size_t whole = words->last_ends ? words->count : words->count - 1;
-    const char *word = words->last_ends ? "" : words->list[whole];
-    const char **asked = calloc(4 + before->count + words->count + 1, sizeof *asked);
+    static const char *const command[] = {"vxc", "completion", "words", "--"};
+    const size_t finished = words->last_is_finished ? words->count : words->count - 1;
+    const char *word = words->last_is_finished ? "" : words->list[finished];
+    const char **argv = calloc(4 + base_args->count + words->count + 1, sizeof *argv);
     struct vxc_buffer lines = {0};
     size_t count = 0;
 
     *choices = (struct vxc_choices){.count = 0};
-    if (asked == NULL) {
+    if (argv == NULL) {
         return;
     }
     for (size_t i = 0; i < 4; i++) {
-        asked[count++] = question[i];
+        argv[count++] = command[i];
     }
-    for (size_t i = 1; i < before->count; i++) { /* without "vxc" */
-        asked[count++] = before->list[i];
+    for (size_t i = 1; i < base_args->count; i++) { /* without "vxc" */
+        argv[count++] = base_args->list[i];
     }
-    for (size_t i = 0; i < whole; i++) {
-        asked[count++] = words->list[i];
+    for (size_t i = 0; i < finished; i++) {
+        argv[count++] = words->list[i];
     }
-    asked[count++] = word;
-    (void)vxc_worker_ask(worker, asked, count, &lines);
+    argv[count++] = word;
+    (void)vxc_worker_run_captured(worker, argv, count, &lines);
     if (lines.size > 0) {
         add_lines(choices, vxc_buffer_slice(&lines), word);
     }
-    if (whole == 0) {
-        add(choices, "exit", 4, word);
+    if (finished == 0) {
+        add_choice(choices, "exit", 4, word);
     }
     vxc_buffer_free(&lines);
-    free(asked);
+    free(argv);
 }
 
 /* ---- hints ---- */
@@ -134,7 +136,7 @@ static bool is_option(const char *word)
 }
 
 /* Skips the first `count` words of a synopsis such as "MAP KEY VALUE". */
-static const char *behind(const char *arguments, size_t count)
+static const char *skip_arguments(const char *arguments, size_t count)
 {
     for (; count > 0; count--) {
         arguments += strcspn(arguments, " ");
@@ -149,7 +151,7 @@ const char *vxc_hint_find(const struct vxc_words *words)
     const struct vxc_cli_command *command = NULL;
     size_t arguments = 0;
 
-    if (!words->last_ends) {
+    if (!words->last_is_finished) {
         return "";
     }
     for (size_t i = 0; i < words->count; i++) {
@@ -174,5 +176,5 @@ const char *vxc_hint_find(const struct vxc_words *words)
             return "";
         }
     }
-    return command == NULL ? "" : behind(command->arguments, arguments);
+    return command == NULL ? "" : skip_arguments(command->arguments, arguments);
 }

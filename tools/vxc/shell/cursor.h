@@ -14,7 +14,7 @@ struct vxc_choices {
  * `vxc completion`; file names are added here. `base_args` are the words that precede every
  * command. */
 void vxc_choices_find(const struct vxc_words *words, struct vxc_worker *worker,
-                      const struct vxc_words *before, struct vxc_choices *choices);
+                      const struct vxc_words *base_args, struct vxc_choices *choices);
 void vxc_choices_free(struct vxc_choices *choices);
 
 /* Returns the arguments that remain to be typed, such as "KEY VALUE"; "" if unknown. */

@@ -36,15 +36,15 @@ bool vxc_history_is_secret(const char *line)
 /* ---- the file ---- */
 
 /* Creates the parent directories with mode 0700, as the XDG specification requires. */
-static int make_folders(char *path)
+static int make_parent_directories(char *path)
 {
     for (char *slash = strchr(path + 1, '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
         *slash = '\0';
         const int rv = mkdir(path, 0700);
-        const int failed = errno;
+        const int error = errno;
         *slash = '/';
-        if (rv != 0 && failed != EEXIST) {
-            return failed;
+        if (rv != 0 && error != EEXIST) {
+            return error;
         }
     }
     return 0;
@@ -86,7 +86,7 @@ static char *last_lines(char *text)
     char *at = text + strlen(text);
     size_t lines = 0;
 
-    while (at > text && lines <= VXC_HISTORY_LINES) {
+    while (at > text && lines <= VXC_HISTORY_LINES_MAX) {
         at--;
         lines += *at == '\n';
     }
@@ -94,7 +94,7 @@ static char *last_lines(char *text)
 }
 
 /* Rewrites the file once most of it is old lines. The caller holds the file lock. */
-static void forget_old(int fd, const char *all, const char *kept)
+static void trim_file(int fd, const char *all, const char *kept)
 {
     const size_t size = strlen(kept);
 
@@ -103,27 +103,27 @@ static void forget_old(int fd, const char *all, const char *kept)
     }
 }
 
-int vxc_history_open(void (*each)(void *data, const char *line), void *data, int *failed)
+int vxc_history_open(void (*each)(void *data, const char *line), void *data, int *error)
 {
     struct vxc_buffer text = {0};
     char path[PATH_SIZE];
     int fd;
 
-    *failed = 0;
+    *error = 0;
     if (!find_path(path)) {
         return -1;
     }
-    *failed = make_folders(path);
-    fd = *failed != 0 ? -1 : open(path, O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW, 0600);
+    *error = make_parent_directories(path);
+    fd = *error != 0 ? -1 : open(path, O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (fd < 0) {
-        *failed = *failed != 0 ? *failed : errno;
+        *error = *error != 0 ? *error : errno;
         return -1;
     }
     (void)fchmod(fd, 0600); /* the user may have created it */
     (void)flock(fd, LOCK_EX);
     if (read_all(fd, &text) == VXC_OK) {
         char *kept = last_lines((char *)text.data);
-        forget_old(fd, (const char *)text.data, kept);
+        trim_file(fd, (const char *)text.data, kept);
         for (char *line = strtok(kept, "\n"); line != NULL; line = strtok(NULL, "\n")) {
             each(data, line);
         }

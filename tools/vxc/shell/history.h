@@ -7,11 +7,11 @@
 
 #include <stdbool.h>
 
-#define VXC_HISTORY_LINES 2000u /* older lines are dropped */
+#define VXC_HISTORY_LINES_MAX 2000u /* older lines are dropped */
 
 /* Opens or creates the file, and calls `each` for its lines, oldest first. Returns its descriptor,
  * or -1 with an errno in *error (0 = no home directory). */
-int vxc_history_open(void (*each)(void *data, const char *line), void *data, int *failed);
+int vxc_history_open(void (*each)(void *data, const char *line), void *data, int *error);
 /* Adds a line unless it may hold a secret. */
 void vxc_history_add(int fd, const char *line);
 /* Whether the line must not be saved, because it begins with a space or mentions a secret. */

@@ -22,13 +22,13 @@ struct vxc_line {
     FILE *in, *out;
     const struct vxc_cli *cli;
     struct vxc_worker *worker;
-    const struct vxc_words *before;
+    const struct vxc_words *base_args;
     const char *prompt;
     struct termios terminal; /* the original settings, restored before each prompt */
-    int file;
-    bool hints;
-    bool hinted;  /* a hint is displayed after the cursor */
-    bool dropped; /* by a signal */
+    int history_fd;
+    bool hints_enabled;
+    bool hint_shown; /* a hint is displayed after the cursor */
+    bool canceled;   /* by a signal */
     struct vxc_buffer text;
 };
 
@@ -39,31 +39,31 @@ static struct vxc_line *line_of(EditLine *edit)
     return line;
 }
 
-static void show(const char *text, size_t size)
+static void write_terminal(const char *text, size_t size)
 {
     (void)!write(STDOUT_FILENO, text, size); /* the next read detects a closed terminal */
 }
 
-static void show_text(const char *text)
+static void write_text(const char *text)
 {
-    show(text, strlen(text));
+    write_terminal(text, strlen(text));
 }
 
 /* ---- parsing ---- */
 
 /* Splits the line up to the cursor. Returns false for unsupported syntax or if out of memory. */
-static bool look(EditLine *edit, struct vxc_words *words)
+static bool split_before_cursor(EditLine *edit, struct vxc_words *words)
 {
     const LineInfo *info = el_line(edit);
     char *typed = strndup(info->buffer, (size_t)(info->cursor - info->buffer));
-    enum vxc_words_end end;
+    enum vxc_words_result result;
 
     if (typed == NULL) {
         return false;
     }
-    end = vxc_words_split(typed, words);
+    result = vxc_words_split(typed, words);
     free(typed);
-    if (end == VXC_WORDS_REFUSED || end == VXC_WORDS_NO_MEMORY) {
+    if (result == VXC_WORDS_REJECTED || result == VXC_WORDS_NO_MEMORY) {
         vxc_words_free(words);
         return false;
     }
@@ -83,30 +83,31 @@ static size_t columns_used(const struct vxc_line *line, const LineInfo *info)
 static void draw_hint(struct vxc_line *line)
 {
     const LineInfo *info = el_line(line->edit);
-    const size_t all = (size_t)vxc_terminal_columns(stdout);
-    const size_t room = all - 1 - columns_used(line, info) % all;
+    const size_t terminal_width = (size_t)vxc_terminal_columns(stdout);
+    const size_t columns_left = terminal_width - 1 - columns_used(line, info) % terminal_width;
     struct vxc_words words;
     char text[512];
 
-    if (!line->hints || info->cursor != info->lastchar || info->cursor == info->buffer ||
-        !look(line->edit, &words)) {
+    if (!line->hints_enabled || info->cursor != info->lastchar || info->cursor == info->buffer ||
+        !split_before_cursor(line->edit, &words)) {
         return;
     }
-    const struct vxc_slice hint = vxc_text_fit(vxc_slice_of_string(vxc_hint_find(&words)), room);
+    const struct vxc_slice hint =
+        vxc_text_fit(vxc_slice_of_string(vxc_hint_find(&words)), columns_left);
     if (hint.size > 0) {
         (void)snprintf(text, sizeof text, "\033[2m%.*s\033[0m\033[%zuD", (int)hint.size,
                        (const char *)hint.data, vxc_text_width(hint));
-        show_text(text);
-        line->hinted = true;
+        write_text(text);
+        line->hint_shown = true;
     }
     vxc_words_free(&words);
 }
 
-static void wipe_hint(struct vxc_line *line)
+static void erase_hint(struct vxc_line *line)
 {
-    if (line->hinted) {
-        show_text("\033[K");
-        line->hinted = false;
+    if (line->hint_shown) {
+        write_text("\033[K");
+        line->hint_shown = false;
     }
 }
 
@@ -116,17 +117,17 @@ static void wipe_hint(struct vxc_line *line)
  * none is missed. */
 static bool await_key(void)
 {
-    static const int heard[] = {SIGINT, SIGTERM, SIGHUP, SIGWINCH};
+    static const int numbers[] = {SIGINT, SIGTERM, SIGHUP, SIGWINCH};
     struct pollfd keys = {.fd = STDIN_FILENO, .events = POLLIN};
-    sigset_t blocked, before;
+    sigset_t blocked, old_mask;
 
     (void)sigemptyset(&blocked);
-    for (size_t i = 0; i < sizeof heard / sizeof heard[0]; i++) {
-        (void)sigaddset(&blocked, heard[i]);
+    for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
+        (void)sigaddset(&blocked, numbers[i]);
     }
-    (void)sigprocmask(SIG_BLOCK, &blocked, &before);
-    const int ready = vxc_worker_has_signal() ? -1 : ppoll(&keys, 1, NULL, &before);
-    (void)sigprocmask(SIG_SETMASK, &before, NULL);
+    (void)sigprocmask(SIG_BLOCK, &blocked, &old_mask);
+    const int ready = vxc_worker_has_signal() ? -1 : ppoll(&keys, 1, NULL, &old_mask);
+    (void)sigprocmask(SIG_SETMASK, &old_mask, NULL);
     return ready > 0;
 }
 
@@ -134,10 +135,10 @@ static bool await_key(void)
 static int read_byte(struct vxc_line *line, char *byte)
 {
     while (!await_key()) {
-        const int number = vxc_worker_signal();
+        const int number = vxc_worker_take_signal();
         if (number != 0) {
-            line->dropped = true;
-            show_text(number == SIGINT ? "^C" : "");
+            line->canceled = true;
+            write_text(number == SIGINT ? "^C" : "");
             (void)(number != SIGINT ? raise(number) : 0); /* re-raised for the shell's main loop */
             return -1;
         }
@@ -166,13 +167,13 @@ static int on_key(EditLine *edit, wchar_t *key)
             break;
         }
     }
-    wipe_hint(line);
+    erase_hint(line);
     return got;
 }
 
 /* ---- Tab ---- */
 
-static size_t common_size(const struct vxc_choices *choices)
+static size_t common_prefix_size(const struct vxc_choices *choices)
 {
     size_t size = strlen(choices->list[0]);
 
@@ -193,34 +194,35 @@ static size_t common_size(const struct vxc_choices *choices)
 static void list_choices(const struct vxc_choices *choices)
 {
     enum { LINES_MAX = 20 };
-    const size_t room = (size_t)vxc_terminal_columns(stdout);
+    const size_t terminal_width = (size_t)vxc_terminal_columns(stdout);
     size_t width = 1;
 
     for (size_t i = 0; i < choices->count; i++) {
-        const size_t own = vxc_text_width(vxc_slice_of_string(choices->list[i])) + 2;
-        width = own > width ? own : width;
+        const size_t choice_width = vxc_text_width(vxc_slice_of_string(choices->list[i])) + 2;
+        width = choice_width > width ? choice_width : width;
     }
-    const size_t columns = width < room ? room / width : 1;
+    const size_t columns = width < terminal_width ? terminal_width / width : 1;
     const size_t lines = (choices->count + columns - 1) / columns;
-    show_text("\n");
+    write_text("\n");
     for (size_t line = 0; line < lines && line < LINES_MAX; line++) {
         for (size_t i = line; i < choices->count; i += lines) {
             const char *choice = choices->list[i];
-            show_text(choice);
+            write_text(choice);
             for (size_t at = vxc_text_width(vxc_slice_of_string(choice));
                  i + lines < choices->count && at < width; at++) {
-                show_text(" ");
+                write_text(" ");
             }
         }
-        show_text("\n");
+        write_text("\n");
     }
     if (lines > LINES_MAX) {
-        show_text("…\n");
+        write_text("…\n");
     }
 }
 
 /* Replaces the word that starts at `word_at`. If `is_complete`, a space follows. */
-static bool replace_word(EditLine *edit, size_t word_at, const char *text, size_t size, bool whole)
+static bool replace_word(EditLine *edit, size_t word_at, const char *text, size_t size,
+                         bool is_complete)
 {
     const LineInfo *info = el_line(edit);
     struct vxc_buffer quoted = {0};
@@ -232,7 +234,7 @@ static bool replace_word(EditLine *edit, size_t word_at, const char *text, size_
         characters += ((uint8_t)*c & 0xc0) != 0x80;
     }
     done = part != NULL && vxc_words_quote(&quoted, part) == VXC_OK &&
-           (!whole || vxc_buffer_put_u8(&quoted, ' ') == VXC_OK) &&
+           (!is_complete || vxc_buffer_put_u8(&quoted, ' ') == VXC_OK) &&
            vxc_buffer_put_u8(&quoted, 0) == VXC_OK;
     if (done) {
         el_deletestr(edit, (int)characters);
@@ -252,20 +254,21 @@ static unsigned char on_tab(EditLine *edit, int key)
     struct vxc_words words;
 
     (void)key;
-    if (!look(edit, &words)) {
+    if (!split_before_cursor(edit, &words)) {
         return CC_REFRESH_BEEP;
     }
-    const size_t word_at = words.last_ends ? (size_t)(info->cursor - info->buffer) : words.last_at;
-    vxc_choices_find(&words, line->worker, line->before, &choices);
+    const size_t word_at =
+        words.last_is_finished ? (size_t)(info->cursor - info->buffer) : words.last_offset;
+    vxc_choices_find(&words, line->worker, line->base_args, &choices);
     if (choices.count > 0) {
-        const size_t size = common_size(&choices);
+        const size_t size = common_prefix_size(&choices);
         /* No space after a directory, so that the path can continue. */
-        const bool ends = choices.count == 1 && choices.list[0][size - (size > 0)] != '/';
+        const bool is_complete = choices.count == 1 && choices.list[0][size - (size > 0)] != '/';
         if (choices.count > 1 &&
-            size == (words.last_ends ? 0 : strlen(words.list[words.count - 1]))) {
+            size == (words.last_is_finished ? 0 : strlen(words.list[words.count - 1]))) {
             list_choices(&choices);
             result = CC_REDISPLAY;
-        } else if (replace_word(edit, word_at, choices.list[0], size, ends)) {
+        } else if (replace_word(edit, word_at, choices.list[0], size, is_complete)) {
             result = CC_REFRESH;
         }
     }
@@ -276,7 +279,7 @@ static unsigned char on_tab(EditLine *edit, int key)
 
 /* ---- history ---- */
 
-static void recall(void *data, const char *text)
+static void add_to_memory_history(void *data, const char *text)
 {
     struct vxc_line *line = data;
     HistEvent event;
@@ -284,10 +287,10 @@ static void recall(void *data, const char *text)
     (void)history(line->history, &event, H_ENTER, text);
 }
 
-void vxc_line_remember(struct vxc_line *line, const char *text)
+void vxc_line_add_history(struct vxc_line *line, const char *text)
 {
-    recall(line, text);
-    vxc_history_add(line->file, text);
+    add_to_memory_history(line, text);
+    vxc_history_add(line->history_fd, text);
 }
 
 /* ---- public interface ---- */
@@ -308,18 +311,18 @@ static void on_resize(int number)
 static void open_history(struct vxc_line *line)
 {
     HistEvent event;
-    int failed;
+    int error;
 
-    (void)history(line->history, &event, H_SETSIZE, (int)VXC_HISTORY_LINES);
+    (void)history(line->history, &event, H_SETSIZE, (int)VXC_HISTORY_LINES_MAX);
     (void)history(line->history, &event, H_SETUNIQUE, 1);
-    line->file = vxc_history_open(recall, line, &failed);
-    if (failed != 0) {
-        vxc_cli_print_message(line->cli, "the history will not be saved: %s", strerror(failed));
+    line->history_fd = vxc_history_open(add_to_memory_history, line, &error);
+    if (error != 0) {
+        vxc_cli_print_message(line->cli, "the history will not be saved: %s", strerror(error));
     }
 }
 
 struct vxc_line *vxc_line_new(const struct vxc_cli *cli, struct vxc_worker *worker,
-                              const struct vxc_words *before)
+                              const struct vxc_words *base_args)
 {
     const struct sigaction resize = {.sa_handler = on_resize};
     const char *term = getenv("TERM");
@@ -328,9 +331,9 @@ struct vxc_line *vxc_line_new(const struct vxc_cli *cli, struct vxc_worker *work
     if (line == NULL) {
         return NULL;
     }
-    *line =
-        (struct vxc_line){.cli = cli, .worker = worker, .before = before, .prompt = "", .file = -1};
-    line->hints = cli->out.color && term != NULL && strcmp(term, "dumb") != 0;
+    *line = (struct vxc_line){
+        .cli = cli, .worker = worker, .base_args = base_args, .prompt = "", .history_fd = -1};
+    line->hints_enabled = cli->out.color && term != NULL && strcmp(term, "dumb") != 0;
     /* Separate streams for the editor, which moves the cursor; stdout is for the output of
      * commands. */
     line->in = fdopen(fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 3), "r");
@@ -359,7 +362,7 @@ struct vxc_line *vxc_line_new(const struct vxc_cli *cli, struct vxc_worker *work
     return line;
 }
 
-enum vxc_line_end vxc_line_read(struct vxc_line *line, const char *prompt, const char **text)
+enum vxc_line_result vxc_line_read(struct vxc_line *line, const char *prompt, const char **text)
 {
     const char *typed;
     int count = 0;
@@ -367,27 +370,27 @@ enum vxc_line_end vxc_line_read(struct vxc_line *line, const char *prompt, const
     /* Undo any terminal changes of the last command, which may have been killed. */
     (void)tcsetattr(STDIN_FILENO, TCSADRAIN, &line->terminal);
     line->prompt = prompt;
-    line->dropped = false;
+    line->canceled = false;
     (void)signal(SIGTSTP, SIG_IGN); /* no command is running for Ctrl-Z to stop */
     /* Enter raw mode before showing the prompt, so that the editor also gets an immediate key. */
     (void)el_set(line->edit, EL_PREP_TERM, 1);
     typed = el_gets(line->edit, &count);
     (void)signal(SIGTSTP, SIG_DFL);
-    if (line->dropped) {
-        show_text("\n");
-        return VXC_LINE_DROPPED;
+    if (line->canceled) {
+        write_text("\n");
+        return VXC_LINE_CANCELED;
     }
     if (typed == NULL || count <= 0) {
-        show_text("\n");
-        return VXC_LINE_OVER;
+        write_text("\n");
+        return VXC_LINE_EOF;
     }
     vxc_buffer_clear(&line->text);
     if (vxc_buffer_append(&line->text, typed, strcspn(typed, "\r\n")) != VXC_OK ||
         vxc_buffer_put_u8(&line->text, 0) != VXC_OK) {
-        return VXC_LINE_DROPPED;
+        return VXC_LINE_CANCELED;
     }
     *text = (const char *)line->text.data;
-    return VXC_LINE_TYPED;
+    return VXC_LINE_ENTERED;
 }
 
 void vxc_line_free(struct vxc_line *line)
@@ -400,7 +403,7 @@ void vxc_line_free(struct vxc_line *line)
     }
     (void)(line->in != NULL ? fclose(line->in) : 0); /* only read */
     (void)(line->out != NULL ? fclose(line->out) : 0);
-    (void)(line->file >= 0 ? close(line->file) : 0);
+    (void)(line->history_fd >= 0 ? close(line->history_fd) : 0);
     vxc_buffer_free(&line->text);
     free(line);
 }

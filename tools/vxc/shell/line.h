@@ -10,19 +10,19 @@
 
 struct vxc_line;
 
-enum vxc_line_end {
-    VXC_LINE_TYPED,
-    VXC_LINE_DROPPED, /* Ctrl-C, or a signal that vxc_worker_take_signal() returns */
-    VXC_LINE_OVER,    /* Ctrl-D, or the terminal is gone */
+enum vxc_line_result {
+    VXC_LINE_ENTERED,
+    VXC_LINE_CANCELED, /* Ctrl-C, or a signal that vxc_worker_take_signal() returns */
+    VXC_LINE_EOF,      /* Ctrl-D, or the terminal is gone */
 };
 
 /* Returns NULL if the terminal does not support editing. The arguments are borrowed. */
 struct vxc_line *vxc_line_new(const struct vxc_cli *cli, struct vxc_worker *worker,
-                              const struct vxc_words *before);
+                              const struct vxc_words *base_args);
 /* *text has no newline, and is valid until the next call. */
-enum vxc_line_end vxc_line_read(struct vxc_line *line, const char *prompt, const char **text);
+enum vxc_line_result vxc_line_read(struct vxc_line *line, const char *prompt, const char **text);
 /* Adds a command to the history, in memory and in the file. */
-void vxc_line_remember(struct vxc_line *line, const char *text);
+void vxc_line_add_history(struct vxc_line *line, const char *text);
 void vxc_line_free(struct vxc_line *line);
 
 #endif

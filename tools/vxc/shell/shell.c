@@ -12,15 +12,15 @@
 struct shell {
     struct vxc_cli *cli;
     struct vxc_worker worker;
-    struct vxc_words before; /* "vxc" and the options that precede every command */
-    struct vxc_line *line;   /* NULL when running a script */
+    struct vxc_words base_args; /* "vxc" and the options that precede every command */
+    struct vxc_line *line;      /* NULL when running a script */
     FILE *script;
     const char *script_name;
     unsigned long line_number;
-    struct vxc_buffer read; /* the current line of the script */
-    int status;             /* of the last command */
-    bool ends;              /* after exit, or if the script is unreadable */
-    bool goes_on;           /* --keep-going */
+    struct vxc_buffer script_line; /* the current line of the script */
+    int status;                    /* of the last command */
+    bool should_exit;              /* after exit, or if the script is unreadable */
+    bool keep_going;               /* --keep-going */
 };
 
 /* ---- commands ---- */
@@ -34,16 +34,16 @@ static int run_exit(struct shell *sh, const struct vxc_words *words)
         (void)fprintf(stderr, "vxc: exit: expected no argument or a status from 0 to 255\n");
         return VXC_EXIT_USAGE;
     }
-    sh->ends = true;
+    sh->should_exit = true;
     return (int)status;
 }
 
-static bool is_word(const struct vxc_words *words, const char *word)
+static bool is_first_word(const struct vxc_words *words, const char *word)
 {
     return words->count > 0 && strcmp(words->list[0], word) == 0;
 }
 
-static void explain_shell(void)
+static void print_shell_help(void)
 {
     (void)printf(
         "Type commands without the leading \"vxc\". The shell also provides:\n\n  exit [STATUS]  "
@@ -56,7 +56,7 @@ static void explain_shell(void)
 
 static int run_words(struct shell *sh, struct vxc_words *words)
 {
-    if (is_word(words, "vxc")) { /* allow pasted command lines */
+    if (is_first_word(words, "vxc")) { /* allow pasted command lines */
         free(words->list[0]);
         memmove(&words->list[0], &words->list[1], words->count * sizeof words->list[0]);
         words->count--;
@@ -64,18 +64,18 @@ static int run_words(struct shell *sh, struct vxc_words *words)
     if (words->count == 0) {
         return sh->status;
     }
-    if (is_word(words, "exit") || is_word(words, "quit")) {
+    if (is_first_word(words, "exit") || is_first_word(words, "quit")) {
         return run_exit(sh, words);
     }
-    if (is_word(words, "shell")) {
+    if (is_first_word(words, "shell")) {
         (void)fprintf(stderr, "vxc: shell: already in a shell\n");
         return VXC_EXIT_USAGE;
     }
-    if (is_word(words, "help") && words->count == 1) {
-        explain_shell();
+    if (is_first_word(words, "help") && words->count == 1) {
+        print_shell_help();
     }
-    for (size_t i = sh->before.count; i > 0; i--) {
-        if (!vxc_words_prepend(words, sh->before.list[i - 1])) {
+    for (size_t i = sh->base_args.count; i > 0; i--) {
+        if (!vxc_words_prepend(words, sh->base_args.list[i - 1])) {
             return vxc_cli_fail_code(sh->cli, VXC_ENOMEM, "");
         }
     }
@@ -84,17 +84,18 @@ static int run_words(struct shell *sh, struct vxc_words *words)
 
 /* ---- lines ---- */
 
-static const char *prompt_of(const struct shell *sh, bool goes_on, char text[96])
+static const char *prompt_of(const struct shell *sh, bool is_continuation, char text[96])
 {
-    const char *place = sh->cli->value[VXC_OPTION_NAMESPACE];
+    const char *namespace_name = sh->cli->value[VXC_OPTION_NAMESPACE];
     struct vxc_buffer shown = {0};
     char status[16] = "";
 
-    if (goes_on) {
+    if (is_continuation) {
         return "> ";
     }
-    if (place != NULL) {
-        (void)vxc_text_escape(&shown, vxc_slice_of_string(place)); /* omitted if out of memory */
+    if (namespace_name != NULL) {
+        (void)vxc_text_escape(&shown,
+                              vxc_slice_of_string(namespace_name)); /* omitted if out of memory */
     }
     if (sh->status != 0) {
         (void)snprintf(status, sizeof status, " [%d]", sh->status);
@@ -107,23 +108,23 @@ static const char *prompt_of(const struct shell *sh, bool goes_on, char text[96]
 }
 
 /* Stops the script even with --keep-going, because the start of the next command is unknown. */
-static enum vxc_line_end reject_script(struct shell *sh, const char *why)
+static enum vxc_line_result reject_script(struct shell *sh, const char *why)
 {
     sh->status = vxc_cli_fail(sh->cli, VXC_EXIT_USAGE, "%s, line %lu: %s", sh->script_name,
                               sh->line_number, why);
-    sh->ends = true;
-    return VXC_LINE_OVER;
+    sh->should_exit = true;
+    return VXC_LINE_EOF;
 }
 
 /* Reads the next script line. `used` is the size of the command's previous lines. */
-static enum vxc_line_end read_script(struct shell *sh, size_t used, const char **text)
+static enum vxc_line_result read_script(struct shell *sh, size_t used, const char **text)
 {
     int c;
 
-    vxc_buffer_clear(&sh->read);
+    vxc_buffer_clear(&sh->script_line);
     sh->line_number++;
     while ((c = getc_unlocked(sh->script)) != EOF) {
-        if (used + sh->read.size + (c != '\n') > VXC_COMMAND_TEXT_SIZE_MAX) {
+        if (used + sh->script_line.size + (c != '\n') > VXC_COMMAND_TEXT_SIZE_MAX) {
             char why[128];
 
             (void)snprintf(why, sizeof why,
@@ -138,97 +139,98 @@ static enum vxc_line_end read_script(struct shell *sh, size_t used, const char *
         if (c == '\0') {
             return reject_script(sh, "contains a NUL byte; a script must be UTF-8 text");
         }
-        if (vxc_buffer_put_u8(&sh->read, (uint8_t)c) != VXC_OK) {
+        if (vxc_buffer_put_u8(&sh->script_line, (uint8_t)c) != VXC_OK) {
             return reject_script(sh, "out of memory");
         }
     }
-    if (c == EOF && vxc_worker_signal() != 0) {
-        return VXC_LINE_DROPPED;
+    if (c == EOF && vxc_worker_take_signal() != 0) {
+        return VXC_LINE_CANCELED;
     }
     if (c == EOF && ferror(sh->script)) {
         return reject_script(sh, strerror(errno));
     }
-    if (c == EOF && sh->read.size == 0) {
+    if (c == EOF && sh->script_line.size == 0) {
         sh->line_number--;
-        return VXC_LINE_OVER;
+        return VXC_LINE_EOF;
     }
-    if (vxc_buffer_put_u8(&sh->read, 0) != VXC_OK) {
+    if (vxc_buffer_put_u8(&sh->script_line, 0) != VXC_OK) {
         return reject_script(sh, "out of memory");
     }
-    *text = (const char *)sh->read.data;
-    return VXC_LINE_TYPED;
+    *text = (const char *)sh->script_line.data;
+    return VXC_LINE_ENTERED;
 }
 
 /* Reads lines until the command is complete. The caller frees *command, their joined text. */
-static enum vxc_line_end read_command(struct shell *sh, struct vxc_buffer *whole,
-                                      struct vxc_words *words, enum vxc_words_end *end)
+static enum vxc_line_result read_command(struct shell *sh, struct vxc_buffer *command,
+                                         struct vxc_words *words,
+                                         enum vxc_words_result *split_result)
 {
     const char *text = "";
     char prompt[96];
     char quote = '\0';
 
     *words = (struct vxc_words){.count = 0};
-    *end = VXC_WORDS_OPEN;
-    while (*end == VXC_WORDS_OPEN) {
-        const bool continues = whole->size > 0;
-        const enum vxc_line_end rv =
+    *split_result = VXC_WORDS_INCOMPLETE;
+    while (*split_result == VXC_WORDS_INCOMPLETE) {
+        const bool continues = command->size > 0;
+        const enum vxc_line_result rv =
             sh->line != NULL ? vxc_line_read(sh->line, prompt_of(sh, continues, prompt), &text)
-                             : read_script(sh, whole->size, &text);
+                             : read_script(sh, command->size, &text);
         vxc_words_free(words);
-        if (rv != VXC_LINE_TYPED && (rv == VXC_LINE_DROPPED || !continues || sh->ends)) {
+        if (rv != VXC_LINE_ENTERED && (rv == VXC_LINE_CANCELED || !continues || sh->should_exit)) {
             return rv;
         }
-        if (rv == VXC_LINE_OVER) {
+        if (rv == VXC_LINE_EOF) {
             (void)fprintf(stderr, "vxc: unexpected end of input: unterminated quote\n");
-            return VXC_LINE_TYPED;
+            return VXC_LINE_ENTERED;
         }
         if (continues) {
-            whole->data[whole->size - 1] = '\n';
+            command->data[command->size - 1] = '\n';
         }
-        if (vxc_buffer_append(whole, text, strlen(text) + 1) != VXC_OK) {
-            *end = VXC_WORDS_NO_MEMORY;
-        } else if (!continues || !vxc_words_stay_open(text, &quote)) {
-            *end = vxc_words_split((const char *)whole->data, words);
+        if (vxc_buffer_append(command, text, strlen(text) + 1) != VXC_OK) {
+            *split_result = VXC_WORDS_NO_MEMORY;
+        } else if (!continues || !vxc_words_still_incomplete(text, &quote)) {
+            *split_result = vxc_words_split((const char *)command->data, words);
             quote = words->open_quote;
         }
     }
-    return VXC_LINE_TYPED;
+    return VXC_LINE_ENTERED;
 }
 
 /* Reads and runs one command. Returns false when the shell should exit. */
-static bool turn(struct shell *sh)
+static bool run_next_command(struct shell *sh)
 {
-    struct vxc_buffer whole = {0};
+    struct vxc_buffer command = {0};
     struct vxc_words words;
-    enum vxc_words_end end;
-    const enum vxc_line_end rv = read_command(sh, &whole, &words, &end);
+    enum vxc_words_result split_result;
+    const enum vxc_line_result rv = read_command(sh, &command, &words, &split_result);
 
-    if (rv == VXC_LINE_TYPED && whole.size > 1 && sh->line != NULL) {
-        vxc_line_remember(sh->line, (const char *)whole.data);
+    if (rv == VXC_LINE_ENTERED && command.size > 1 && sh->line != NULL) {
+        vxc_line_add_history(sh->line, (const char *)command.data);
     }
-    if (rv == VXC_LINE_DROPPED) {
+    if (rv == VXC_LINE_CANCELED) {
         sh->status = VXC_EXIT_SIGNAL + SIGINT;
-    } else if (rv == VXC_LINE_TYPED && end != VXC_WORDS_WHOLE) {
-        if (end != VXC_WORDS_OPEN) {
+    } else if (rv == VXC_LINE_ENTERED && split_result != VXC_WORDS_COMPLETE) {
+        if (split_result != VXC_WORDS_INCOMPLETE) {
             (void)fprintf(stderr, "vxc: %s\n",
-                          end == VXC_WORDS_REFUSED ? words.why : "out of memory");
+                          split_result == VXC_WORDS_REJECTED ? words.why : "out of memory");
         }
         sh->status = VXC_EXIT_USAGE;
-    } else if (rv == VXC_LINE_TYPED && words.count > 0) {
+    } else if (rv == VXC_LINE_ENTERED && words.count > 0) {
         sh->status = run_words(sh, &words);
     }
     vxc_words_free(&words);
-    vxc_buffer_free(&whole);
-    return rv != VXC_LINE_OVER && !sh->ends;
+    vxc_buffer_free(&command);
+    return rv != VXC_LINE_EOF && !sh->should_exit;
 }
 
 /* ---- main loop ---- */
 
-static int run_typed(struct shell *sh)
+static int run_interactive(struct shell *sh)
 {
     vxc_cli_print_message(sh->cli, "type help for a list of commands; Tab completes, Ctrl-D exits");
-    while (turn(sh)) {
-        const int number = vxc_worker_signal();
+    while (run_next_command(sh)) {
+        const int number = vxc_worker_take_signal();
         if (number == SIGTERM || number == SIGHUP) {
             return VXC_EXIT_SIGNAL + number;
         }
@@ -236,23 +238,23 @@ static int run_typed(struct shell *sh)
             (void)fputc('\n', stderr); /* after the echoed ^C */
         }
     }
-    return sh->ends ? sh->status : VXC_EXIT_DONE;
+    return sh->should_exit ? sh->status : VXC_EXIT_DONE;
 }
 
 static int run_script(struct shell *sh)
 {
-    int first = 0; /* status of the first command that failed */
+    int first_failure = 0; /* status of the first command that failed */
 
-    while (turn(sh)) {
-        const int number = vxc_worker_signal();
+    while (run_next_command(sh)) {
+        const int number = vxc_worker_take_signal();
         if (number != 0) {
             return VXC_EXIT_SIGNAL + number;
         }
         if (sh->status == 0) {
             continue;
         }
-        first = first == 0 ? sh->status : first;
-        if (!sh->goes_on || sh->status > VXC_EXIT_SIGNAL) {
+        first_failure = first_failure == 0 ? sh->status : first_failure;
+        if (!sh->keep_going || sh->status > VXC_EXIT_SIGNAL) {
             vxc_cli_print_message(sh->cli, "%s, line %lu: exit status %d; stopping the script",
                                   sh->script_name, sh->line_number, sh->status);
             return sh->status;
@@ -261,50 +263,50 @@ static int run_script(struct shell *sh)
                               sh->line_number, sh->status);
         sh->status = 0;
     }
-    return sh->ends ? sh->status : first;
+    return sh->should_exit ? sh->status : first_failure;
 }
 
 /* Copies the shell's own options into `base_args`. A command can override them. */
-static bool take_options(struct shell *sh)
+static bool build_base_args(struct shell *sh)
 {
     const struct vxc_cli *cli = sh->cli;
     bool done = true;
 
-    for (int i = cli->all_count - 1; i >= 0; i--) {
+    for (int i = cli->given_count - 1; i >= 0; i--) {
         char option[32];
-        (void)snprintf(option, sizeof option, "--%s", vxc_options[cli->all[i].id].name);
-        done = done && vxc_words_prepend(&sh->before, cli->all[i].value) &&
-               vxc_words_prepend(&sh->before, option);
+        (void)snprintf(option, sizeof option, "--%s", vxc_options[cli->given_options[i].id].name);
+        done = done && vxc_words_prepend(&sh->base_args, cli->given_options[i].value) &&
+               vxc_words_prepend(&sh->base_args, option);
     }
     for (size_t id = 0; id < VXC_OPTIONS_COUNT; id++) {
         char option[32];
         if (cli->given[id] && vxc_options[id].argument == NULL && vxc_options[id].global) {
             (void)snprintf(option, sizeof option, "--%s", vxc_options[id].name);
-            done = done && vxc_words_prepend(&sh->before, option);
+            done = done && vxc_words_prepend(&sh->base_args, option);
         }
     }
-    return done && vxc_words_prepend(&sh->before, "vxc");
+    return done && vxc_words_prepend(&sh->base_args, "vxc");
 }
 
-static int begin(struct shell *sh)
+static int init_shell(struct shell *sh)
 {
-    const bool named = sh->cli->argc > 0;
+    const bool has_script_file = sh->cli->argc > 0;
 
-    sh->script_name = named ? sh->cli->argv[0] : "standard input";
-    sh->goes_on = vxc_cli_has(sh->cli, VXC_OPTION_KEEP_GOING);
-    if (!take_options(sh)) {
+    sh->script_name = has_script_file ? sh->cli->argv[0] : "standard input";
+    sh->keep_going = vxc_cli_has(sh->cli, VXC_OPTION_KEEP_GOING);
+    if (!build_base_args(sh)) {
         return vxc_cli_fail_code(sh->cli, VXC_ENOMEM, "");
     }
-    sh->script = named ? fopen(sh->script_name, "re") : stdin;
+    sh->script = has_script_file ? fopen(sh->script_name, "re") : stdin;
     if (sh->script == NULL) {
         return vxc_cli_fail(sh->cli, VXC_EXIT_USAGE, "%s", strerror(errno));
     }
-    const bool typed = !named && isatty(STDIN_FILENO) == 1;
-    vxc_worker_begin(&sh->worker, typed || named);
-    sh->worker.is_typed = typed;
-    sh->worker.inherited_count = sh->cli->all_count;
-    if (typed && isatty(STDOUT_FILENO) == 1) {
-        sh->line = vxc_line_new(sh->cli, &sh->worker, &sh->before);
+    const bool is_interactive = !has_script_file && isatty(STDIN_FILENO) == 1;
+    vxc_worker_init(&sh->worker, is_interactive || has_script_file);
+    sh->worker.is_interactive = is_interactive;
+    sh->worker.inherited_count = sh->cli->given_count;
+    if (is_interactive && isatty(STDOUT_FILENO) == 1) {
+        sh->line = vxc_line_new(sh->cli, &sh->worker, &sh->base_args);
     }
     return 0;
 }
@@ -312,11 +314,11 @@ static int begin(struct shell *sh)
 static int run(struct vxc_cli *cli)
 {
     struct shell sh = {.cli = cli};
-    int rv = begin(&sh);
+    int rv = init_shell(&sh);
 
     if (rv == 0) {
-        rv = sh.line != NULL ? run_typed(&sh) : run_script(&sh);
-        vxc_worker_end(&sh.worker);
+        rv = sh.line != NULL ? run_interactive(&sh) : run_script(&sh);
+        vxc_worker_deinit(&sh.worker);
     }
     if (sh.line != NULL) {
         vxc_line_free(sh.line);
@@ -324,8 +326,8 @@ static int run(struct vxc_cli *cli)
     if (sh.script != NULL && sh.script != stdin) {
         (void)fclose(sh.script); /* opened for reading */
     }
-    vxc_words_free(&sh.before);
-    vxc_buffer_free(&sh.read);
+    vxc_words_free(&sh.base_args);
+    vxc_buffer_free(&sh.script_line);
     return rv;
 }
 

@@ -16,7 +16,7 @@ struct splitter {
     int rv; /* VXC_OK or VXC_ENOMEM */
 };
 
-static void put(struct splitter *s, char c)
+static void put_char(struct splitter *s, char c)
 {
     if (s->rv == VXC_OK) {
         s->rv = vxc_buffer_put_u8(&s->word, (uint8_t)c);
@@ -27,8 +27,8 @@ static void begin_word(struct splitter *s)
 {
     if (!s->in_word) {
         s->in_word = true;
-        s->words->last_at = (size_t)(s->at - s->line);
-        s->words->last_ends = false;
+        s->words->last_offset = (size_t)(s->at - s->line);
+        s->words->last_is_finished = false;
     }
 }
 
@@ -40,7 +40,7 @@ static void end_word(struct splitter *s)
         return;
     }
     s->in_word = false;
-    put(s, '\0');
+    put_char(s, '\0');
     list = s->rv == VXC_OK ? realloc(s->words->list, (s->words->count + 2) * sizeof *list) : NULL;
     if (list == NULL) {
         s->rv = VXC_ENOMEM;
@@ -63,7 +63,7 @@ static bool is_expansion(const char *at, bool quoted)
                           (isalnum((unsigned char)at[1]) || strchr(next, at[1]) != NULL));
 }
 
-static enum vxc_words_end refuse(struct splitter *s)
+static enum vxc_words_result reject_syntax(struct splitter *s)
 {
     if (*s->at == '$' || *s->at == '`') {
         (void)snprintf(s->words->why, sizeof s->words->why,
@@ -75,19 +75,19 @@ static enum vxc_words_end refuse(struct splitter *s)
             "the operator \"%c\" is not supported; for the literal character, write '%c'", *s->at,
             *s->at);
     }
-    return VXC_WORDS_REFUSED;
+    return VXC_WORDS_REJECTED;
 }
 
 /* Consumes a quoted string, from its opening quote to the closing one. */
-static enum vxc_words_end take_quoted(struct splitter *s, char quote)
+static enum vxc_words_result consume_quoted(struct splitter *s, char quote)
 {
     for (s->at++; *s->at != quote; s->at++) {
         if (*s->at == '\0') {
             s->words->open_quote = quote;
-            return VXC_WORDS_OPEN;
+            return VXC_WORDS_INCOMPLETE;
         }
         if (quote == '"' && is_expansion(s->at, true)) {
-            return refuse(s);
+            return reject_syntax(s);
         }
         if (quote == '"' && *s->at == '\\' && s->at[1] != '\0' && strchr("\"\\$`\n", s->at[1])) {
             s->at++;
@@ -95,70 +95,70 @@ static enum vxc_words_end take_quoted(struct splitter *s, char quote)
                 continue;
             }
         }
-        put(s, *s->at);
+        put_char(s, *s->at);
     }
-    return VXC_WORDS_WHOLE;
+    return VXC_WORDS_COMPLETE;
 }
 
 /* Consumes one character, quoted string or comment, and leaves `at` on its last byte. */
-static enum vxc_words_end take(struct splitter *s)
+static enum vxc_words_result consume_next(struct splitter *s)
 {
     const char c = *s->at;
 
     if (isspace((unsigned char)c)) {
         end_word(s);
-        s->words->last_ends = true;
-        return VXC_WORDS_WHOLE;
+        s->words->last_is_finished = true;
+        return VXC_WORDS_COMPLETE;
     }
     if (c == '#' && !s->in_word) {
         s->at += strcspn(s->at, "\n") - 1;
-        s->words->last_ends = true;
-        return VXC_WORDS_WHOLE;
+        s->words->last_is_finished = true;
+        return VXC_WORDS_COMPLETE;
     }
     if (strchr("|&;<>()", c) != NULL || is_expansion(s->at, false)) {
-        return refuse(s);
+        return reject_syntax(s);
     }
     if (c == '\\' && s->at[1] == '\n') {
         s->at++;
-        return VXC_WORDS_WHOLE;
+        return VXC_WORDS_COMPLETE;
     }
     if (s->words->count == VXC_COMMAND_WORDS_MAX) {
         (void)snprintf(s->words->why, sizeof s->words->why,
                        "the command has more than %u words; split it into several commands",
                        VXC_COMMAND_WORDS_MAX);
-        return VXC_WORDS_REFUSED;
+        return VXC_WORDS_REJECTED;
     }
     begin_word(s);
     if (c == '\'' || c == '"') {
-        return take_quoted(s, c);
+        return consume_quoted(s, c);
     }
     if (c == '\\' && *++s->at == '\0') {
         s->at--;
-        return VXC_WORDS_OPEN;
+        return VXC_WORDS_INCOMPLETE;
     }
-    put(s, *s->at);
-    return VXC_WORDS_WHOLE;
+    put_char(s, *s->at);
+    return VXC_WORDS_COMPLETE;
 }
 
-enum vxc_words_end vxc_words_split(const char *line, struct vxc_words *words)
+enum vxc_words_result vxc_words_split(const char *line, struct vxc_words *words)
 {
     struct splitter s = {.line = line, .at = line, .words = words};
-    enum vxc_words_end end = VXC_WORDS_WHOLE;
+    enum vxc_words_result result = VXC_WORDS_COMPLETE;
 
-    *words = (struct vxc_words){.last_at = strlen(line), .last_ends = true};
-    for (; end == VXC_WORDS_WHOLE && *s.at != '\0'; s.at++) {
-        end = take(&s);
+    *words = (struct vxc_words){.last_offset = strlen(line), .last_is_finished = true};
+    for (; result == VXC_WORDS_COMPLETE && *s.at != '\0'; s.at++) {
+        result = consume_next(&s);
     }
     end_word(&s);
     vxc_buffer_free(&s.word);
-    return s.rv != VXC_OK ? VXC_WORDS_NO_MEMORY : end;
+    return s.rv != VXC_OK ? VXC_WORDS_NO_MEMORY : result;
 }
 
-bool vxc_words_stay_open(const char *line, char *quote)
+bool vxc_words_still_incomplete(const char *line, char *quote)
 {
     struct vxc_words words = {0};
     char *text = vxc_format("%.*s%s", *quote != '\0', quote, line);
-    const bool open = text != NULL && vxc_words_split(text, &words) == VXC_WORDS_OPEN;
+    const bool open = text != NULL && vxc_words_split(text, &words) == VXC_WORDS_INCOMPLETE;
 
     if (open) {
         *quote = words.open_quote;

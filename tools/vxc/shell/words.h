@@ -14,26 +14,26 @@
 /* More words than Linux passes to a program by default. Each word is a separate allocation. */
 #define VXC_COMMAND_WORDS_MAX 262144u
 
-enum vxc_words_end {
-    VXC_WORDS_WHOLE,
-    VXC_WORDS_OPEN,    /* a quote is not closed, or the line ends with a backslash */
-    VXC_WORDS_REFUSED, /* `why` has the message */
+enum vxc_words_result {
+    VXC_WORDS_COMPLETE,
+    VXC_WORDS_INCOMPLETE, /* a quote is not closed, or the line ends with a backslash */
+    VXC_WORDS_REJECTED,   /* `why` has the message */
     VXC_WORDS_NO_MEMORY,
 };
 
 struct vxc_words {
     char **list; /* ends with NULL; owned */
     size_t count;
-    size_t last_at;  /* offset of the last word in the line */
-    bool last_ends;  /* the last word is followed by whitespace or a comment */
-    char open_quote; /* the unclosed quote; 0 = none */
+    size_t last_offset;    /* offset of the last word in the line */
+    bool last_is_finished; /* the last word is followed by whitespace or a comment */
+    char open_quote;       /* the unclosed quote; 0 = none */
     char why[128];
 };
 
-enum vxc_words_end vxc_words_split(const char *line, struct vxc_words *words);
+enum vxc_words_result vxc_words_split(const char *line, struct vxc_words *words);
 /* Whether an incomplete command (inside *quote, or after a backslash if that is 0) is still
  * incomplete after `line`; if so, updates *quote. Avoids splitting the whole command again. */
-bool vxc_words_stay_open(const char *line, char *quote);
+bool vxc_words_still_incomplete(const char *line, char *quote);
 /* Puts a word in front of all others; false = out of memory. */
 bool vxc_words_prepend(struct vxc_words *words, const char *word);
 void vxc_words_free(struct vxc_words *words);

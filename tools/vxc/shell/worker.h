@@ -15,22 +15,22 @@
 struct vxc_worker {
     pid_t pid; /* 0 = not running; started on demand */
     int socket;
-    int capture;         /* a shared memfd for captured output */
+    int capture_fd;      /* a shared memfd for captured output */
     bool takes_input;    /* false if stdin is the script, which commands must not read */
-    bool is_typed;       /* passed on to struct vxc_keep */
-    int inherited_count; /* passed on to struct vxc_keep */
+    bool is_interactive; /* passed on to struct vxc_client_cache */
+    int inherited_count; /* passed on to struct vxc_client_cache */
 };
 
-void vxc_worker_begin(struct vxc_worker *worker, bool takes_input);
+void vxc_worker_init(struct vxc_worker *worker, bool takes_input);
 /* Runs a command and returns its exit status. */
 int vxc_worker_run(struct vxc_worker *worker, const char *const *words, size_t count);
 /* Runs a command silently, and appends its standard output to `out` if it succeeds. */
-int vxc_worker_ask(struct vxc_worker *worker, const char *const *words, size_t count,
-                   struct vxc_buffer *out);
-void vxc_worker_end(struct vxc_worker *worker);
+int vxc_worker_run_captured(struct vxc_worker *worker, const char *const *words, size_t count,
+                            struct vxc_buffer *out);
+void vxc_worker_deinit(struct vxc_worker *worker);
 
 /* Returns and clears the last signal that the shell itself received; 0 = none. */
-int vxc_worker_signal(void);
+int vxc_worker_take_signal(void);
 bool vxc_worker_has_signal(void);
 
 #endif

@@ -27,14 +27,14 @@ static bool is_in_site(const struct vxc_status_poll_row *row, const void *name)
            vxc_status_member(status, status->node_id) != NULL;
 }
 
-static int refuse(const struct failover *f, const struct vxc_status_poll *census)
+static int fail_no_coordinator(const struct failover *f, const struct vxc_status_poll *status_poll)
 {
     struct vxc_diagnosis diagnosis;
     const struct vxc_topology *t = &diagnosis.topology;
     char names[VXC_SITE_LIST_SIZE];
 
-    for (const struct vxc_status_poll_row *r = census->rows; r < census->rows + census->count;
-         r++) {
+    for (const struct vxc_status_poll_row *r = status_poll->rows;
+         r < status_poll->rows + status_poll->count; r++) {
         if (r->parsed != NULL && r->parsed->predates_sites) {
             return vxc_cli_fail(f->cli, VXC_EXIT_REFUSED,
                                 "member %" PRIu64 " runs a release without sites: upgrade all "
@@ -42,7 +42,7 @@ static int refuse(const struct failover *f, const struct vxc_status_poll *census
                                 r->id);
         }
     }
-    vxc_poll_once_diagnose(census, &diagnosis);
+    vxc_poll_once_diagnose(status_poll, &diagnosis);
     const struct vxc_site *site = vxc_topology_find(t, f->target);
     if (site == NULL) {
         vxc_topology_names(t, names);
@@ -50,43 +50,43 @@ static int refuse(const struct failover *f, const struct vxc_status_poll *census
                             "unknown site \"%s\"; the sites are %s; nothing was changed", f->target,
                             t->count > 0 ? names : "not known to any reachable node");
     }
-    (void)vxc_cli_fail(f->cli, VXC_EXIT_UNREACHED,
+    (void)vxc_cli_fail(f->cli, VXC_EXIT_UNREACHABLE,
                        "no member of site %s is reachable; nothing was changed", f->target);
-    for (const struct vxc_status_poll_row *r = census->rows; r < census->rows + census->count;
-         r++) {
+    for (const struct vxc_status_poll_row *r = status_poll->rows;
+         r < status_poll->rows + status_poll->count; r++) {
         if (r->status == NULL && strcmp(vxc_topology_site_of(t, r), f->target) == 0) {
             vxc_site_print_error(r);
         }
     }
     (void)fputs("  start them, or specify the address of one with -e HOST:PORT\n", stderr);
-    return VXC_EXIT_UNREACHED;
+    return VXC_EXIT_UNREACHABLE;
 }
 
 /* Replaces the command's client with one that is connected to a node of the site. */
 static int connect_to_site(struct failover *f)
 {
     struct vxc_cli *cli = f->cli;
-    struct vxc_status_poll census;
-    struct vxc_status_poll_row *row = census.rows;
-    int rv = vxc_site_survey(cli, &census, is_in_site, f->target);
+    struct vxc_status_poll status_poll;
+    struct vxc_status_poll_row *row = status_poll.rows;
+    int rv = vxc_site_poll_nodes(cli, &status_poll, is_in_site, f->target);
 
-    while (row < census.rows + census.count &&
+    while (row < status_poll.rows + status_poll.count &&
            (row->client == NULL || !is_in_site(row, f->target))) {
         row++;
     }
-    if (rv == 0 && row == census.rows + census.count) {
-        rv = refuse(f, &census);
+    if (rv == 0 && row == status_poll.rows + status_poll.count) {
+        rv = fail_no_coordinator(f, &status_poll);
     } else if (rv == 0) {
         const uint64_t election_ms = vxc_status_election_ms(row->status);
 
         f->timeout_ms = HOLD_ELECTION_TIMEOUTS * election_ms + cli->timeout_ms;
-        vxc_cli_detail(cli, "member %" PRIu64 " at %s coordinates the failover", row->id,
-                       row->address);
-        vxc_cli_hang_up(cli);
+        vxc_cli_print_verbose(cli, "member %" PRIu64 " at %s coordinates the failover", row->id,
+                              row->address);
+        vxc_cli_release_client(cli);
         cli->client = row->client;
         row->client = NULL;
     }
-    vxc_status_poll_free(&census);
+    vxc_status_poll_free(&status_poll);
     return rv;
 }
 
@@ -97,7 +97,7 @@ void vxc_site_describe_loss(const struct vxc_failover_record *failover,
 {
     const uint64_t lag_ms = (uint64_t)failover->lag_ms;
     const uint64_t kept_ms = failover->unix_ms - vxc_min_u64(lag_ms, failover->unix_ms);
-    char when[VXC_UTC_TEXT], before[96] = "";
+    char when[VXC_UTC_TEXT_SIZE], before[96] = "";
 
     if (failover->lag_ms < 0) {
         (void)snprintf(text, VXC_SITE_LOSS_SIZE,
@@ -207,7 +207,7 @@ static int send_request(struct failover *f, bool is_dry_run)
     } else if (err->code == VXC_EUNKNOWN) {
         status = vxc_cli_fail(cli, VXC_EXIT_TIMEOUT, "%s", err->text);
     } else {
-        status = vxc_member_refused(cli, err->code, err->text);
+        status = vxc_member_fail_change(cli, err->code, err->text);
     }
     if (is_dry_run || is_refusal(err->code)) {
         (void)fputs("  nothing was changed\n", stderr);

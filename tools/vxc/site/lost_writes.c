@@ -8,7 +8,7 @@
 
 #include <inttypes.h>
 
-struct saved {
+struct saved_logs {
     unsigned count; /* directories listed */
     int status;     /* exit status, after all are listed */
 };
@@ -31,7 +31,8 @@ static int find_start(struct vxc_cli *cli, const char *data, uint64_t *index, ui
                          "%s is not fenced, because its node was not removed by a "
                          "failover or has not learned of it, and it has saved no entries\n  %s",
                          data, remedy)
-                   : vxc_cli_fail(cli, vxc_cli_exit_of(cli, code), "%s\n  %s", err.text, remedy);
+                   : vxc_cli_fail(cli, vxc_cli_exit_status(cli, code), "%s\n  %s", err.text,
+                                  remedy);
     }
     const int rv =
         vxc_cli_count(cli, VXC_OPTION_AFTER, 0, INT64_MAX, code == VXC_OK ? fence.index : 0, index);
@@ -43,8 +44,8 @@ static int find_start(struct vxc_cli *cli, const char *data, uint64_t *index, ui
     return rv;
 }
 
-static int judge(struct vxc_cli *cli, uint64_t index, uint64_t term,
-                 const struct vxc_log_listing *log)
+static int summarize_log(struct vxc_cli *cli, uint64_t index, uint64_t term,
+                         const struct vxc_log_listing *log)
 {
     const bool is_shorter = log->last_index < index;
     const uint64_t own_term = is_shorter ? log->last_term : log->term_at_start;
@@ -83,8 +84,8 @@ static int judge(struct vxc_cli *cli, uint64_t index, uint64_t term,
     return 0;
 }
 
-static void judge_saved(struct vxc_cli *cli, const char *path, uint64_t index,
-                        const struct vxc_log_listing *log, struct saved *saved)
+static void summarize_saved(struct vxc_cli *cli, const char *path, uint64_t index,
+                            const struct vxc_log_listing *log, struct saved_logs *saved_logs)
 {
     (void)fflush(cli->out.file); /* the summary follows the list */
     vxc_cli_print_message(
@@ -94,7 +95,7 @@ static void judge_saved(struct vxc_cli *cli, const char *path, uint64_t index,
         "directory when you have reviewed them",
         log->count, log->count == 1 ? "" : "s", index, path);
     if (log->first_index > index + 1) {
-        saved->status =
+        saved_logs->status =
             vxc_cli_fail(cli, VXC_EXIT_INTEGRITY,
                          "THE LIST IS INCOMPLETE: entries %" PRIu64 " to %" PRIu64
                          " were compacted\n  save the old state with vxc snapshot save FILE --data "
@@ -104,7 +105,7 @@ static void judge_saved(struct vxc_cli *cli, const char *path, uint64_t index,
 }
 
 /* Lists the discarded entries that a surviving member saved. Returns 0 or an exit status. */
-static int list_saved(struct vxc_cli *cli, const char *data, struct saved *saved)
+static int list_saved(struct vxc_cli *cli, const char *data, struct saved_logs *saved_logs)
 {
     struct vxc_lost_writes found = {0};
     struct vxc_log_listing log;
@@ -123,8 +124,8 @@ static int list_saved(struct vxc_cli *cli, const char *data, struct saved *saved
         (void)snprintf(path, sizeof path, "%s/" VXC_LOST_WRITES_DIRECTORY "/%s", data, found.name);
         rv = vxc_offline_list_writes(cli, data, path, index, &log);
         if (rv == 0) {
-            saved->count++;
-            judge_saved(cli, path, index, &log, saved);
+            saved_logs->count++;
+            summarize_saved(cli, path, index, &log, saved_logs);
         }
     }
     return rv != 0 || code == VXC_ENOTFOUND ? rv : vxc_cli_fail_code(cli, code, err.text);
@@ -136,7 +137,7 @@ int vxc_run_site_lost_writes(struct vxc_cli *cli)
     struct vxc_log_listing log;
     struct vxc_fence fence;
     struct vxc_error err;
-    struct saved saved = {0};
+    struct saved_logs saved_logs = {0};
     uint64_t index = 0, term = 0;
 
     if (data == NULL) {
@@ -149,15 +150,16 @@ int vxc_run_site_lost_writes(struct vxc_cli *cli)
         return rv;
     }
     vxc_offline_begin_entries(cli);
-    rv = list_saved(cli, data, &saved);
+    rv = list_saved(cli, data, &saved_logs);
     /* A node that has saved entries follows the new epoch, unless a later failover fenced it. */
-    const bool lists_log = saved.count == 0 || vxc_fence_read(data, &fence, &err) != VXC_ENOTFOUND;
+    const bool lists_log =
+        saved_logs.count == 0 || vxc_fence_read(data, &fence, &err) != VXC_ENOTFOUND;
     if (lists_log) {
         rv = rv != 0 ? rv : find_start(cli, data, &index, &term);
         rv = rv != 0 ? rv : vxc_offline_list_writes(cli, data, data, index, &log);
     }
     vxc_offline_end_entries(cli, rv);
     (void)fflush(cli->out.file); /* the summary follows the list */
-    rv = rv != 0 || !lists_log ? rv : judge(cli, index, term, &log);
-    return rv != 0 ? rv : saved.status;
+    rv = rv != 0 || !lists_log ? rv : summarize_log(cli, index, term, &log);
+    return rv != 0 ? rv : saved_logs.status;
 }

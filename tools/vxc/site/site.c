@@ -26,10 +26,10 @@ void vxc_site_print_error(const struct vxc_status_poll_row *row)
     }
 }
 
-static int fail_unreachable(struct vxc_cli *cli, const struct vxc_status_poll *census)
+static int fail_unreachable(struct vxc_cli *cli, const struct vxc_status_poll *status_poll)
 {
-    for (const struct vxc_status_poll_row *r = census->rows; r < census->rows + census->count;
-         r++) {
+    for (const struct vxc_status_poll_row *r = status_poll->rows;
+         r < status_poll->rows + status_poll->count; r++) {
         if (r->err.code == VXC_EDENIED) {
             const int status = vxc_cli_fail(cli, VXC_EXIT_REFUSED, "%s", r->err.text);
             const char *advice = vxc_credentials_advice(cli, r->cause);
@@ -40,36 +40,36 @@ static int fail_unreachable(struct vxc_cli *cli, const struct vxc_status_poll *c
             return status;
         }
     }
-    (void)vxc_cli_fail(cli, VXC_EXIT_UNREACHED, "no node is reachable");
-    for (const struct vxc_status_poll_row *r = census->rows; r < census->rows + census->count;
-         r++) {
+    (void)vxc_cli_fail(cli, VXC_EXIT_UNREACHABLE, "no node is reachable");
+    for (const struct vxc_status_poll_row *r = status_poll->rows;
+         r < status_poll->rows + status_poll->count; r++) {
         vxc_site_print_error(r);
     }
     (void)fputs("  if their site is down, specify a node of another site with -e HOST:PORT\n",
                 stderr);
-    return VXC_EXIT_UNREACHED;
+    return VXC_EXIT_UNREACHABLE;
 }
 
-int vxc_site_survey(struct vxc_cli *cli, struct vxc_status_poll *census,
-                    vxc_poll_once_done_cb is_done, const void *data)
+int vxc_site_poll_nodes(struct vxc_cli *cli, struct vxc_status_poll *status_poll,
+                        vxc_poll_once_done_cb is_done, const void *data)
 {
     const uint64_t timeout_ms =
         vxc_cli_has(cli, VXC_OPTION_TIMEOUT) ? cli->timeout_ms : VXC_STATUS_POLL_MS;
     struct vxc_diagnosis diagnosis;
     int rv = vxc_cli_client(cli); /* validates the endpoints and credentials */
 
-    *census = (struct vxc_status_poll){.count = 0};
-    rv = rv != 0 ? rv : vxc_poll_once_discover(cli, timeout_ms, census, is_done, data);
+    *status_poll = (struct vxc_status_poll){.count = 0};
+    rv = rv != 0 ? rv : vxc_poll_once_discover(cli, timeout_ms, status_poll, is_done, data);
     if (rv != 0) {
         return rv;
     }
-    vxc_poll_once_diagnose(census, &diagnosis);
+    vxc_poll_once_diagnose(status_poll, &diagnosis);
     const struct vxc_finding *split = vxc_diagnosis_find(&diagnosis, "split_brain");
     if (split != NULL) {
         return vxc_cli_fail(cli, VXC_EXIT_INTEGRITY,
                             "%s (see docs/operators/recovery.md, Split brain)", split->cause);
     }
-    return diagnosis.topology.source != NULL ? 0 : fail_unreachable(cli, census);
+    return diagnosis.topology.source != NULL ? 0 : fail_unreachable(cli, status_poll);
 }
 
 /* ---- interruptible requests ---- */
@@ -126,7 +126,7 @@ void vxc_site_pause(struct vxc_cli *cli, uint64_t pause_ms, struct vxc_site_call
 
 void vxc_site_call_close(struct vxc_cli *cli, struct vxc_site_call *call)
 {
-    vxc_cli_hang_up(cli);
+    vxc_cli_release_client(cli);
     if (call->signals >= 0) {
         (void)close(call->signals); /* the signals stay blocked until exit */
     }

@@ -11,8 +11,8 @@ int vxc_site_check_name(const struct vxc_cli *cli, const char *name);
 
 /* Polls the endpoints and all members that they know, without needing a primary. Fails if no node
  * responds or if the nodes belong to different clusters. The caller always frees `status_poll`. */
-int vxc_site_survey(struct vxc_cli *cli, struct vxc_status_poll *census,
-                    vxc_poll_once_done_cb is_done, const void *data);
+int vxc_site_poll_nodes(struct vxc_cli *cli, struct vxc_status_poll *status_poll,
+                        vxc_poll_once_done_cb is_done, const void *data);
 
 /* Prints why a node did not respond, as an indented line after an error message. */
 void vxc_site_print_error(const struct vxc_status_poll_row *row);

@@ -101,7 +101,7 @@ static void show_summary(struct vxc_cli *cli, const struct vxc_topology *t, cons
     const struct vxc_failover_record failover = {.unix_ms = vxc_status_number(last, "unix_ms"),
                                                  .lag_ms = optional_ms(last, "lag_ms"),
                                                  .silent_ms = optional_ms(last, "silent_ms")};
-    char text[VXC_SITE_LOSS_SIZE], when[VXC_UTC_TEXT];
+    char text[VXC_SITE_LOSS_SIZE], when[VXC_UTC_TEXT_SIZE];
 
     if (cli->out.mode == VXC_OUT_TABLE) {
         show_line(cli, "");
@@ -138,16 +138,16 @@ static int warn(const struct vxc_diagnosis *d)
     return vxc_findings_warn(d, "primary sites member_not_polled");
 }
 
-static int report(struct vxc_cli *cli, const struct vxc_status_poll *census)
+static int report(struct vxc_cli *cli, const struct vxc_status_poll *status_poll)
 {
     struct vxc_diagnosis diagnosis;
     const struct vxc_topology *t = &diagnosis.topology;
-    const struct vxc_status_poll_row *source = census->rows;
+    const struct vxc_status_poll_row *source = status_poll->rows;
     int rv = 0;
 
-    vxc_poll_once_diagnose(census, &diagnosis);
+    vxc_poll_once_diagnose(status_poll, &diagnosis);
     if (t->source == NULL) {
-        return vxc_cli_fail(cli, VXC_EXIT_UNREACHED, "the nodes stopped responding");
+        return vxc_cli_fail(cli, VXC_EXIT_UNREACHABLE, "the nodes stopped responding");
     }
     while (source->parsed != t->source) {
         source++;
@@ -165,12 +165,12 @@ static int report(struct vxc_cli *cli, const struct vxc_status_poll *census)
 
 int vxc_run_site_status(struct vxc_cli *cli)
 {
-    struct vxc_status_poll census;
-    int rv = vxc_site_survey(cli, &census, NULL, NULL);
+    struct vxc_status_poll status_poll;
+    int rv = vxc_site_poll_nodes(cli, &status_poll, NULL, NULL);
 
     /* The time spent waiting for unreachable nodes would otherwise count as lag. */
-    rv = rv != 0 ? rv : vxc_poll_once_refresh(cli, &census);
-    rv = rv != 0 ? rv : report(cli, &census);
-    vxc_status_poll_free(&census);
+    rv = rv != 0 ? rv : vxc_poll_once_refresh(cli, &status_poll);
+    rv = rv != 0 ? rv : report(cli, &status_poll);
+    vxc_status_poll_free(&status_poll);
     return rv;
 }

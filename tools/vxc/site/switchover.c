@@ -44,7 +44,8 @@ static int confirm(struct switchover *s, const struct vxc_site *site)
     char risk[256], question[sizeof risk + 16];
 
     if (vxc_cli_has(cli, VXC_OPTION_YES) ||
-        !(is_spread || (describe_fewer_voters(s, site, risk, sizeof risk) && vxc_cli_can_ask()))) {
+        !(is_spread ||
+          (describe_fewer_voters(s, site, risk, sizeof risk) && vxc_cli_can_prompt()))) {
         return 0;
     }
     if (is_spread) {
@@ -53,26 +54,26 @@ static int confirm(struct switchover *s, const struct vxc_site *site)
                        "longer survives the loss of that site",
                        s->before.voting_sites, s->target);
     }
-    if (!vxc_cli_can_ask()) {
+    if (!vxc_cli_can_prompt()) {
         return vxc_cli_fail(cli, VXC_EXIT_UNSAFE,
                             "%s; nothing was changed\n  add --yes to confirm, or move only the "
                             "primary role with: vxc member transfer ID",
                             risk);
     }
     (void)snprintf(question, sizeof question, "%s. Continue?", risk);
-    return vxc_cli_ask(cli, question);
+    return vxc_cli_prompt(cli, question);
 }
 
 static int prepare(struct switchover *s)
 {
     struct vxc_cli *cli = s->cli;
     struct vxc_members members;
-    const int rv = vxc_members_ask(cli, false, 0, &members);
+    const int rv = vxc_members_request(cli, false, 0, &members);
 
     if (rv != VXC_OK) {
         const int status = vxc_cli_fail_code(cli, rv, vxc_client_message(cli->client));
 
-        if (status == VXC_EXIT_UNREACHED || status == VXC_EXIT_TIMEOUT) {
+        if (status == VXC_EXIT_UNREACHABLE || status == VXC_EXIT_TIMEOUT) {
             vxc_cli_print_message(
                 cli,
                 "nothing was changed: a switchover needs a primary; if the active site is "
@@ -160,7 +161,7 @@ static void take_step(struct switchover *s, uint64_t timeout_ms)
     } else if (call->err.code != VXC_OK) {
         s->may_have_changed = s->may_have_changed || call->err.code == VXC_EUNKNOWN ||
                               call->err.code == VXC_ETIMEOUT || call->err.code == VXC_ECANCELED;
-        vxc_cli_detail(s->cli, "%s", call->err.text);
+        vxc_cli_print_verbose(s->cli, "%s", call->err.text);
     }
 }
 
@@ -187,7 +188,7 @@ static int take_steps(struct switchover *s)
             break;
         } else if (code != VXC_OK &&
                    (!is_transient(s, code) || vxc_clock_now_ms() >= deadline_ms)) {
-            return vxc_member_refused(cli, code, call->err.text);
+            return vxc_member_fail_change(cli, code, call->err.text);
         } else if (vxc_clock_now_ms() >= deadline_ms) {
             return vxc_cli_fail(cli, VXC_EXIT_TIMEOUT,
                                 "no progress within --timeout; is a switchover to another site "

@@ -33,30 +33,30 @@
 
 enum {
     COPY_SIZE = 1024 * 1024, /* bytes per read */
-    LOCK_TRIES = 50,         /* a killed process holds its lock until its memory is freed */
+    LOCK_ATTEMPTS_MAX = 50,  /* a killed process holds its lock until its memory is freed */
     LOCK_PAUSE_US = 20000,   /* between attempts to lock */
     NODE_FILE_FORMAT = 2,    /* newest known format of DATA/node */
     NODE_FILE_SIZE_MIN = 24,
     NODE_FILE_SIZE = 40, /* since format 2 */
 };
 
-static int failed(struct vxc_offline_save *w, const char *doing, const char *name)
+static int fail_errno(struct vxc_offline_save *w, const char *operation, const char *name)
 {
     return vxc_error_set(&w->err, vxc_error_from_errno(errno), "%s%s%s: %s: %s", w->data,
-                         *name == '\0' ? "" : "/", name, doing, strerror(errno));
+                         *name == '\0' ? "" : "/", name, operation, strerror(errno));
 }
 
-static bool has(const struct vxc_offline_save *w, const char *name)
+static bool has_file(const struct vxc_offline_save *w, const char *name)
 {
-    return faccessat(w->folder, name, F_OK, 0) == 0;
+    return faccessat(w->dir_fd, name, F_OK, 0) == 0;
 }
 
 /* ---- lock and identity ---- */
 
-static int say_locked(struct vxc_offline_save *w)
+static int fail_locked(struct vxc_offline_save *w)
 {
     char text[32] = {0};
-    long pid = pread(w->lock, text, sizeof text - 1, 0) > 0 ? strtol(text, NULL, 10) : 0;
+    long pid = pread(w->lock_fd, text, sizeof text - 1, 0) > 0 ? strtol(text, NULL, 10) : 0;
 
     return vxc_error_set(&w->err, VXC_ELOCKED,
                          "%s is in use by a node (pid %ld): stop the node first, or omit --data to "
@@ -66,23 +66,23 @@ static int say_locked(struct vxc_offline_save *w)
 
 static int take_lock(struct vxc_offline_save *w)
 {
-    w->lock = openat(w->folder, "lock", O_RDONLY | O_CLOEXEC);
-    for (int i = 0; w->lock >= 0 && !vxc_share_directory_lock(w->lock); i++) {
-        if (i == LOCK_TRIES) {
-            return say_locked(w);
+    w->lock_fd = openat(w->dir_fd, "lock", O_RDONLY | O_CLOEXEC);
+    for (int i = 0; w->lock_fd >= 0 && !vxc_share_directory_lock(w->lock_fd); i++) {
+        if (i == LOCK_ATTEMPTS_MAX) {
+            return fail_locked(w);
         }
         (void)usleep(LOCK_PAUSE_US);
     }
-    return w->lock >= 0 || errno == ENOENT ? 0 : failed(w, "open", "lock");
+    return w->lock_fd >= 0 || errno == ENOENT ? 0 : fail_errno(w, "open", "lock");
 }
 
 /* Returns the read result `rv`, or VXC_ELOCKED if a node may have changed the directory. */
 static int release_lock(struct vxc_offline_save *w, int rv)
 {
-    if (w->lock >= 0) {
-        (void)close(w->lock); /* read-only */
-        w->lock = -1;
-    } else if (has(w, "lock")) {
+    if (w->lock_fd >= 0) {
+        (void)close(w->lock_fd); /* read-only */
+        w->lock_fd = -1;
+    } else if (has_file(w, "lock")) {
         return vxc_error_set(&w->err, VXC_ELOCKED,
                              "a node started in %s while it was being read: stop the node first, "
                              "or omit --data to save from the running node",
@@ -95,11 +95,11 @@ static int release_lock(struct vxc_offline_save *w, int rv)
 int vxc_offline_save_read_identity(struct vxc_offline_save *w)
 {
     uint8_t raw[256]; /* newer formats may be longer */
-    int fd = openat(w->folder, "node", O_RDONLY | O_CLOEXEC);
+    int fd = openat(w->dir_fd, "node", O_RDONLY | O_CLOEXEC);
     ssize_t size;
 
     if (fd < 0) {
-        return errno == ENOENT ? 0 : failed(w, "open", "node");
+        return errno == ENOENT ? 0 : fail_errno(w, "open", "node");
     }
     size = read(fd, raw, sizeof raw);
     (void)close(fd); /* opened read-only */
@@ -116,7 +116,7 @@ int vxc_offline_save_read_identity(struct vxc_offline_save *w)
     w->node_id = vxc_load_u64(raw + 12);
     if (size >= NODE_FILE_SIZE) {
         w->incarnation = vxc_load_u64(raw + 20);
-        w->life = vxc_load_u64(raw + 28);
+        w->start_count = vxc_load_u64(raw + 28);
     }
     return 0;
 }
@@ -125,12 +125,12 @@ static int open_data(struct vxc_offline_save *w)
 {
     int rv;
 
-    w->folder = open(w->data, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (w->folder < 0) {
-        rv = failed(w, "open", "");
+    w->dir_fd = open(w->data, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (w->dir_fd < 0) {
+        rv = fail_errno(w, "open", "");
         return errno == ENOENT || errno == ENOTDIR ? VXC_ENOTFOUND : rv;
     }
-    if (!has(w, "state") && !has(w, "log")) {
+    if (!has_file(w, "state") && !has_file(w, "log")) {
         return vxc_error_set(
             &w->err, VXC_ENOTFOUND,
             "%s is not a vxcd data directory: it contains neither a state nor a Raft log", w->data);
@@ -144,7 +144,7 @@ static int lock_data(struct vxc_offline_save *w)
 
     rv = rv != 0 ? rv : vxc_await_pending_writes(w->data, &w->bar, &w->err);
     rv = rv != 0 ? rv : vxc_offline_save_read_identity(w);
-    if (rv == 0 && has(w, "install")) {
+    if (rv == 0 && has_file(w, "install")) {
         rv = vxc_error_set(
             &w->err, VXC_EBUSY,
             "%s: the node stopped while installing a snapshot from another node: start vxcd on "
@@ -156,8 +156,8 @@ static int lock_data(struct vxc_offline_save *w)
 
 /* ---- the state ---- */
 
-int vxc_offline_save_put(struct vxc_offline_save *w, struct vxc_disk_trickle *trickle,
-                         uint64_t offset, struct vxc_slice bytes)
+int vxc_offline_save_write_scratch(struct vxc_offline_save *w, struct vxc_disk_trickle *trickle,
+                                   uint64_t offset, struct vxc_slice bytes)
 {
     if (vxc_disk_write(w->scratch.fd, offset, bytes.data, bytes.size) == 0 &&
         vxc_disk_trickle(trickle, w->scratch.fd, offset + bytes.size) == 0) {
@@ -179,8 +179,8 @@ static int copy_bytes(struct vxc_offline_save *w, int from, uint64_t size)
         const size_t count = size - at < COPY_SIZE ? (size_t)(size - at) : COPY_SIZE;
 
         rv = vxc_disk_read(from, at, piece, count) != 0
-                 ? failed(w, "read", "state/data.mdb")
-                 : vxc_offline_save_put(w, &trickle, at, vxc_slice(piece, count));
+                 ? fail_errno(w, "read", "state/data.mdb")
+                 : vxc_offline_save_write_scratch(w, &trickle, at, vxc_slice(piece, count));
         at += count;
         if (rv == 0 &&
             !w->bar.hooks.on_progress(w->bar.hooks.data, VXC_SNAPSHOT_EXTRACTING, at, size)) {
@@ -199,7 +199,7 @@ static int copy_state(struct vxc_offline_save *w, int from)
     if (rv != 0) {
         return rv;
     }
-    return fstat(from, &status) != 0 ? failed(w, "stat", "state/data.mdb")
+    return fstat(from, &status) != 0 ? fail_errno(w, "stat", "state/data.mdb")
                                      : copy_bytes(w, from, (uint64_t)status.st_size);
 }
 
@@ -212,12 +212,12 @@ static bool open_in_place(struct vxc_offline_save *w, int fd)
     struct vxc_scratch link = {.fd = -1};
     char path[PATH_MAX], target[32];
 
-    (void)snprintf(link.folder, sizeof link.folder, "%s/vxc-state.XXXXXX",
+    (void)snprintf(link.directory, sizeof link.directory, "%s/vxc-state.XXXXXX",
                    vxc_temporary_directory());
-    if (w->lock < 0 || w->pipe.name != NULL || mkdtemp(link.folder) == NULL) {
+    if (w->lock_fd < 0 || w->pipe.name != NULL || mkdtemp(link.directory) == NULL) {
         return false;
     }
-    (void)snprintf(path, sizeof path, "%s/data.mdb", link.folder);
+    (void)snprintf(path, sizeof path, "%s/data.mdb", link.directory);
     (void)snprintf(target, sizeof target, "/proc/self/fd/%d", fd);
     w->is_in_place =
         symlink(target, path) == 0 &&
@@ -241,13 +241,13 @@ int vxc_offline_save_open_log(struct vxc_offline_save *w, bool may_omit_trailing
     if (path == NULL) {
         return vxc_error_set(&w->err, VXC_ENOMEM, "out of memory");
     }
-    rv = has(w, "log") ? vxc_log_open(path, &options, &w->log, &w->err) : 0;
+    rv = has_file(w, "log") ? vxc_log_open(path, &options, &w->log, &w->err) : 0;
     vxc_free(path);
     return rv;
 }
 
 /* Returns VXC_ENOTFOUND if a corrupt state can be rebuilt, because the log starts at index 1. */
-static int do_without_state(struct vxc_offline_save *w, int rv)
+static int fall_back_to_log(struct vxc_offline_save *w, int rv)
 {
     if (rv != VXC_ECORRUPT || w->log == NULL || vxc_log_last_index(w->log) == 0 ||
         vxc_log_first_index(w->log) != 1) {
@@ -262,13 +262,13 @@ static int do_without_state(struct vxc_offline_save *w, int rv)
 static int open_state(struct vxc_offline_save *w)
 {
     const struct vxc_store_options options = {.synchronous = true};
-    const int fd = openat(w->folder, "state/data.mdb", O_RDONLY | O_CLOEXEC);
+    const int fd = openat(w->dir_fd, "state/data.mdb", O_RDONLY | O_CLOEXEC);
     struct vxc_verify_report report;
-    int rv = fd < 0 ? failed(w, "open", "state/data.mdb") : 0;
+    int rv = fd < 0 ? fail_errno(w, "open", "state/data.mdb") : 0;
 
     if (rv == 0) {
         rv = vxc_verify_descriptor(fd, "data.mdb", NULL, &report, &w->err);
-        rv = rv == 0 ? 0 : do_without_state(w, rv);
+        rv = rv == 0 ? 0 : fall_back_to_log(w, rv);
         rv = rv != 0 || open_in_place(w, fd) ? rv : copy_state(w, fd);
         (void)close(fd); /* read-only */
     }
@@ -323,27 +323,27 @@ static int read_directory(struct vxc_offline_save *w)
 
 /* ---- writing the snapshot ---- */
 
-static bool is_wanted(void *data)
+static bool should_continue(void *data)
 {
     return !vxc_progress_is_canceled(&((struct vxc_offline_save *)data)->bar);
 }
 
-static int put(void *data, const void *bytes, size_t size, struct vxc_error *err)
+static int write_to_pipe(void *data, const void *bytes, size_t size, struct vxc_error *err)
 {
-    return vxc_snapshot_pipe_write(&((struct vxc_offline_save *)data)->pipe, bytes, size, is_wanted,
-                                   data, err);
+    return vxc_snapshot_pipe_write(&((struct vxc_offline_save *)data)->pipe, bytes, size,
+                                   should_continue, data, err);
 }
 
-static int write_to_output(struct vxc_offline_save *w,
+static int write_to_stream(struct vxc_offline_save *w,
                            const struct vxc_snapshot_write_options *options)
 {
-    const int rv = vxc_snapshot_stream(w->store, (struct vxc_snapshot_sink){w, put}, options,
-                                       &w->bar.hooks, &w->info, &w->err);
+    const int rv = vxc_snapshot_stream(w->store, (struct vxc_snapshot_sink){w, write_to_pipe},
+                                       options, &w->bar.hooks, &w->info, &w->err);
 
     return rv != 0 ? rv : vxc_snapshot_pipe_end(&w->pipe, &w->bar.hooks, &w->err);
 }
 
-static int write_image(struct vxc_offline_save *w)
+static int write_snapshot(struct vxc_offline_save *w)
 {
     const struct vxc_clock *clock = vxc_clock_system();
     struct vxc_snapshot_write_options options = {.compression = w->compression,
@@ -351,7 +351,7 @@ static int write_image(struct vxc_offline_save *w)
                                                  .saved_at_us = clock->wall_us(clock->data)};
 
     memcpy(options.cluster_id, w->report.cluster_id, sizeof options.cluster_id);
-    return w->pipe.name != NULL ? write_to_output(w, &options)
+    return w->pipe.name != NULL ? write_to_stream(w, &options)
                                 : vxc_snapshot_write(w->store, w->output, &options, &w->bar.hooks,
                                                      &w->info, &w->err);
 }
@@ -370,7 +370,7 @@ bool vxc_offline_save_warn_fenced(const struct vxc_offline_save *w)
 }
 
 /* Reports writes that the snapshot may lack, or that may be uncommitted. */
-static void say_what_it_has(const struct vxc_offline_save *w)
+static void report_completeness(const struct vxc_offline_save *w)
 {
     struct vxc_configuration members;
 
@@ -408,11 +408,11 @@ static void close_all(struct vxc_offline_save *w)
     vxc_store_close(w->store);
     vxc_log_close(w->log);
     vxc_scratch_close(&w->scratch);
-    if (w->lock >= 0) {
-        (void)close(w->lock); /* releases the lock */
+    if (w->lock_fd >= 0) {
+        (void)close(w->lock_fd); /* releases the lock */
     }
-    if (w->folder >= 0) {
-        (void)close(w->folder); /* opened read-only */
+    if (w->dir_fd >= 0) {
+        (void)close(w->dir_fd); /* opened read-only */
     }
 }
 
@@ -422,7 +422,7 @@ int vxc_offline_save_run(struct vxc_offline_save *w)
     int rv = vxc_snapshot_pipe_open(cli, w->output, &w->pipe);
 
     w->data = cli->value[VXC_OPTION_DATA];
-    w->folder = w->lock = w->scratch.fd = -1;
+    w->dir_fd = w->lock_fd = w->scratch.fd = -1;
     rv = rv != 0 ? rv : vxc_progress_begin(cli, &w->bar);
     if (rv != 0) {
         vxc_snapshot_pipe_close(&w->pipe);
@@ -430,7 +430,7 @@ int vxc_offline_save_run(struct vxc_offline_save *w)
     }
     rv = open_data(w);
     rv = rv != 0 ? rv : w->build(w);
-    rv = rv != 0 ? rv : write_image(w);
+    rv = rv != 0 ? rv : write_snapshot(w);
     vxc_progress_end(&w->bar);
     if (rv == 0) {
         vxc_cli_print_message(cli, "%s: %" PRIu64 " bytes, index %" PRIu64,
@@ -452,5 +452,5 @@ int vxc_run_snapshot_save_offline(struct vxc_cli *cli, enum vxc_snapshot_codec c
                                                            .output = cli->argv[0],
                                                            .compression = compression,
                                                            .build = read_directory,
-                                                           .show = say_what_it_has});
+                                                           .show = report_completeness});
 }

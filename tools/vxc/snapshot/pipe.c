@@ -16,8 +16,8 @@
 #include <unistd.h>
 
 enum {
-    SIGNAL_MS = 50, /* between checks for a signal while the pipe is full */
-    DRAIN_MS = 5,   /* between checks whether a pipe is empty */
+    SIGNAL_POLL_MS = 50, /* between checks for a signal while the pipe is full */
+    DRAIN_POLL_MS = 5,   /* between checks whether a pipe is empty */
 };
 
 static int open_stream(struct vxc_cli *cli, const char *path, struct vxc_snapshot_pipe *p)
@@ -26,7 +26,7 @@ static int open_stream(struct vxc_cli *cli, const char *path, struct vxc_snapsho
     const bool is_dash = strcmp(path, "-") == 0;
     struct vxc_error err = {0};
 
-    if (!is_dash && vxc_destination_find(path, &destination, &err) != 0) {
+    if (!is_dash && vxc_destination_resolve(path, &destination, &err) != 0) {
         return vxc_cli_fail(cli, err.code == VXC_EIO ? VXC_EXIT_REFUSED : VXC_EXIT_USAGE, "%s",
                             err.text);
     }
@@ -52,7 +52,7 @@ int vxc_snapshot_pipe_open(struct vxc_cli *cli, const char *path, struct vxc_sna
     struct stat status;
     int rv;
 
-    *p = (struct vxc_snapshot_pipe){.fd = -1, .step = PIPE_BUF};
+    *p = (struct vxc_snapshot_pipe){.fd = -1, .write_size_max = PIPE_BUF};
     rv = open_stream(cli, path, p);
     if (rv != 0 || p->name == NULL) {
         return rv;
@@ -68,7 +68,7 @@ int vxc_snapshot_pipe_open(struct vxc_cli *cli, const char *path, struct vxc_sna
     }
     p->is_fifo = S_ISFIFO(status.st_mode);
     if (S_ISREG(status.st_mode)) {
-        p->step = INT_MAX; /* writes to a file never wait for a reader */
+        p->write_size_max = INT_MAX; /* writes to a file never wait for a reader */
     }
     (void)signal(SIGPIPE, SIG_IGN); /* write() reports EPIPE instead */
     return 0;
@@ -82,7 +82,7 @@ void vxc_snapshot_pipe_close(struct vxc_snapshot_pipe *p)
     }
 }
 
-static int failed(const struct vxc_snapshot_pipe *p, struct vxc_error *err)
+static int fail_write(const struct vxc_snapshot_pipe *p, struct vxc_error *err)
 {
     if (errno == EPIPE || errno == ECONNRESET) {
         return vxc_error_set(err, VXC_ECLOSED,
@@ -108,12 +108,12 @@ int vxc_snapshot_pipe_write(struct vxc_snapshot_pipe *p, const void *bytes, size
         if (poll(&fd, 1, 0) <= 0 && !on_wait(data)) {
             return vxc_error_set(err, VXC_ECANCELED, "interrupted");
         }
-        if (fd.revents != 0 || poll(&fd, 1, SIGNAL_MS) > 0) {
-            count =
-                write(p->fd, (const uint8_t *)bytes + size - left, left < p->step ? left : p->step);
+        if (fd.revents != 0 || poll(&fd, 1, SIGNAL_POLL_MS) > 0) {
+            count = write(p->fd, (const uint8_t *)bytes + size - left,
+                          left < p->write_size_max ? left : p->write_size_max);
         }
         if (count < 0 && errno != EINTR && errno != EAGAIN) {
-            return failed(p, err);
+            return fail_write(p, err);
         }
         p->written += count > 0 ? (uint64_t)count : 0;
     }
@@ -133,12 +133,12 @@ static int drain(struct vxc_snapshot_pipe *p, const struct vxc_snapshot_progress
         if (fd.revents != 0) {
             p->written = arrived;
             errno = EPIPE;
-            return failed(p, err);
+            return fail_write(p, err);
         }
-        if (!progress->on_progress(progress->data, VXC_SNAPSHOT_FETCHING, arrived, p->written)) {
+        if (!progress->on_progress(progress->data, VXC_SNAPSHOT_DOWNLOADING, arrived, p->written)) {
             return vxc_error_set(err, VXC_ECANCELED, "interrupted");
         }
-        (void)poll(&fd, 1, DRAIN_MS); /* POLLERR: no reader is left */
+        (void)poll(&fd, 1, DRAIN_POLL_MS); /* POLLERR: no reader is left */
     }
     return 0;
 }
@@ -148,7 +148,7 @@ int vxc_snapshot_pipe_end(struct vxc_snapshot_pipe *p, const struct vxc_snapshot
 {
     /* a pipe has nothing to flush */
     if (fsync(p->fd) != 0 && errno != EINVAL && errno != EROFS) {
-        return failed(p, err);
+        return fail_write(p, err);
     }
     return drain(p, progress, err);
 }

@@ -14,7 +14,7 @@ struct vxc_snapshot_pipe {
     bool owns_fd;
     bool is_fifo;
     uint64_t written;
-    size_t step; /* largest write that cannot block */
+    size_t write_size_max; /* largest write that cannot block */
 };
 
 /* Opens `path` if it is a stream; "-" is standard output. Opening a FIFO waits for its reader.

@@ -21,7 +21,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-struct job {
+struct replay_job {
     struct vxc_snapshot_input backup;
     struct vxc_fsm_catch_up_options until;
     int64_t until_unix_ms; /* INT64_MAX = the limit is not a time */
@@ -39,7 +39,7 @@ static bool wants_json(const struct vxc_cli *cli)
 
 /* ---- arguments ---- */
 
-static int parse_before(struct vxc_cli *cli, const char *text, struct job *job)
+static int parse_before(struct vxc_cli *cli, const char *text, struct replay_job *replay_job)
 {
     const char *dot = strchrnul(text, '.');
     uint64_t index, position = 0;
@@ -52,24 +52,25 @@ static int parse_before(struct vxc_cli *cli, const char *text, struct job *job)
                             "--before \"%s\": expected INDEX or INDEX.POSITION, such as 9190.2",
                             text);
     }
-    job->until.index = index - 1;
-    job->until.position = (uint32_t)position;
+    replay_job->until.index = index - 1;
+    replay_job->until.position = (uint32_t)position;
     return 0;
 }
 
-static int parse_limit(struct vxc_cli *cli, struct job *job)
+static int parse_limit(struct vxc_cli *cli, struct replay_job *replay_job)
 {
     const char *until = cli->value[VXC_OPTION_UNTIL];
     const char *before = cli->value[VXC_OPTION_BEFORE];
 
     if (before != NULL) {
         return until == NULL
-                   ? parse_before(cli, before, job)
+                   ? parse_before(cli, before, replay_job)
                    : vxc_cli_fail(cli, VXC_EXIT_USAGE, "give --until or --before, not both");
     }
     if (until == NULL ||
-        (vxc_text_u64(until, &job->until.index) == 0 && job->until.index != UINT64_MAX) ||
-        vxc_text_timestamp(until, &job->until_unix_ms) == 0) {
+        (vxc_text_u64(until, &replay_job->until.index) == 0 &&
+         replay_job->until.index != UINT64_MAX) ||
+        vxc_text_timestamp(until, &replay_job->until_unix_ms) == 0) {
         return 0;
     }
     return vxc_cli_fail(cli, VXC_EXIT_USAGE,
@@ -98,7 +99,7 @@ static int check_arguments(struct vxc_cli *cli)
 
 /* ---- the backup and the member ---- */
 
-static int open_backup(struct vxc_offline_save *s, struct job *job)
+static int open_backup(struct vxc_offline_save *s, struct replay_job *replay_job)
 {
     const struct vxc_store_options options = {.synchronous = true};
     struct vxc_disk_trickle trickle = {0};
@@ -107,22 +108,22 @@ static int open_backup(struct vxc_offline_save *s, struct job *job)
     struct vxc_slice raw;
     int rv = vxc_scratch_open(&s->scratch, NULL, &s->err);
 
-    rv = rv != 0
-             ? rv
-             : vxc_snapshot_reader_open_input(job->backup.path, &s->bar.hooks, &reader, &s->err);
+    rv = rv != 0 ? rv
+                 : vxc_snapshot_reader_open_input(replay_job->backup.path, &s->bar.hooks, &reader,
+                                                  &s->err);
     if (rv != 0) {
         return rv;
     }
-    job->saved_unix_ms = (int64_t)(reader.info.saved_at_us / 1000);
+    replay_job->saved_unix_ms = (int64_t)(reader.info.saved_at_us / 1000);
     for (uint64_t at = 0; rv == 0 && (rv = vxc_snapshot_reader_next(&reader, &raw, &s->err)) == 0;
          at += raw.size) {
-        rv = vxc_offline_save_put(s, &trickle, at, raw);
+        rv = vxc_offline_save_write_scratch(s, &trickle, at, raw);
         rv = rv != 0 ? rv
                      : vxc_snapshot_report_progress(&s->bar.hooks, VXC_SNAPSHOT_EXTRACTING,
                                                     reader.offset, reader.file_size, &s->err);
     }
-    if (reader.ended == VXC_ENOTFOUND) {
-        rv = vxc_verify_descriptor(s->scratch.fd, job->backup.name, NULL, &report, &s->err);
+    if (reader.end_code == VXC_ENOTFOUND) {
+        rv = vxc_verify_descriptor(s->scratch.fd, replay_job->backup.name, NULL, &report, &s->err);
     }
     vxc_snapshot_reader_close(&reader);
     return rv != 0 ? rv : vxc_scratch_open_store(&s->scratch, &options, &s->store, &s->err);
@@ -145,44 +146,46 @@ static int describe_member(struct vxc_offline_save *s, struct vxc_fsm_catch_up_r
 
 /* ---- time ---- */
 
-static int read_clock(struct vxc_offline_save *s, struct job *job)
+static int read_clock(struct vxc_offline_save *s, struct replay_job *replay_job)
 {
     struct vxc_time_record record;
 
-    job->has_clock = vxc_clock_file_read(s->folder, s->incarnation, s->life, &record);
-    if (job->has_clock) {
-        job->offset_ms = (int64_t)(record.reading.wall_us / 1000 - record.time_ms);
-        job->primary_term = record.primary_term;
+    replay_job->has_clock = vxc_clock_file_read(s->dir_fd, s->incarnation, s->start_count, &record);
+    if (replay_job->has_clock) {
+        replay_job->offset_ms = (int64_t)(record.reading.wall_us / 1000 - record.time_ms);
+        replay_job->primary_term = record.primary_term;
     }
-    if (job->until_unix_ms == INT64_MAX) {
+    if (replay_job->until_unix_ms == INT64_MAX) {
         return 0;
     }
-    if (!job->has_clock) {
+    if (!replay_job->has_clock) {
         return vxc_error_set(&s->err, VXC_EINVAL,
                              "%s/clock is missing or outdated, so the times of the entries are "
                              "unknown; give --until an index, or use another member",
                              s->data);
     }
-    job->until.time_ms =
-        job->until_unix_ms > job->offset_ms ? (uint64_t)(job->until_unix_ms - job->offset_ms) : 0;
+    replay_job->until.time_ms = replay_job->until_unix_ms > replay_job->offset_ms
+                                    ? (uint64_t)(replay_job->until_unix_ms - replay_job->offset_ms)
+                                    : 0;
     return 0;
 }
 
 /* Formats the latest wall clock time at which an entry with this stamp can have been written. */
-static const char *time_text(const struct job *job, uint64_t stamp_ms,
+static const char *time_text(const struct replay_job *replay_job, uint64_t stamp_ms,
                              char text[VXC_TEXT_TIMESTAMP_SIZE])
 {
-    vxc_text_format_timestamp((int64_t)stamp_ms + job->offset_ms, text);
-    return job->has_clock ? text : "an unknown time";
+    vxc_text_format_timestamp((int64_t)stamp_ms + replay_job->offset_ms, text);
+    return replay_job->has_clock ? text : "an unknown time";
 }
 
 /* How much earlier the last entry of the snapshot may have been written. */
-static uint64_t uncertainty_ms(const struct vxc_offline_save *s, const struct job *job)
+static uint64_t uncertainty_ms(const struct vxc_offline_save *s,
+                               const struct replay_job *replay_job)
 {
-    return s->report.term == job->primary_term
+    return s->report.term == replay_job->primary_term
                ? 0
-               : (uint64_t)llabs((int64_t)job->replay.first_time_ms + job->offset_ms -
-                                 job->saved_unix_ms);
+               : (uint64_t)llabs((int64_t)replay_job->replay.first_time_ms + replay_job->offset_ms -
+                                 replay_job->saved_unix_ms);
 }
 
 /* ---- the command ---- */
@@ -194,8 +197,8 @@ static bool is_canceled(void *bar)
 
 static int build(struct vxc_offline_save *s)
 {
-    struct job *job = s->context;
-    struct vxc_replay *replay = &job->replay;
+    struct replay_job *replay_job = s->context;
+    struct vxc_replay *replay = &replay_job->replay;
     char time[VXC_TEXT_TIMESTAMP_SIZE];
     int rv;
 
@@ -203,11 +206,11 @@ static int build(struct vxc_offline_save *s)
         return vxc_error_set(&s->err, VXC_EINVAL,
                              "JSON output requires that the snapshot is written to a file");
     }
-    rv = open_backup(s, job);
+    rv = open_backup(s, replay_job);
     rv = rv != 0 ? rv : vxc_offline_save_read_identity(s);
     rv = rv != 0 ? rv : describe_member(s, &replay->member);
     rv = rv != 0 ? rv : vxc_offline_save_open_log(s, false);
-    rv = rv != 0 ? rv : read_clock(s, job);
+    rv = rv != 0 ? rv : read_clock(s, replay_job);
     replay->store = s->store;
     replay->log = s->log;
     rv = rv != 0 ? rv : vxc_replay_prepare(replay, &s->err);
@@ -215,16 +218,17 @@ static int build(struct vxc_offline_save *s)
         return rv;
     }
     vxc_bar_clear(&s->bar.bar);
-    vxc_cli_print_message(
-        s->cli,
-        "the backup ends at index %" PRIu64 ", and the committed log at index %" PRIu64 " (%s)",
-        replay->backup.index, replay->committed_index, time_text(job, replay->last_time_ms, time));
-    job->until.data = &s->bar;
-    job->until.is_canceled = is_canceled;
-    return vxc_replay_run(replay, job->until, &s->report, &s->err);
+    vxc_cli_print_message(s->cli,
+                          "the backup ends at index %" PRIu64
+                          ", and the committed log at index %" PRIu64 " (%s)",
+                          replay->backup.index, replay->committed_index,
+                          time_text(replay_job, replay->last_time_ms, time));
+    replay_job->until.data = &s->bar;
+    replay_job->until.is_canceled = is_canceled;
+    return vxc_replay_run(replay, replay_job->until, &s->report, &s->err);
 }
 
-static void show_json(const struct vxc_offline_save *s, const struct job *job)
+static void show_json(const struct vxc_offline_save *s, const struct replay_job *replay_job)
 {
     static const char *const columns[] = {
         "index", "position",       "backup_index",        "committed_index",
@@ -235,12 +239,12 @@ static void show_json(const struct vxc_offline_save *s, const struct job *job)
     vxc_out_begin_single(out, columns);
     vxc_out_u64(out, s->report.index);
     vxc_out_u64(out, s->report.position);
-    vxc_out_u64(out, job->replay.backup.index);
-    vxc_out_u64(out, job->replay.committed_index);
-    if (job->has_clock) {
-        vxc_out_text(out, time_text(job, s->report.time_ms, time));
-        vxc_out_text(out, time_text(job, job->replay.last_time_ms, time));
-        vxc_out_u64(out, uncertainty_ms(s, job));
+    vxc_out_u64(out, replay_job->replay.backup.index);
+    vxc_out_u64(out, replay_job->replay.committed_index);
+    if (replay_job->has_clock) {
+        vxc_out_text(out, time_text(replay_job, s->report.time_ms, time));
+        vxc_out_text(out, time_text(replay_job, replay_job->replay.last_time_ms, time));
+        vxc_out_u64(out, uncertainty_ms(s, replay_job));
     }
     while (columns[out->column] != NULL) {
         vxc_out_null(out);
@@ -251,7 +255,7 @@ static void show_json(const struct vxc_offline_save *s, const struct job *job)
 
 static void show(const struct vxc_offline_save *s)
 {
-    const struct job *job = s->context;
+    const struct replay_job *replay_job = s->context;
     char time[VXC_TEXT_TIMESTAMP_SIZE];
 
     if (s->report.position != 0) {
@@ -259,28 +263,28 @@ static void show(const struct vxc_offline_save *s)
             s->cli, "it also has the commands of entry %" PRIu64 " before position %" PRIu32,
             s->report.index + 1, s->report.position);
     }
-    if (job->has_clock) {
+    if (replay_job->has_clock) {
         vxc_cli_print_message(s->cli, "its last entry was written at %s, or up to %.3f s earlier",
-                              time_text(job, s->report.time_ms, time),
-                              (double)uncertainty_ms(s, job) / 1000);
+                              time_text(replay_job, s->report.time_ms, time),
+                              (double)uncertainty_ms(s, replay_job) / 1000);
     }
     (void)vxc_offline_save_warn_fenced(s);
     if (wants_json(s->cli)) {
-        show_json(s, job);
+        show_json(s, replay_job);
     }
 }
 
 int vxc_run_snapshot_replay(struct vxc_cli *cli)
 {
-    struct job job = {.until = {.index = UINT64_MAX, .time_ms = UINT64_MAX},
-                      .until_unix_ms = INT64_MAX};
+    struct replay_job replay_job = {.until = {.index = UINT64_MAX, .time_ms = UINT64_MAX},
+                                    .until_unix_ms = INT64_MAX};
     struct vxc_offline_save save = {
-        .cli = cli, .output = cli->argv[1], .build = build, .show = show, .context = &job};
+        .cli = cli, .output = cli->argv[1], .build = build, .show = show, .context = &replay_job};
     int rv = check_arguments(cli);
 
-    rv = rv != 0 ? rv : parse_limit(cli, &job);
+    rv = rv != 0 ? rv : parse_limit(cli, &replay_job);
     rv = rv != 0 ? rv : vxc_snapshot_compression(cli, &save.compression);
     rv = rv != 0 ? rv : vxc_offline_check(cli, cli->value[VXC_OPTION_DATA]);
-    rv = rv != 0 ? rv : vxc_snapshot_input(cli, cli->argv[0], &job.backup);
+    rv = rv != 0 ? rv : vxc_snapshot_input(cli, cli->argv[0], &replay_job.backup);
     return rv != 0 ? rv : vxc_offline_save_run(&save);
 }

@@ -45,7 +45,7 @@ static void show_id(struct vxc_cli *cli, const uint8_t id[VXC_SNAPSHOT_CLUSTER_I
     vxc_out_text(&cli->out, id_text(id, text));
 }
 
-static void say_owner(const struct restore *r, const char *verb)
+static void report_owner(const struct restore *r, const char *verb)
 {
     const struct vxc_restore_target *t = &r->target;
 
@@ -61,7 +61,8 @@ static void say_owner(const struct restore *r, const char *verb)
 }
 
 /* vxcd refuses the restored directory while the configuration pins the previous cluster. */
-static void say_pin(const struct restore *r, const uint8_t id[VXC_SNAPSHOT_CLUSTER_ID_SIZE])
+static void report_pinned_cluster_id(const struct restore *r,
+                                     const uint8_t id[VXC_SNAPSHOT_CLUSTER_ID_SIZE])
 {
     const char *pinned = r->target.cluster_id;
     char text[VXC_CLUSTER_ID_TEXT_SIZE];
@@ -101,8 +102,8 @@ static int put_configured_start(const struct vxc_cli *cli, struct vxc_buffer *li
 }
 
 /* Prints the node's start command, and the steps for the other members. */
-static void say_what_next(struct vxc_cli *cli, const struct vxc_restore_target *t,
-                          const struct vxc_restored_state *state)
+static void print_next_steps(struct vxc_cli *cli, const struct vxc_restore_target *t,
+                             const struct vxc_restored_state *state)
 {
     const char *list = t->members;
     struct vxc_buffer line = {0};
@@ -219,9 +220,9 @@ static void show_plan(const struct restore *r, const struct vxc_snapshot_metadat
                           t->node_id,
                           t->members != NULL ? "cluster with the members " : "single-node cluster",
                           t->members != NULL ? t->members : "");
-    say_owner(r, "would belong");
+    report_owner(r, "would belong");
     if (has_known_id) {
-        say_pin(r, cluster_id);
+        report_pinned_cluster_id(r, cluster_id);
     }
     if (has_users) {
         warn_of_credentials();
@@ -304,14 +305,14 @@ static int check_space(const char *data, uint64_t bytes, struct vxc_error *err)
 static int dry_run(struct restore *r)
 {
     uint8_t cluster_id[VXC_SNAPSHOT_CLUSTER_ID_SIZE];
-    struct vxc_snapshot_state view;
+    struct vxc_snapshot_unpacked view;
     bool has_users = false;
-    int rv = vxc_snapshot_state_open(r->input.path, NULL, &r->bar.hooks, &view, &r->err);
+    int rv = vxc_snapshot_unpacked_open(r->input.path, NULL, &r->bar.hooks, &view, &r->err);
     const struct vxc_snapshot_metadata info = view.info;
 
     vxc_progress_end(&r->bar);
     rv = rv != 0 ? rv : vxc_store_has_users(view.store, &has_users, &r->err);
-    vxc_snapshot_state_close(&view);
+    vxc_snapshot_unpacked_close(&view);
     rv = rv != 0 ? rv : vxc_restore_preview(&r->options, &info, cluster_id, &r->err);
     if (rv != 0) {
         return fail(r, rv);
@@ -346,9 +347,9 @@ static int restore_from(struct restore *r, struct vxc_snapshot_reader *reader)
                             r->err.text, t->owner, t->data);
     }
     show(r->cli, t, &report);
-    say_owner(r, "belong");
-    say_pin(r, report.cluster_id);
-    say_what_next(r->cli, t, &state);
+    report_owner(r, "belong");
+    report_pinned_cluster_id(r, report.cluster_id);
+    print_next_steps(r->cli, t, &state);
     return 0;
 }
 

@@ -66,7 +66,7 @@ static int parse_owner(struct vxc_cli *cli, struct vxc_restore_target *t)
     return 0;
 }
 
-static bool take_from_file(struct vxc_restore_target *t, const char *path, const char *source)
+static bool infer_from_file(struct vxc_restore_target *t, const char *path, const char *source)
 {
     struct stat status;
 
@@ -91,7 +91,7 @@ static bool is_within(const char *path, const char *directory)
     return strncmp(path, directory, size) == 0 && (path[size] == '\0' || path[size] == '/');
 }
 
-static bool take_from_service(struct vxc_restore_target *t, const char *config)
+static bool infer_from_service(struct vxc_restore_target *t, const char *config)
 {
     const struct passwd *user =
         is_within(t->data, SERVICE_DATA) || is_within(config, SERVICE_CONFIG)
@@ -113,15 +113,15 @@ static void infer_owner(struct vxc_restore_target *t, const char *config)
 
     (void)snprintf(key, sizeof key, "%s/tls.key", t->tls != NULL ? t->tls : "");
     (void)snprintf(parent, sizeof parent, "%s", t->data);
-    (void)(take_from_file(t, t->data, "the owner of the directory") ||
-           take_from_service(t, config) ||
-           take_from_file(t, t->secret_file, "the owner of the secret file") ||
-           take_from_file(t, t->tls != NULL ? key : NULL, "the owner of the TLS key") ||
-           take_from_file(t, dirname(parent), "the owner of the parent directory") ||
-           take_from_file(t, config, "the owner of the configuration file"));
+    (void)(infer_from_file(t, t->data, "the owner of the directory") ||
+           infer_from_service(t, config) ||
+           infer_from_file(t, t->secret_file, "the owner of the secret file") ||
+           infer_from_file(t, t->tls != NULL ? key : NULL, "the owner of the TLS key") ||
+           infer_from_file(t, dirname(parent), "the owner of the parent directory") ||
+           infer_from_file(t, config, "the owner of the configuration file"));
 }
 
-static void name_owner(struct vxc_restore_target *t)
+static void format_owner(struct vxc_restore_target *t)
 {
     const struct passwd *user = getpwuid(t->user);
     const struct group *group = getgrgid(t->group);
@@ -144,6 +144,6 @@ int vxc_restore_choose_owner(struct vxc_cli *cli, struct vxc_restore_target *t)
     } else if (t->user == 0) {
         infer_owner(t, cli->value[VXC_OPTION_CONFIG]);
     }
-    name_owner(t);
+    format_owner(t);
     return rv;
 }

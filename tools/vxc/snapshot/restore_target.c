@@ -70,30 +70,30 @@ static const struct {
     enum vxc_option_id id;
     const char *flag;
     bool (*is_same)(const char *a, const char *b);
-} shared[] = {
+} shared_options[] = {
     {VXC_OPTION_DATA, "--data", is_same_directory},
     {VXC_OPTION_NODE_ID, "--node-id", is_same_number},
     {VXC_OPTION_INITIAL_CLUSTER, "--initial-cluster", is_same_list},
 };
 
-enum { SHARED_COUNT = sizeof shared / sizeof shared[0] };
+enum { SHARED_COUNT = sizeof shared_options / sizeof shared_options[0] };
 
 /* ---- the configuration ---- */
 
-struct reading {
+struct config_reader {
     struct vxc_cli *cli;
     struct vxc_restore_target *target;
     int status;
 };
 
-static void ignore_trouble(void *data, bool is_fatal, const char *text)
+static void ignore_problem(void *data, bool is_fatal, const char *text)
 {
     (void)data, (void)is_fatal, (void)text; /* the second pass reports it */
 }
 
 static void check_value(void *data, const struct vxc_config_value *value)
 {
-    struct reading *r = data;
+    struct config_reader *r = data;
 
     if (r->status != 0 || value->text[0] == '\0' || strcmp(value->origin, "default") == 0) {
         return;
@@ -106,25 +106,25 @@ static void check_value(void *data, const struct vxc_config_value *value)
             value->origin);
     }
     for (size_t i = 0; i < SHARED_COUNT; i++) {
-        const char *given = r->cli->value[shared[i].id];
+        const char *given = r->cli->value[shared_options[i].id];
 
-        if (given != NULL && strcmp(value->name, vxc_options[shared[i].id].name) == 0 &&
-            !shared[i].is_same(given, value->text)) {
+        if (given != NULL && strcmp(value->name, vxc_options[shared_options[i].id].name) == 0 &&
+            !shared_options[i].is_same(given, value->text)) {
             r->status = vxc_cli_fail(
                 r->cli, VXC_EXIT_USAGE,
                 "%s %s contradicts %s = %s (%s): omit the flag or change the configuration",
-                shared[i].flag, given, value->name, value->text, value->origin);
+                shared_options[i].flag, given, value->name, value->text, value->origin);
         }
     }
 }
 
-static void show_trouble(void *data, bool is_fatal, const char *text)
+static void report_problem(void *data, bool is_fatal, const char *text)
 {
-    const struct reading *r = data;
+    const struct config_reader *r = data;
     char line[2 * VXC_ERROR_TEXT_MAX];
 
     (void)snprintf(line, sizeof line, "%s", text);
-    vxc_async_output_tame(line); /* may contain text from the file */
+    vxc_async_output_sanitize(line); /* may contain text from the file */
     if (is_fatal) {
         (void)vxc_cli_fail(r->cli, VXC_EXIT_USAGE, "%s", line);
     } else {
@@ -138,9 +138,9 @@ static int copy_text(struct vxc_cli *cli, const char *text, char **copy)
     return text != NULL && *copy == NULL ? vxc_cli_fail_code(cli, VXC_ENOMEM, "") : 0;
 }
 
-static void take_value(void *data, const struct vxc_config_value *value)
+static void store_value(void *data, const struct vxc_config_value *value)
 {
-    struct reading *r = data;
+    struct config_reader *r = data;
     struct vxc_restore_target *t = r->target;
     const struct {
         const char *name;
@@ -168,14 +168,14 @@ static int read_configuration(struct vxc_cli *cli, struct vxc_restore_target *ta
     const char *path = cli->value[VXC_OPTION_CONFIG];
     const char *words[3 + 2 * SHARED_COUNT + 1] = {"vxcd", "--config", path};
     char *argv[sizeof words / sizeof words[0]];
-    struct reading r = {.cli = cli, .target = target};
+    struct config_reader r = {.cli = cli, .target = target};
     struct stat status;
     int argc = 3;
 
     for (size_t i = 0; i < SHARED_COUNT; i++) {
-        if (vxc_cli_has(cli, shared[i].id)) {
-            words[argc++] = shared[i].flag;
-            words[argc++] = cli->value[shared[i].id];
+        if (vxc_cli_has(cli, shared_options[i].id)) {
+            words[argc++] = shared_options[i].flag;
+            words[argc++] = cli->value[shared_options[i].id];
         }
     }
     memcpy(argv, words, sizeof argv); /* argv is not const, but it is only read */
@@ -188,10 +188,11 @@ static int read_configuration(struct vxc_cli *cli, struct vxc_restore_target *ta
                 path, words[3]);
         }
         (void)vxc_config_view(3, argv,
-                              &(struct vxc_config_viewer){&r, check_value, ignore_trouble});
+                              &(struct vxc_config_viewer){&r, check_value, ignore_problem});
     }
     if (r.status == 0 &&
-        !vxc_config_view(argc, argv, &(struct vxc_config_viewer){&r, take_value, show_trouble})) {
+        !vxc_config_view(argc, argv,
+                         &(struct vxc_config_viewer){&r, store_value, report_problem})) {
         return vxc_cli_fail(cli, VXC_EXIT_USAGE,
                             "vxcd would reject this configuration: correct it first");
     }

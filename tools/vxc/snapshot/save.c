@@ -26,14 +26,14 @@ struct save {
     struct vxc_cli *cli;
     struct vxc_progress_bar bar;
     const char *path; /* NULL when writing to a stream */
-    struct vxc_atomic_file aside;
+    struct vxc_atomic_file file;
     struct vxc_snapshot_pipe pipe;
     struct vxc_download download;
     struct vxc_buffer piece, record; /* reply values: of the last read, and of other requests */
     struct vxc_buffer *awaited;      /* the buffer for the request in flight, or NULL */
     uint64_t called_ms;              /* when the last request was sent */
-    struct vxc_error remote;         /* error of the last request */
-    bool local;                      /* the error concerns the destination, not the node */
+    struct vxc_error remote_err;     /* error of the last request */
+    bool is_local_error;             /* the error concerns the destination, not the node */
     int code;
     struct vxc_error err;
 };
@@ -45,13 +45,13 @@ static int show_progress(struct save *s, struct vxc_error *err)
     const struct vxc_snapshot_record *r = &s->download.snapshot;
     const struct vxc_snapshot_progress *bar = &s->bar.hooks;
     const int step = r->step < VXC_SNAPSHOT_CHECKING ? r->step : VXC_SNAPSHOT_CHECKING;
-    const bool goes_on =
-        r->ready
-            ? bar->on_progress(bar->data, VXC_SNAPSHOT_FETCHING, s->download.offset, r->file_bytes)
-            : bar->on_progress(bar->data, (enum vxc_snapshot_step)step,
-                               r->done < r->total ? r->done : r->total, r->total);
+    const bool should_continue =
+        r->ready ? bar->on_progress(bar->data, VXC_SNAPSHOT_DOWNLOADING, s->download.offset,
+                                    r->file_bytes)
+                 : bar->on_progress(bar->data, (enum vxc_snapshot_step)step,
+                                    r->done < r->total ? r->done : r->total, r->total);
 
-    return goes_on ? 0 : vxc_error_set(err, VXC_ECANCELED, "interrupted");
+    return should_continue ? 0 : vxc_error_set(err, VXC_ECANCELED, "interrupted");
 }
 
 static void on_reply(void *data, const struct vxc_reply *reply)
@@ -59,10 +59,10 @@ static void on_reply(void *data, const struct vxc_reply *reply)
     struct save *s = data;
 
     if (reply->code != 0) {
-        (void)vxc_error_set(&s->remote, reply->code, "%s", reply->message);
+        (void)vxc_error_set(&s->remote_err, reply->code, "%s", reply->message);
     } else if (s->awaited != NULL &&
                vxc_buffer_append(s->awaited, reply->value.data, reply->value.size) != 0) {
-        (void)vxc_error_set(&s->remote, VXC_ENOMEM, "out of memory");
+        (void)vxc_error_set(&s->remote_err, VXC_ENOMEM, "out of memory");
     }
     s->awaited = NULL;
 }
@@ -78,7 +78,7 @@ static int call(void *data, const struct vxc_request *request, struct vxc_bytes 
 
     vxc_buffer_clear(buffer);
     s->awaited = buffer;
-    s->remote.code = 0;
+    s->remote_err.code = 0;
     s->called_ms = vxc_clock_now_ms();
     rv = vxc_client_submit(s->cli->client, request, s, on_reply);
     if (rv != 0) {
@@ -88,8 +88,8 @@ static int call(void *data, const struct vxc_request *request, struct vxc_bytes 
         (void)vxc_client_wait(s->cli->client, SIGNAL_MS);
         rv = show_progress(s, err);
     }
-    if (rv == 0 && s->remote.code != 0) {
-        *err = s->remote;
+    if (rv == 0 && s->remote_err.code != 0) {
+        *err = s->remote_err;
         rv = err->code;
     }
     *value = (struct vxc_bytes){buffer->data, buffer->size};
@@ -116,16 +116,16 @@ static bool on_full_pipe(void *data)
     return s->code == 0;
 }
 
-static int put(void *data, const void *bytes, size_t size, struct vxc_error *err)
+static int write_piece(void *data, const void *bytes, size_t size, struct vxc_error *err)
 {
     struct save *s = data;
     struct vxc_error own = {0};
     const int rv = s->path != NULL
-                       ? vxc_atomic_file_write(&s->aside, bytes, size, &own)
+                       ? vxc_atomic_file_write(&s->file, bytes, size, &own)
                        : vxc_snapshot_pipe_write(&s->pipe, bytes, size, on_full_pipe, s, &own);
 
     if (rv != 0 && s->code == 0) {
-        s->local = true;
+        s->is_local_error = true;
         *err = own;
         return rv;
     }
@@ -137,9 +137,9 @@ static int download(struct save *s, enum vxc_snapshot_codec compression)
     if (s->path != NULL) {
         int rv;
 
-        vxc_atomic_file_close(&s->aside);
-        rv = vxc_atomic_file_open_destination(&s->aside, s->path, &s->err);
-        s->local = rv != 0;
+        vxc_atomic_file_close(&s->file);
+        rv = vxc_atomic_file_open_destination(&s->file, s->path, &s->err);
+        s->is_local_error = rv != 0;
         if (rv != 0) {
             return rv;
         }
@@ -161,7 +161,7 @@ static int download_with_restarts(struct save *s, enum vxc_snapshot_codec compre
             farthest = s->download.offset;
             advanced_ms = s->called_ms;
         }
-        if (rv != VXC_ENOTFOUND || s->local || s->pipe.written != 0 ||
+        if (rv != VXC_ENOTFOUND || s->is_local_error || s->pipe.written != 0 ||
             vxc_clock_now_ms() - advanced_ms >= s->cli->timeout_ms) {
             return rv;
         }
@@ -178,13 +178,13 @@ static int fail(struct save *s)
 {
     int rv;
 
-    if (s->path == NULL && s->local && s->code == VXC_ECLOSED) {
+    if (s->path == NULL && s->is_local_error && s->code == VXC_ECLOSED) {
         return vxc_cli_fail(s->cli, VXC_EXIT_SIGNAL + SIGPIPE, "%s", s->err.text);
     }
-    if (s->path == NULL && !s->local && s->pipe.written > 0) {
+    if (s->path == NULL && !s->is_local_error && s->pipe.written > 0) {
         (void)vxc_error_prefix(&s->err, "the snapshot on %s is incomplete", s->pipe.name);
     }
-    if (s->local || s->code == VXC_ECANCELED) {
+    if (s->is_local_error || s->code == VXC_ECANCELED) {
         return vxc_snapshot_fail(s->cli, &s->bar, s->code, &s->err);
     }
     if (s->code == VXC_ENOTFOUND) {
@@ -196,7 +196,7 @@ static int fail(struct save *s)
                             "or stop it and use --data DIR");
     }
     rv = vxc_cli_fail_code(s->cli, s->code, s->err.text);
-    if (rv == VXC_EXIT_UNREACHED) {
+    if (rv == VXC_EXIT_UNREACHABLE) {
         vxc_cli_print_message(s->cli,
                               "if the node is stopped or its cluster has permanently lost quorum, "
                               "save from its files with --data DIR");
@@ -209,15 +209,16 @@ static int save(struct save *s, enum vxc_snapshot_codec compression)
     int rv;
 
     vxc_thread_lower_priority(); /* yield to a node on the same machine */
-    s->download = (struct vxc_download){.data = s, .call = call, .put = put, .pause = on_pause};
+    s->download =
+        (struct vxc_download){.data = s, .call = call, .put = write_piece, .pause = on_pause};
     s->code = download_with_restarts(s, compression);
     if (s->code == 0) {
-        s->local = true;
+        s->is_local_error = true;
         s->code = s->path != NULL
-                      ? vxc_snapshot_publish(&s->aside, s->download.sha256, &s->bar.hooks, &s->err)
+                      ? vxc_snapshot_publish(&s->file, s->download.sha256, &s->bar.hooks, &s->err)
                       : vxc_snapshot_pipe_end(&s->pipe, &s->bar.hooks, &s->err);
     }
-    vxc_atomic_file_close(&s->aside);
+    vxc_atomic_file_close(&s->file);
     vxc_progress_end(&s->bar);
     if (s->code == 0) {
         vxc_cli_print_message(s->cli, "%s: %" PRIu64 " bytes, index %" PRIu64,
@@ -238,7 +239,7 @@ static int save(struct save *s, enum vxc_snapshot_codec compression)
 int vxc_run_snapshot_save(struct vxc_cli *cli)
 {
     enum vxc_snapshot_codec compression;
-    struct save s = {.cli = cli, .path = cli->argv[0], .aside = {.fd = -1}};
+    struct save s = {.cli = cli, .path = cli->argv[0], .file = {.fd = -1}};
     int rv = vxc_snapshot_compression(cli, &compression);
 
     if (rv != 0) {

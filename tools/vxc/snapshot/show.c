@@ -42,7 +42,7 @@ json_t *vxc_snapshot_describe(const struct vxc_snapshot_metadata *info, const ch
     (void)json_object_set_new(all, "format", NUMBER(info->version));
     (void)json_object_set_new(all, "compression",
                               json_string(vxc_snapshot_codec_name(info->compression)));
-    (void)json_object_set_new(all, "rows", NUMBER(vxc_snapshot_rows(info)));
+    (void)json_object_set_new(all, "rows", NUMBER(vxc_snapshot_row_count(info)));
     (void)json_object_set_new(all, "state_bytes", NUMBER(info->raw_bytes));
     (void)json_object_set_new(all, "file_bytes", NUMBER(info->file_bytes));
     (void)json_object_set_new(all, "chunks", NUMBER(info->chunks));
@@ -162,16 +162,17 @@ int vxc_snapshot_show(struct vxc_cli *cli, json_t *all)
 
 /* ---- the largest objects ---- */
 
-enum { LARGEST = 10 };
+enum { LARGEST_MAX = 10 };
 
 struct largest {
     enum vxc_database db;
-    json_t *items[LARGEST]; /* largest first */
+    json_t *items[LARGEST_MAX]; /* largest first */
     size_t count;
     uint64_t objects[VXC_DB_COUNT];
 };
 
-static int no_object(void *data, enum vxc_database db, uint64_t object_id, struct vxc_slice *body)
+static int resolve_nothing(void *data, enum vxc_database db, uint64_t object_id,
+                           struct vxc_slice *body)
 {
     (void)data;
     (void)db;
@@ -182,7 +183,7 @@ static int no_object(void *data, enum vxc_database db, uint64_t object_id, struc
 
 json_t *vxc_snapshot_describe_header(enum vxc_database db, uint64_t id, struct vxc_slice body)
 {
-    const struct vxc_row_resolver resolver = {.object = no_object};
+    const struct vxc_row_resolver resolver = {.object = resolve_nothing};
     struct vxc_buffer line = {0};
     struct vxc_row_key key;
     json_t *header = NULL;
@@ -196,19 +197,19 @@ json_t *vxc_snapshot_describe_header(enum vxc_database db, uint64_t id, struct v
     return header;
 }
 
-void vxc_snapshot_take_name(json_t *to, const json_t *header)
+void vxc_snapshot_copy_name(json_t *to, const json_t *header)
 {
     static const char *const kinds[] = {"map", "set", "multimap"};
 
     for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
-        char coded[16];
+        char base64_key[16];
         json_t *name = json_object_get(header, kinds[i]);
 
-        (void)snprintf(coded, sizeof coded, "%s64", kinds[i]);
+        (void)snprintf(base64_key, sizeof base64_key, "%s64", kinds[i]);
         if (name != NULL) {
             (void)json_object_set(to, "name", name);
-        } else if (json_object_get(header, coded) != NULL) {
-            (void)json_object_set(to, "name64", json_object_get(header, coded));
+        } else if (json_object_get(header, base64_key) != NULL) {
+            (void)json_object_set(to, "name64", json_object_get(header, base64_key));
         }
     }
 }
@@ -226,7 +227,7 @@ static int note_object(void *data, uint64_t object_id, struct vxc_slice body)
     size_t at = l->count;
 
     (void)json_object_set_new(item, "type", json_string(vxc_database_name(l->db)));
-    vxc_snapshot_take_name(item, header);
+    vxc_snapshot_copy_name(item, header);
     (void)json_object_set(item, "namespace", json_object_get(header, "namespace"));
     (void)json_object_set(item, "count", json_object_get(header, "count"));
     (void)json_object_set(item, "bytes", json_object_get(header, "bytes"));
@@ -235,11 +236,11 @@ static int note_object(void *data, uint64_t object_id, struct vxc_slice body)
     while (at > 0 && bytes_of(l->items[at - 1]) < bytes_of(item)) {
         at--;
     }
-    if (at == LARGEST) {
+    if (at == LARGEST_MAX) {
         json_decref(item);
         return 0;
     }
-    if (l->count == LARGEST) {
+    if (l->count == LARGEST_MAX) {
         json_decref(l->items[--l->count]);
     }
     memmove(l->items + at + 1, l->items + at, (l->count - at) * sizeof l->items[0]);
@@ -280,7 +281,7 @@ static const char *id_text(const json_t *id, char text[ID_TEXT_SIZE])
 
 int vxc_snapshot_read_namespaces(struct vxc_store *store, json_t *names, struct vxc_error *err)
 {
-    const struct vxc_row_resolver resolver = {.object = no_object};
+    const struct vxc_row_resolver resolver = {.object = resolve_nothing};
     const struct vxc_slice all = vxc_slice(NULL, 0);
     struct vxc_buffer line = {0};
     struct vxc_store_cursor *cursor;
@@ -309,7 +310,7 @@ int vxc_snapshot_read_namespaces(struct vxc_store *store, json_t *names, struct 
     return rv == VXC_ENOTFOUND ? VXC_OK : rv;
 }
 
-void vxc_snapshot_name_namespace(const struct vxc_cli *cli, const json_t *names, json_t *item)
+void vxc_snapshot_resolve_namespace(const struct vxc_cli *cli, const json_t *names, json_t *item)
 {
     char id[ID_TEXT_SIZE];
     json_t *name = json_object_get(names, id_text(json_object_get(item, "namespace"), id));

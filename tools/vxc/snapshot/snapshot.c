@@ -17,7 +17,7 @@
 int vxc_snapshot_fail(struct vxc_cli *cli, const struct vxc_progress_bar *bar, int code,
                       const struct vxc_error *err)
 {
-    int status = vxc_cli_exit_of(cli, code);
+    int status = vxc_cli_exit_status(cli, code);
 
     if (code == VXC_ECANCELED && bar->signal_seen != 0) {
         return vxc_cli_fail(cli, VXC_EXIT_SIGNAL + bar->signal_seen, "interrupted");
@@ -67,14 +67,14 @@ static int run_verify(struct vxc_cli *cli)
                         : vxc_snapshot_show(cli, vxc_snapshot_describe(&info, input.name));
 }
 
-static int name_namespaces(const struct vxc_cli *cli, struct vxc_store *store, const json_t *items,
-                           struct vxc_error *err)
+static int resolve_namespaces(const struct vxc_cli *cli, struct vxc_store *store,
+                              const json_t *items, struct vxc_error *err)
 {
     json_t *names = json_object();
     const int rv = vxc_snapshot_read_namespaces(store, names, err);
 
     for (size_t i = 0; i < json_array_size(items); i++) {
-        vxc_snapshot_name_namespace(cli, names, json_array_get(items, i));
+        vxc_snapshot_resolve_namespace(cli, names, json_array_get(items, i));
     }
     json_decref(names);
     return rv;
@@ -83,7 +83,7 @@ static int name_namespaces(const struct vxc_cli *cli, struct vxc_store *store, c
 static int run_inspect(struct vxc_cli *cli)
 {
     struct vxc_progress_bar bar;
-    struct vxc_snapshot_state view;
+    struct vxc_snapshot_unpacked view;
     struct vxc_snapshot_input input;
     struct vxc_error err = {0};
     json_t *all;
@@ -93,7 +93,7 @@ static int run_inspect(struct vxc_cli *cli)
     if (rv != 0) {
         return rv;
     }
-    rv = vxc_snapshot_state_open(input.path, NULL, &bar.hooks, &view, &err);
+    rv = vxc_snapshot_unpacked_open(input.path, NULL, &bar.hooks, &view, &err);
     vxc_progress_end(&bar);
     if (rv != VXC_OK) {
         return vxc_snapshot_fail(cli, &bar, rv, &err);
@@ -101,9 +101,9 @@ static int run_inspect(struct vxc_cli *cli)
     all = vxc_snapshot_describe(&view.info, input.name);
     rv = vxc_snapshot_add_format(view.store, all, &err);
     rv = rv != VXC_OK ? rv : vxc_snapshot_find_largest(view.store, all, &err);
-    rv =
-        rv != VXC_OK ? rv : name_namespaces(cli, view.store, json_object_get(all, "largest"), &err);
-    vxc_snapshot_state_close(&view);
+    rv = rv != VXC_OK ? rv
+                      : resolve_namespaces(cli, view.store, json_object_get(all, "largest"), &err);
+    vxc_snapshot_unpacked_close(&view);
     if (rv != VXC_OK) {
         json_decref(all);
         return vxc_snapshot_fail(cli, &bar, rv, &err);
@@ -146,7 +146,7 @@ struct diff {
 
 static void show_namespace(struct vxc_cli *cli, const json_t *names, json_t *header)
 {
-    vxc_snapshot_name_namespace(cli, names, header);
+    vxc_snapshot_resolve_namespace(cli, names, header);
     const json_t *value = json_object_get(header, "namespace");
 
     if (json_is_string(value)) {
@@ -165,17 +165,18 @@ static void show_difference(void *data, const struct vxc_snapshot_difference *d)
         header.data == NULL ? NULL : vxc_snapshot_describe_header(d->db, d->object_id, header);
     json_t *item = json_object();
     const char *name;
-    const char *coded;
+    const char *name64;
     struct vxc_buffer decoded = {0};
 
-    vxc_snapshot_take_name(item, described);
+    vxc_snapshot_copy_name(item, described);
     name = json_string_value(json_object_get(item, "name"));
-    coded = json_string_value(json_object_get(item, "name64"));
+    name64 = json_string_value(json_object_get(item, "name64"));
     vxc_out_text(&cli->out, vxc_database_name(d->db));
     if (name != NULL) {
         vxc_out_bytes(&cli->out,
                       vxc_slice(name, json_string_length(json_object_get(item, "name"))));
-    } else if (coded != NULL && vxc_base64_decode(vxc_slice_of_string(coded), &decoded) == VXC_OK) {
+    } else if (name64 != NULL &&
+               vxc_base64_decode(vxc_slice_of_string(name64), &decoded) == VXC_OK) {
         vxc_out_bytes(&cli->out, vxc_buffer_slice(&decoded));
     } else {
         vxc_out_null(&cli->out);
@@ -203,8 +204,8 @@ static int run_diff(struct vxc_cli *cli)
     static const char *const columns[] = {"type",  "name",    "namespace", "in",
                                           "added", "removed", "changed",   NULL};
     struct vxc_progress_bar bar;
-    struct vxc_snapshot_state before = {.store = NULL};
-    struct vxc_snapshot_state after = {.store = NULL};
+    struct vxc_snapshot_unpacked before = {.store = NULL};
+    struct vxc_snapshot_unpacked after = {.store = NULL};
     struct vxc_snapshot_input inputs[2];
     struct vxc_error err = {0};
     int rv = vxc_snapshot_input(cli, cli->argv[0], &inputs[0]);
@@ -214,9 +215,9 @@ static int run_diff(struct vxc_cli *cli)
     if (rv != 0) {
         return rv;
     }
-    rv = vxc_snapshot_state_open(inputs[0].path, NULL, &bar.hooks, &before, &err);
+    rv = vxc_snapshot_unpacked_open(inputs[0].path, NULL, &bar.hooks, &before, &err);
     if (rv == VXC_OK) {
-        rv = vxc_snapshot_state_open(inputs[1].path, NULL, &bar.hooks, &after, &err);
+        rv = vxc_snapshot_unpacked_open(inputs[1].path, NULL, &bar.hooks, &after, &err);
     }
     vxc_progress_end(&bar);
     vxc_progress_unblock_signals(&bar);
@@ -233,15 +234,15 @@ static int run_diff(struct vxc_cli *cli)
     }
     json_decref(diff.namespaces[0]);
     json_decref(diff.namespaces[1]);
-    vxc_snapshot_state_close(&before);
-    vxc_snapshot_state_close(&after);
+    vxc_snapshot_unpacked_close(&before);
+    vxc_snapshot_unpacked_close(&after);
     return rv != VXC_OK ? vxc_snapshot_fail(cli, &bar, rv, &err) : VXC_EXIT_DONE;
 }
 
 /* ---- export ---- */
 
 int vxc_snapshot_open_view(struct vxc_cli *cli, const char *argument,
-                           struct vxc_snapshot_state *view)
+                           struct vxc_snapshot_unpacked *view)
 {
     struct vxc_progress_bar bar;
     struct vxc_snapshot_input input;
@@ -252,7 +253,7 @@ int vxc_snapshot_open_view(struct vxc_cli *cli, const char *argument,
     if (rv != 0) {
         return rv;
     }
-    rv = vxc_snapshot_state_open(input.path, NULL, &bar.hooks, view, &err);
+    rv = vxc_snapshot_unpacked_open(input.path, NULL, &bar.hooks, view, &err);
     vxc_progress_end(&bar);
     vxc_progress_unblock_signals(&bar);
     return rv != VXC_OK ? vxc_snapshot_fail(cli, &bar, rv, &err) : 0;
@@ -303,7 +304,7 @@ static int run_export(struct vxc_cli *cli)
 {
     static const char *const columns[] = {"database", "row", NULL};
     const struct vxc_progress_bar no_signal = {.signal_seen = 0};
-    struct vxc_snapshot_state view;
+    struct vxc_snapshot_unpacked view;
     struct vxc_error err = {0};
     uint64_t left;
     int rv = vxc_cli_count(cli, VXC_OPTION_LIMIT, 0, UINT64_MAX, UINT64_MAX, &left);
@@ -319,7 +320,7 @@ static int run_export(struct vxc_cli *cli)
     if (rv == VXC_OK || cli->out.rows > 0) {
         vxc_out_end(&cli->out);
     }
-    vxc_snapshot_state_close(&view);
+    vxc_snapshot_unpacked_close(&view);
     return rv != VXC_OK ? vxc_snapshot_fail(cli, &no_signal, rv, &err) : VXC_EXIT_DONE;
 }
 

@@ -17,7 +17,7 @@ int vxc_snapshot_compression(const struct vxc_cli *cli, enum vxc_snapshot_codec 
 /* Unpacks and verifies the snapshot of this argument. Returns 0, or an exit status after a
  * message. */
 int vxc_snapshot_open_view(struct vxc_cli *cli, const char *argument,
-                           struct vxc_snapshot_state *view);
+                           struct vxc_snapshot_unpacked *view);
 
 /* ---- the input argument (input.c) ---- */
 
@@ -43,13 +43,13 @@ int vxc_snapshot_show(struct vxc_cli *cli, json_t *all);
 /* Returns an object's header row as JSON, or NULL if it cannot be decoded. */
 json_t *vxc_snapshot_describe_header(enum vxc_database db, uint64_t id, struct vxc_slice body);
 /* Copies the object's name from `header` to the field "name", or "name64" if it is not UTF-8. */
-void vxc_snapshot_take_name(json_t *to, const json_t *header);
+void vxc_snapshot_copy_name(json_t *to, const json_t *header);
 
 /* Adds the name of each namespace to the object `names`, by id. Omits names that are not UTF-8. */
 int vxc_snapshot_read_namespaces(struct vxc_store *store, json_t *names, struct vxc_error *err);
 /* Resolves the id in item's field "namespace". For a terminal, replaces it with the name; for JSON,
  * adds "namespace_name". Other output keeps the id. */
-void vxc_snapshot_name_namespace(const struct vxc_cli *cli, const json_t *names, json_t *item);
+void vxc_snapshot_resolve_namespace(const struct vxc_cli *cli, const json_t *names, json_t *item);
 
 /* ---- restore (restore.c) ---- */
 

@@ -9,17 +9,17 @@
 static_assert(VXC_STATUS_POLL_MAX + VXC_MEMBERS_MAX <= VXC_DIAGNOSIS_NODES_MAX,
               "every row is a node");
 
-void vxc_poll_once_diagnose(const struct vxc_status_poll *census, struct vxc_diagnosis *d)
+void vxc_poll_once_diagnose(const struct vxc_status_poll *status_poll, struct vxc_diagnosis *d)
 {
     const struct vxc_clock *clock = vxc_clock_system();
     /* A continuous poll is diagnosed as of its last sample, however old. */
-    uint64_t now_ms = census->is_continuous ? 0 : vxc_clock_now_ms();
+    uint64_t now_ms = status_poll->is_continuous ? 0 : vxc_clock_now_ms();
 
-    for (size_t i = 0; i < census->count; i++) {
-        now_ms = vxc_max_u64(now_ms, census->rows[i].sampled_ms);
+    for (size_t i = 0; i < status_poll->count; i++) {
+        now_ms = vxc_max_u64(now_ms, status_poll->rows[i].sampled_ms);
     }
-    for (size_t i = 0; i < census->count; i++) {
-        const struct vxc_status_poll_row *row = &census->rows[i];
+    for (size_t i = 0; i < status_poll->count; i++) {
+        const struct vxc_status_poll_row *row = &status_poll->rows[i];
 
         d->nodes[i] = (struct vxc_observation){.id = row->id,
                                                .address = row->address,
@@ -28,7 +28,7 @@ void vxc_poll_once_diagnose(const struct vxc_status_poll *census, struct vxc_dia
                                                .is_indirect = row->is_indirect,
                                                .is_other_cluster = row->is_other_cluster};
     }
-    d->node_count = census->count;
+    d->node_count = status_poll->count;
     d->now_ms = (int64_t)(clock->wall_us(clock->data) / 1000);
     vxc_diagnose(d);
 }
@@ -46,12 +46,12 @@ struct vxc_finding_text vxc_finding_text(const struct vxc_finding *f)
     return line;
 }
 
-const char *vxc_trouble_text(const struct vxc_diagnosis *d, size_t node)
+const char *vxc_problem_text(const struct vxc_diagnosis *d, size_t node)
 {
     return vxc_diagnosis_is_not_polled(d, &d->nodes[node]) &&
-                   strcmp(d->troubles[node], "no answer") == 0
+                   strcmp(d->problems[node], "no answer") == 0
                ? "unreachable from this host"
-               : d->troubles[node];
+               : d->problems[node];
 }
 
 json_t *vxc_findings_json(const struct vxc_diagnosis *d, enum vxc_severity min,

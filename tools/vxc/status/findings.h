@@ -9,7 +9,8 @@ struct vxc_finding_text {
 };
 
 /* Row i of the poll becomes node i of the diagnosis, which borrows from it. */
-void vxc_poll_once_diagnose(const struct vxc_status_poll *census, struct vxc_diagnosis *diagnosis);
+void vxc_poll_once_diagnose(const struct vxc_status_poll *status_poll,
+                            struct vxc_diagnosis *diagnosis);
 
 /* "members 1, 3: CAUSE" */
 struct vxc_finding_text vxc_finding_text(const struct vxc_finding *finding);
@@ -27,6 +28,6 @@ int vxc_print_json(struct vxc_cli *cli, json_t *value);
 
 /* The problems of diagnosis->nodes[node], worded for a table. JSON keeps the wording of earlier
  * releases. */
-const char *vxc_trouble_text(const struct vxc_diagnosis *diagnosis, size_t node);
+const char *vxc_problem_text(const struct vxc_diagnosis *diagnosis, size_t node);
 
 #endif

@@ -8,10 +8,10 @@
 
 /* Merges the rows of a node that has two addresses. The id that a node reports takes precedence
  * over the member list, and the address in the member list over an endpoint. */
-static void merge_aliases(struct vxc_status_poll *census)
+static void merge_aliases(struct vxc_status_poll *status_poll)
 {
-    for (size_t i = 0; i < census->count;) {
-        struct vxc_status_poll_row *row = &census->rows[i], *first = census->rows;
+    for (size_t i = 0; i < status_poll->count;) {
+        struct vxc_status_poll_row *row = &status_poll->rows[i], *first = status_poll->rows;
 
         if (row->status != NULL) {
             row->id = row->parsed->node_id;
@@ -34,7 +34,7 @@ static void merge_aliases(struct vxc_status_poll *census)
             row->parsed = NULL;
             row->client = NULL;
         }
-        vxc_status_poll_remove(census, i);
+        vxc_status_poll_remove(status_poll, i);
     }
 }
 
@@ -44,51 +44,51 @@ static void merge_aliases(struct vxc_status_poll *census)
 #define CLIENT_NAME "vxc status"
 
 /* A member without a usable address is shown as unreachable. */
-static int request(struct vxc_status_poll *census, struct vxc_status_poll_row *row)
+static int request(struct vxc_status_poll *status_poll, struct vxc_status_poll_row *row)
 {
-    const int rv = vxc_status_poll_request(census, row);
+    const int rv = vxc_status_poll_request(status_poll, row);
 
     return rv == VXC_EADDRESS ? VXC_OK : rv;
 }
 
 /* Waits for I/O or a timer, and handles it. */
-static void advance(struct vxc_status_poll *census)
+static void wait_and_dispatch(struct vxc_status_poll *status_poll)
 {
     struct pollfd fds[VXC_STATUS_POLL_MAX];
     int64_t wait_ms = -1; /* every request has a deadline */
 
-    const nfds_t count = vxc_status_poll_fds(census, fds, &wait_ms);
+    const nfds_t count = vxc_status_poll_fds(status_poll, fds, &wait_ms);
     if (count > 0) {
         (void)poll(fds, count, (int)wait_ms);
     }
-    vxc_status_poll_dispatch(census);
+    vxc_status_poll_dispatch(status_poll);
 }
 
-static void await_all(struct vxc_status_poll *census)
+static void await_all(struct vxc_status_poll *status_poll)
 {
-    vxc_status_poll_dispatch(census);
-    while (vxc_status_poll_is_waiting(census)) {
-        advance(census);
+    vxc_status_poll_dispatch(status_poll);
+    while (vxc_status_poll_is_waiting(status_poll)) {
+        wait_and_dispatch(status_poll);
     }
 }
 
 /* Polls all rows and the endpoints, then disconnects. Returns 0, or an exit status after a
  * message. */
-static int poll_once(struct vxc_cli *cli, struct vxc_status_poll *census, uint64_t timeout_ms)
+static int poll_once(struct vxc_cli *cli, struct vxc_status_poll *status_poll, uint64_t timeout_ms)
 {
     int rv = VXC_OK;
 
-    census->client_name = CLIENT_NAME;
-    census->timeout_ms = timeout_ms;
-    vxc_status_poll_add_endpoints(census);
-    for (size_t i = 0; rv == VXC_OK && i < census->count; i++) {
-        rv = request(census, &census->rows[i]);
+    status_poll->client_name = CLIENT_NAME;
+    status_poll->timeout_ms = timeout_ms;
+    vxc_status_poll_add_endpoints(status_poll);
+    for (size_t i = 0; rv == VXC_OK && i < status_poll->count; i++) {
+        rv = request(status_poll, &status_poll->rows[i]);
     }
     if (rv == VXC_OK) {
-        await_all(census);
+        await_all(status_poll);
     }
-    for (size_t i = 0; i < census->count; i++) {
-        vxc_status_poll_disconnect(&census->rows[i]);
+    for (size_t i = 0; i < status_poll->count; i++) {
+        vxc_status_poll_disconnect(&status_poll->rows[i]);
     }
     return rv == VXC_OK ? 0 : vxc_cli_fail_code(cli, rv, "");
 }
@@ -105,46 +105,46 @@ static void complete_voter_flags(struct vxc_status *status, const struct vxc_mem
 }
 
 int vxc_poll_once(struct vxc_cli *cli, const struct vxc_members *members,
-                  struct vxc_status_poll *census)
+                  struct vxc_status_poll *status_poll)
 {
     bool has_response = false;
 
-    *census = (struct vxc_status_poll){.endpoints = cli->endpoints};
+    *status_poll = (struct vxc_status_poll){.endpoints = cli->endpoints};
     if (cli->client != NULL) {
-        vxc_client_cluster_id(cli->client, &census->cluster);
+        vxc_client_cluster_id(cli->client, &status_poll->cluster);
     }
     for (size_t i = 0; i < members->count; i++) {
-        (void)vxc_status_poll_add(census, members->list[i].id, members->list[i].address);
+        (void)vxc_status_poll_add(status_poll, members->list[i].id, members->list[i].address);
     }
-    const int rv = poll_once(cli, census, vxc_min_u64(cli->timeout_ms, VXC_STATUS_POLL_MS));
-    for (size_t i = 0; i < census->count; i++) {
-        has_response = has_response || census->rows[i].status != NULL;
-        complete_voter_flags(census->rows[i].parsed, members);
+    const int rv = poll_once(cli, status_poll, vxc_min_u64(cli->timeout_ms, VXC_STATUS_POLL_MS));
+    for (size_t i = 0; i < status_poll->count; i++) {
+        has_response = has_response || status_poll->rows[i].status != NULL;
+        complete_voter_flags(status_poll->rows[i].parsed, members);
     }
-    for (const struct vxc_status_poll_row *r = census->rows; r < census->rows + census->count;
-         r++) {
+    for (const struct vxc_status_poll_row *r = status_poll->rows;
+         r < status_poll->rows + status_poll->count; r++) {
         if (r->err.code == VXC_EDENIED && has_response) {
             vxc_cli_print_message(cli, "%s denies access: %s", r->address, r->err.text);
         }
     }
-    merge_aliases(census);
-    vxc_status_poll_sort(census);
+    merge_aliases(status_poll);
+    vxc_status_poll_sort(status_poll);
     return rv;
 }
 
 json_t *vxc_poll_once_request(struct vxc_cli *cli, const char *address, uint64_t timeout_ms,
                               struct vxc_poll_once_response *response)
 {
-    struct vxc_status_poll census = {.endpoints = address};
-    const struct vxc_status_poll_row *row = &census.rows[0];
+    struct vxc_status_poll status_poll = {.endpoints = address};
+    const struct vxc_status_poll_row *row = &status_poll.rows[0];
 
-    (void)poll_once(cli, &census, timeout_ms); /* a failure leaves the row without a status */
+    (void)poll_once(cli, &status_poll, timeout_ms); /* a failure leaves the row without a status */
     if (response != NULL) {
         *response = (struct vxc_poll_once_response){.err = row->err, .cause = row->cause};
         response->parsed = row->parsed != NULL ? *row->parsed : response->parsed;
     }
     json_t *status = json_incref(row->status);
-    vxc_status_poll_free(&census);
+    vxc_status_poll_free(&status_poll);
     return status;
 }
 
@@ -153,7 +153,7 @@ json_t *vxc_poll_once_request(struct vxc_cli *cli, const char *address, uint64_t
 enum { REFRESH_ROUNDS = 2 }; /* all nodes, then the near ones whose status aged meanwhile */
 
 /* Polls a member unless it has a row already. */
-static int add_member(struct vxc_status_poll *census, const json_t *member)
+static int add_member(struct vxc_status_poll *status_poll, const json_t *member)
 {
     const uint64_t id = vxc_status_number(member, "id");
     const char *address = json_string_value(json_object_get(member, "address"));
@@ -162,7 +162,7 @@ static int add_member(struct vxc_status_poll *census, const json_t *member)
     if (address == NULL) {
         return VXC_OK;
     }
-    for (row = census->rows; row < census->rows + census->count; row++) {
+    for (row = status_poll->rows; row < status_poll->rows + status_poll->count; row++) {
         if (strcmp(row->address, address) == 0) {
             row->id = row->id == 0 ? id : row->id;
             return VXC_OK;
@@ -171,50 +171,51 @@ static int add_member(struct vxc_status_poll *census, const json_t *member)
             return VXC_OK;
         }
     }
-    row = vxc_status_poll_add(census, id, address);
-    return row == NULL ? VXC_OK : request(census, row);
+    row = vxc_status_poll_add(status_poll, id, address);
+    return row == NULL ? VXC_OK : request(status_poll, row);
 }
 
-static int add_members(struct vxc_status_poll *census, struct vxc_status_poll_row *row)
+static int add_members(struct vxc_status_poll *status_poll, struct vxc_status_poll_row *row)
 {
     const json_t *members = json_object_get(row->status, "members");
     int rv = VXC_OK;
 
     if (json_array_size(members) > 0) {
-        vxc_status_poll_learn_cluster(census, row);
+        vxc_status_poll_learn_cluster(status_poll, row);
     }
     for (size_t i = 0; rv == VXC_OK && i < json_array_size(members); i++) {
-        rv = add_member(census, json_array_get(members, i));
+        rv = add_member(status_poll, json_array_get(members, i));
     }
     return rv;
 }
 
-int vxc_poll_once_discover(struct vxc_cli *cli, uint64_t timeout_ms, struct vxc_status_poll *census,
-                           vxc_poll_once_done_cb is_done, const void *data)
+int vxc_poll_once_discover(struct vxc_cli *cli, uint64_t timeout_ms,
+                           struct vxc_status_poll *status_poll, vxc_poll_once_done_cb is_done,
+                           const void *data)
 {
     bool done = false;
     int rv = VXC_OK;
 
-    *census = (struct vxc_status_poll){
+    *status_poll = (struct vxc_status_poll){
         .endpoints = cli->endpoints, .client_name = CLIENT_NAME, .timeout_ms = timeout_ms};
-    vxc_status_poll_add_endpoints(census);
-    for (size_t i = 0; rv == VXC_OK && i < census->count; i++) {
-        rv = request(census, &census->rows[i]);
+    vxc_status_poll_add_endpoints(status_poll);
+    for (size_t i = 0; rv == VXC_OK && i < status_poll->count; i++) {
+        rv = request(status_poll, &status_poll->rows[i]);
     }
-    while (rv == VXC_OK && !done && vxc_status_poll_is_waiting(census)) {
-        advance(census);
-        for (size_t i = 0; rv == VXC_OK && !done && i < census->count; i++) {
-            done = is_done != NULL && is_done(&census->rows[i], data);
-            rv = done ? VXC_OK : add_members(census, &census->rows[i]);
+    while (rv == VXC_OK && !done && vxc_status_poll_is_waiting(status_poll)) {
+        wait_and_dispatch(status_poll);
+        for (size_t i = 0; rv == VXC_OK && !done && i < status_poll->count; i++) {
+            done = is_done != NULL && is_done(&status_poll->rows[i], data);
+            rv = done ? VXC_OK : add_members(status_poll, &status_poll->rows[i]);
         }
     }
-    for (size_t i = 0; i < census->count; i++) {
-        if (census->rows[i].status == NULL) {
-            vxc_status_poll_disconnect(&census->rows[i]);
+    for (size_t i = 0; i < status_poll->count; i++) {
+        if (status_poll->rows[i].status == NULL) {
+            vxc_status_poll_disconnect(&status_poll->rows[i]);
         }
     }
-    merge_aliases(census);
-    vxc_status_poll_sort(census);
+    merge_aliases(status_poll);
+    vxc_status_poll_sort(status_poll);
     return rv == VXC_OK ? 0 : vxc_cli_fail_code(cli, rv, "");
 }
 
@@ -224,20 +225,21 @@ static bool is_outdated(const struct vxc_status_poll_row *row, uint64_t now_ms)
     return now_ms - row->responded_ms > row->responded_ms - row->requested_ms;
 }
 
-int vxc_poll_once_refresh(struct vxc_cli *cli, struct vxc_status_poll *census)
+int vxc_poll_once_refresh(struct vxc_cli *cli, struct vxc_status_poll *status_poll)
 {
     for (int round = 0; round < REFRESH_ROUNDS; round++) {
         const uint64_t now_ms = vxc_clock_now_ms();
 
-        for (struct vxc_status_poll_row *r = census->rows; r < census->rows + census->count; r++) {
+        for (struct vxc_status_poll_row *r = status_poll->rows;
+             r < status_poll->rows + status_poll->count; r++) {
             const bool is_due = r->status != NULL && (round == 0 || is_outdated(r, now_ms));
-            const int rv = is_due ? request(census, r) : VXC_OK;
+            const int rv = is_due ? request(status_poll, r) : VXC_OK;
 
             if (rv != VXC_OK) {
                 return vxc_cli_fail_code(cli, rv, "");
             }
         }
-        await_all(census);
+        await_all(status_poll);
     }
     return 0;
 }

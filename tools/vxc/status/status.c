@@ -15,7 +15,7 @@ enum { CHECKPOINT_POLL_MS = 50 };
 /* ---- status ---- */
 
 /* Prints one status field: a string as text, anything else as JSON. */
-static void show_member(struct vxc_cli *cli, const char *name, const json_t *value)
+static void show_field(struct vxc_cli *cli, const char *name, const json_t *value)
 {
     vxc_out_text(&cli->out, name);
     if (json_is_string(value) && strcmp(name, "role") == 0) {
@@ -41,27 +41,27 @@ static void show_age(struct vxc_cli *cli, const char *name, uint64_t last_ms, co
 }
 
 /* Prints a nested object, one field per line, such as "log.segments". */
-static void show_group(struct vxc_cli *cli, const char *group, json_t *members)
+static void show_group(struct vxc_cli *cli, const char *group, json_t *fields)
 {
     const char *name;
     json_t *value;
 
     if (strcmp(group, "backup") == 0) {
-        show_age(cli, "backup.age", vxc_status_number(members, "last_unix_ms"), "none yet");
+        show_age(cli, "backup.age", vxc_status_number(fields, "last_unix_ms"), "none yet");
     } else if (strcmp(group, "recovery") == 0) {
-        show_age(cli, "recovery.window", vxc_status_number(members, "since_unix_ms"),
+        show_age(cli, "recovery.window", vxc_status_number(fields, "since_unix_ms"),
                  "none: the log does not reach a backup");
     }
-    json_object_foreach(members, name, value)
+    json_object_foreach(fields, name, value)
     {
         char path[128];
 
         (void)snprintf(path, sizeof path, "%s.%s", group, name);
-        show_member(cli, path, value);
+        show_field(cli, path, value);
     }
 }
 
-static void show_bounds(struct vxc_cli *cli, json_t *bounds)
+static void show_limits(struct vxc_cli *cli, json_t *bounds)
 {
     static const char *const columns[] = {"bound", "used", "limit", "percent", NULL};
     const char *name;
@@ -109,7 +109,7 @@ static const char *reported_role(const struct vxc_diagnosis *d, const struct vxc
 }
 
 /* `is_brief` omits the term and the digests. */
-static void show_members(struct vxc_cli *cli, const struct vxc_status_poll *census,
+static void show_members(struct vxc_cli *cli, const struct vxc_status_poll *status_poll,
                          const struct vxc_diagnosis *diagnosis, bool is_brief)
 {
     const bool has_sites = vxc_topology_has_sites(&diagnosis->topology);
@@ -124,8 +124,8 @@ static void show_members(struct vxc_cli *cli, const struct vxc_status_poll *cens
         columns[i] = columns[i + 1];
     }
     vxc_out_begin(&cli->out, columns);
-    for (size_t i = 0; i < census->count; i++) {
-        const struct vxc_status_poll_row *row = &census->rows[i];
+    for (size_t i = 0; i < status_poll->count; i++) {
+        const struct vxc_status_poll_row *row = &status_poll->rows[i];
         if (row->id != 0) {
             vxc_out_u64(&cli->out, row->id);
         } else {
@@ -147,14 +147,14 @@ static void show_members(struct vxc_cli *cli, const struct vxc_status_poll *cens
             vxc_out_text(&cli->out, text_of(row->status, "state_digest"));
         }
         vxc_out_text(&cli->out, text_of(row->status, "version"));
-        vxc_out_text(&cli->out, vxc_trouble_text(diagnosis, i));
+        vxc_out_text(&cli->out, vxc_problem_text(diagnosis, i));
         vxc_out_end_row(&cli->out);
     }
     vxc_out_end(&cli->out);
 }
 
 /* The members as JSON. One that did not respond has the role "unreachable" and nulls. */
-static json_t *members_json(const struct vxc_status_poll *census,
+static json_t *members_json(const struct vxc_status_poll *status_poll,
                             const struct vxc_diagnosis *diagnosis)
 {
     static const char *const fields[] = {
@@ -163,15 +163,15 @@ static json_t *members_json(const struct vxc_status_poll *census,
         "version",      "cluster_id",       "epoch",         "lag_ms"};
     json_t *list = json_array();
 
-    for (size_t i = 0; i < census->count; i++) {
-        const struct vxc_status_poll_row *row = &census->rows[i];
+    for (size_t i = 0; i < status_poll->count; i++) {
+        const struct vxc_status_poll_row *row = &status_poll->rows[i];
         const char *site = vxc_topology_site_of(&diagnosis->topology, row);
         const char *role = json_string_value(json_object_get(row->status, "role"));
         json_t *member =
             json_pack("{s:o?,s:s,s:s,s:s?,s:s}", "id",
                       row->id == 0 ? NULL : json_integer((json_int_t)row->id), "address",
                       row->address, "role", role == NULL ? "unreachable" : role, "site",
-                      site[0] == '\0' ? NULL : site, "trouble", diagnosis->troubles[i]);
+                      site[0] == '\0' ? NULL : site, "trouble", diagnosis->problems[i]);
 
         for (size_t f = 0; f < sizeof fields / sizeof fields[0]; f++) {
             (void)json_object_set(member, fields[f],
@@ -183,8 +183,8 @@ static json_t *members_json(const struct vxc_status_poll *census,
     return list;
 }
 
-static void show_friendly(struct vxc_cli *cli, const struct vxc_status_poll *census,
-                          const struct vxc_diagnosis *diagnosis, json_t *status)
+static void show_as_text(struct vxc_cli *cli, const struct vxc_status_poll *status_poll,
+                         const struct vxc_diagnosis *diagnosis, json_t *status)
 {
     static const char *const columns[] = {"what", "value", NULL};
     const bool table = cli->out.mode == VXC_OUT_TABLE;
@@ -193,10 +193,10 @@ static void show_friendly(struct vxc_cli *cli, const struct vxc_status_poll *cen
     json_t *value;
 
     if (table && cli->out.terminal) {
-        vxc_summary_show_verdict(cli, diagnosis);
+        vxc_summary_show_health(cli, diagnosis);
     }
     if (table) {
-        show_members(cli, census, diagnosis,
+        show_members(cli, status_poll, diagnosis,
                      is_summary && !vxc_cli_has(cli, VXC_OPTION_CHECKPOINT));
         vxc_out_plain(&cli->out, vxc_slice_of_string("\n"));
     }
@@ -208,7 +208,7 @@ static void show_friendly(struct vxc_cli *cli, const struct vxc_status_poll *cen
     json_object_foreach(status, name, value)
     {
         if (!table || !(json_is_object(value) || json_is_array(value))) {
-            show_member(cli, name, value);
+            show_field(cli, name, value);
         } else if (json_is_object(value) && strcmp(name, "bounds") != 0) {
             show_group(cli, name, value);
         }
@@ -217,7 +217,7 @@ static void show_friendly(struct vxc_cli *cli, const struct vxc_status_poll *cen
     value = json_object_get(status, "bounds");
     if (value != NULL && table) {
         vxc_out_plain(&cli->out, vxc_slice_of_string("\n"));
-        show_bounds(cli, value);
+        show_limits(cli, value);
     }
 }
 
@@ -233,7 +233,7 @@ struct checkpoint {
 
 /* Returns the index of a node's digest: its checkpoint if that is recent enough, else its last
  * commit. */
-static uint64_t digest_of(const json_t *status, uint64_t at_least, const char **digest)
+static uint64_t digest_index(const json_t *status, uint64_t at_least, const char **digest)
 {
     const uint64_t index = vxc_status_number(status, "checkpoint_index");
 
@@ -245,18 +245,18 @@ static uint64_t digest_of(const json_t *status, uint64_t at_least, const char **
     return *digest == NULL ? 0 : vxc_status_number(status, "digest_index");
 }
 
-static void compare_digests(const struct vxc_status_poll *census, struct checkpoint *c)
+static void compare_digests(const struct vxc_status_poll *status_poll, struct checkpoint *c)
 {
     const char *first = NULL, *digest;
     uint64_t first_index = 0;
 
     c->reached = c->comparable = c->equal = true;
     c->responses = 0;
-    for (size_t i = 0; i < census->count; i++) {
-        if (census->rows[i].status == NULL) {
+    for (size_t i = 0; i < status_poll->count; i++) {
+        if (status_poll->rows[i].status == NULL) {
             continue;
         }
-        const uint64_t index = digest_of(census->rows[i].status, c->index, &digest);
+        const uint64_t index = digest_index(status_poll->rows[i].status, c->index, &digest);
         c->responses++;
         c->reached = c->reached && index >= c->index;
         if (first == NULL) {
@@ -269,7 +269,7 @@ static void compare_digests(const struct vxc_status_poll *census, struct checkpo
 }
 
 /* Requests a checkpoint. Returns 0, or an exit status after a message. */
-static int make_checkpoint(struct vxc_cli *cli, struct checkpoint *c)
+static int request_checkpoint(struct vxc_cli *cli, struct checkpoint *c)
 {
     const struct vxc_request request = vxc_request(VXC_CALL_CHECKPOINT);
     struct vxc_reply reply;
@@ -281,33 +281,33 @@ static int make_checkpoint(struct vxc_cli *cli, struct checkpoint *c)
 
 /* Polls until the responding members' digests are comparable, or --timeout expires. */
 static int await_checkpoint(struct vxc_cli *cli, const struct vxc_members *members,
-                            struct vxc_status_poll *census, struct checkpoint *c)
+                            struct vxc_status_poll *status_poll, struct checkpoint *c)
 {
     const struct vxc_clock *clock = vxc_clock_system();
-    const uint64_t give_up_ms = vxc_clock_ms(clock) + cli->timeout_ms;
+    const uint64_t deadline_ms = vxc_clock_ms(clock) + cli->timeout_ms;
     int rv;
 
     for (;;) {
-        rv = vxc_poll_once(cli, members, census);
+        rv = vxc_poll_once(cli, members, status_poll);
         if (rv != 0) {
             return rv;
         }
-        compare_digests(census, c);
-        if ((c->reached && c->comparable) || vxc_clock_ms(clock) >= give_up_ms) {
+        compare_digests(status_poll, c);
+        if ((c->reached && c->comparable) || vxc_clock_ms(clock) >= deadline_ms) {
             return 0;
         }
-        vxc_status_poll_free(census);
+        vxc_status_poll_free(status_poll);
         (void)poll(NULL, 0, CHECKPOINT_POLL_MS);
     }
 }
 
-static int judge_checkpoint(struct vxc_cli *cli, const struct vxc_status_poll *census,
-                            const struct checkpoint *c)
+static int report_checkpoint(struct vxc_cli *cli, const struct vxc_status_poll *status_poll,
+                             const struct checkpoint *c)
 {
-    for (size_t i = 0; i < census->count; i++) {
-        if (census->rows[i].status == NULL) {
+    for (size_t i = 0; i < status_poll->count; i++) {
+        if (status_poll->rows[i].status == NULL) {
             vxc_cli_print_message(cli, "%s is unreachable; its digest was not compared",
-                                  census->rows[i].address);
+                                  status_poll->rows[i].address);
         }
     }
     if (!c->reached) {
@@ -329,7 +329,7 @@ static int judge_checkpoint(struct vxc_cli *cli, const struct vxc_status_poll *c
             "; to find the corrupt member, see docs/operators/recovery.md, Corruption",
             c->index);
     }
-    if (c->responses == 1 && census->count > 1) {
+    if (c->responses == 1 && status_poll->count > 1) {
         vxc_cli_warn("only one member has responded, so no digests were compared; list an endpoint "
                      "for every member");
     } else {
@@ -348,7 +348,7 @@ static json_t *checkpoint_json(const struct checkpoint *c)
 /* ---- the status command ---- */
 
 /* Requests the status of the first reachable node, retrying until --timeout. */
-static int ask_first(struct vxc_cli *cli, json_t **status)
+static int request_first_status(struct vxc_cli *cli, json_t **status)
 {
     const struct vxc_request request = vxc_request(VXC_CALL_STATUS);
     struct vxc_reply reply;
@@ -371,48 +371,48 @@ static int run_status(struct vxc_cli *cli)
 {
     const bool is_json = cli->out.mode == VXC_OUT_JSON || cli->out.mode == VXC_OUT_JSONL;
     const bool checkpoint = vxc_cli_has(cli, VXC_OPTION_CHECKPOINT);
-    struct vxc_status_poll census = {.count = 0};
+    struct vxc_status_poll status_poll = {.count = 0};
     struct vxc_members members;
     struct vxc_diagnosis diagnosis;
     struct checkpoint c = {.index = 0};
     json_t *status = NULL;
-    int rv = checkpoint ? make_checkpoint(cli, &c) : 0;
+    int rv = checkpoint ? request_checkpoint(cli, &c) : 0;
 
     if (rv == 0) {
-        rv = ask_first(cli, &status);
+        rv = request_first_status(cli, &status);
     }
     if (rv != 0) {
         return rv;
     }
-    if (vxc_members_ask(cli, true, VXC_STATUS_POLL_MS, &members) != VXC_OK) {
+    if (vxc_members_request(cli, true, VXC_STATUS_POLL_MS, &members) != VXC_OK) {
         members.count = 0; /* an older node or no response: poll only the endpoints */
     }
-    rv = checkpoint ? await_checkpoint(cli, &members, &census, &c)
-                    : vxc_poll_once(cli, &members, &census);
+    rv = checkpoint ? await_checkpoint(cli, &members, &status_poll, &c)
+                    : vxc_poll_once(cli, &members, &status_poll);
     if (rv == 0 && checkpoint) {
         (void)json_object_set_new(status, "checkpoint", checkpoint_json(&c));
     }
     if (rv == 0) {
-        vxc_poll_once_diagnose(&census, &diagnosis);
-        (void)json_object_set_new(status, "members", members_json(&census, &diagnosis));
+        vxc_poll_once_diagnose(&status_poll, &diagnosis);
+        (void)json_object_set_new(status, "members", members_json(&status_poll, &diagnosis));
         if (is_json) {
             (void)json_object_set_new(status, "findings",
                                       vxc_findings_json(&diagnosis, VXC_NOTICE, VXC_CRITICAL));
             rv = vxc_print_json(cli, json_incref(status));
         } else {
-            show_friendly(cli, &census, &diagnosis, status);
+            show_as_text(cli, &status_poll, &diagnosis, status);
         }
         /* JSON output already contains the other findings. */
         rv = rv != 0 ? rv : vxc_findings_warn(&diagnosis, is_json ? "one_cluster sites" : NULL);
     }
     if (rv == 0 && checkpoint) {
-        rv = judge_checkpoint(cli, &census, &c);
+        rv = report_checkpoint(cli, &status_poll, &c);
     }
     if (rv == 0 && !diagnosis.has_primary) {
-        rv = vxc_cli_fail(cli, VXC_EXIT_UNREACHED,
+        rv = vxc_cli_fail(cli, VXC_EXIT_UNREACHABLE,
                           "the cluster has no primary: reads and writes are rejected");
     }
-    vxc_status_poll_free(&census);
+    vxc_status_poll_free(&status_poll);
     json_decref(status);
     return rv;
 }

@@ -31,7 +31,7 @@ static void print(struct vxc_cli *cli, struct vxc_buffer *out)
     vxc_buffer_free(out);
 }
 
-void vxc_summary_show_verdict(struct vxc_cli *cli, const struct vxc_diagnosis *d)
+void vxc_summary_show_health(struct vxc_cli *cli, const struct vxc_diagnosis *d)
 {
     const struct vxc_finding *worst = &d->findings[0];
     struct vxc_buffer out = {0};

@@ -10,7 +10,7 @@ enum { VXC_AGE_TEXT_SIZE = 32 }; /* bytes with NUL; fits any 64-bit age */
 const char *vxc_summary_age(uint64_t unix_ms, char text[VXC_AGE_TEXT_SIZE]);
 
 /* Prints whether the cluster is healthy, or else its most severe findings. */
-void vxc_summary_show_verdict(struct vxc_cli *cli, const struct vxc_diagnosis *diagnosis);
+void vxc_summary_show_health(struct vxc_cli *cli, const struct vxc_diagnosis *diagnosis);
 
 /* Prints the data size, the newest backup of any member, and the cluster id. */
 void vxc_summary_show_data(struct vxc_cli *cli, const struct vxc_diagnosis *diagnosis);

@@ -10,13 +10,13 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#define WHOLE_REAL_MAX 9007199254740992.0 /* 2^53: doubles represent all integers up to this */
+#define EXACT_DOUBLE_MAX 9007199254740992.0 /* 2^53: doubles represent all integers up to this */
 
 /* The JSON members that each kind of line may have. */
-static const struct form {
+static const struct line_schema {
     const char *members[6]; /* ends with NULL */
     const char *example;
-} forms[] = {
+} schemas[] = {
     [VXC_ENTRY_OF_MAP] = {{"key", "key64", "value", "value64", "ttl_ms", NULL},
                           "{\"key\":\"a\",\"value\":\"b\"}"},
     [VXC_ENTRY_OF_SET] = {{"value", "value64", NULL}, "{\"value\":\"a\"}"},
@@ -27,44 +27,44 @@ static const struct form {
 };
 
 /* The member that names a line's object in a namespace export. */
-static const char *const types[VXC_ENTRY_OF_NAMESPACE][2] = {
+static const char *const type_members[VXC_ENTRY_OF_NAMESPACE][2] = {
     {"map", "map64"}, {"set", "set64"}, {"multimap", "multimap64"}, {"counter", "counter64"}};
 
-const char *vxc_entry_type_name(enum vxc_entry_of of)
+const char *vxc_entry_type_name(enum vxc_entry_kind kind)
 {
-    return types[of][0];
+    return type_members[kind][0];
 }
 
-static int complain(struct vxc_entry_line *entry, const char *format, ...)
+static int fail_line(struct vxc_entry_line *entry, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
-static int complain(struct vxc_entry_line *entry, const char *format, ...)
+static int fail_line(struct vxc_entry_line *entry, const char *format, ...)
 {
     va_list args;
 
     va_start(args, format);
-    (void)vsnprintf(entry->wrong, sizeof entry->wrong, format, args);
+    (void)vsnprintf(entry->error_text, sizeof entry->error_text, format, args);
     va_end(args);
     return VXC_EINVAL;
 }
 
 /* Reads a string member, and decodes it from base64 if `name` ends in 64. */
-static int take_bytes(struct vxc_entry_line *entry, const json_t *member, const char *name,
+static int read_bytes(struct vxc_entry_line *entry, const json_t *member, const char *name,
                       struct vxc_buffer *decoded, struct vxc_bytes *bytes)
 {
     const size_t size = strcspn(name, "6");
 
     if (bytes->data != NULL) {
-        return complain(entry, "the %.*s is specified twice", (int)size, name);
+        return fail_line(entry, "the %.*s is specified twice", (int)size, name);
     }
     if (!json_is_string(member)) {
-        return complain(entry, "\"%s\" must be a string; convert it with jq -c '.%s |= tostring'",
-                        name, name);
+        return fail_line(entry, "\"%s\" must be a string; convert it with jq -c '.%s |= tostring'",
+                         name, name);
     }
     *bytes = vxc_bytes(json_string_value(member), json_string_length(member));
     if (name[size] != '\0') {
         if (vxc_base64_decode(vxc_slice_of(*bytes), decoded) != VXC_OK) {
-            return complain(entry, "\"%s\" is not valid base64", name);
+            return fail_line(entry, "\"%s\" is not valid base64", name);
         }
         *bytes = vxc_bytes(decoded->data == NULL ? "" : (const void *)decoded->data, decoded->size);
     }
@@ -72,7 +72,7 @@ static int take_bytes(struct vxc_entry_line *entry, const json_t *member, const 
 }
 
 /* Accepts 5000.0 and null, which data frame tools write for a column with missing numbers. */
-static int take_ttl(struct vxc_entry_line *entry, const json_t *member)
+static int read_ttl(struct vxc_entry_line *entry, const json_t *member)
 {
     const double real = json_real_value(member);
 
@@ -80,91 +80,92 @@ static int take_ttl(struct vxc_entry_line *entry, const json_t *member)
         entry->ttl_ms = 0;
     } else if (json_is_integer(member) && json_integer_value(member) >= 0) {
         entry->ttl_ms = (uint64_t)json_integer_value(member);
-    } else if (json_is_real(member) && real >= 0 && real <= WHOLE_REAL_MAX &&
+    } else if (json_is_real(member) && real >= 0 && real <= EXACT_DOUBLE_MAX &&
                (double)(uint64_t)real == real) {
         entry->ttl_ms = (uint64_t)real;
     } else {
-        return complain(entry, "\"ttl_ms\" must be a number of milliseconds");
+        return fail_line(entry, "\"ttl_ms\" must be a number of milliseconds");
     }
     return VXC_OK;
 }
 
-static int take_number(struct vxc_entry_line *entry, const json_t *member)
+static int read_number(struct vxc_entry_line *entry, const json_t *member)
 {
     if (!json_is_integer(member)) {
-        return complain(entry, "\"value\" must be an integer");
+        return fail_line(entry, "\"value\" must be an integer");
     }
     entry->number = json_integer_value(member);
     entry->value = vxc_text(""); /* marks the value as present */
     return VXC_OK;
 }
 
-static int refuse_member(struct vxc_entry_line *entry, const struct form *form, const char *name)
+static int fail_unknown_member(struct vxc_entry_line *entry, const struct line_schema *schema,
+                               const char *name)
 {
     struct vxc_buffer shown = {0};
-    const char *meant;
+    const char *suggestion;
     size_t count = 0;
     int rv = VXC_ENOMEM;
 
-    while (form->members[count] != NULL) {
+    while (schema->members[count] != NULL) {
         count++;
     }
-    meant = vxc_text_suggest(name, form->members, count);
+    suggestion = vxc_text_suggest(name, schema->members, count);
     if (vxc_text_escape(&shown, vxc_text_fit(vxc_slice_of_string(name), 40)) == VXC_OK) {
-        rv = complain(entry, "unknown field \"%.*s\"; %s%s", (int)shown.size,
-                      shown.data == NULL ? "" : (const char *)shown.data,
-                      meant != NULL ? "did you mean " : "expected a line such as ",
-                      meant != NULL ? meant : form->example);
+        rv = fail_line(entry, "unknown field \"%.*s\"; %s%s", (int)shown.size,
+                       shown.data == NULL ? "" : (const char *)shown.data,
+                       suggestion != NULL ? "did you mean " : "expected a line such as ",
+                       suggestion != NULL ? suggestion : schema->example);
     }
     vxc_buffer_free(&shown);
     return rv;
 }
 
-static int take_member(enum vxc_entry_of of, struct vxc_entry_line *entry, const char *name,
+static int read_member(enum vxc_entry_kind kind, struct vxc_entry_line *entry, const char *name,
                        const json_t *member)
 {
-    const struct form *form = &forms[of];
+    const struct line_schema *schema = &schemas[kind];
     size_t i = 0;
 
-    while (form->members[i] != NULL && strcmp(form->members[i], name) != 0) {
+    while (schema->members[i] != NULL && strcmp(schema->members[i], name) != 0) {
         i++;
     }
-    if (form->members[i] == NULL) {
-        return refuse_member(entry, form, name);
+    if (schema->members[i] == NULL) {
+        return fail_unknown_member(entry, schema, name);
     }
     if (strcmp(name, "ttl_ms") == 0) {
-        return take_ttl(entry, member);
+        return read_ttl(entry, member);
     }
     if (i < 2) { /* the first two members are the key and its base64 form */
         entry->key64 = i == 1;
-        return take_bytes(entry, member, name, &entry->decoded[0], &entry->key);
+        return read_bytes(entry, member, name, &entry->decoded[0], &entry->key);
     }
-    return of == VXC_ENTRY_OF_COUNTERS
-               ? take_number(entry, member)
-               : take_bytes(entry, member, name, &entry->decoded[1], &entry->value);
+    return kind == VXC_ENTRY_OF_COUNTERS
+               ? read_number(entry, member)
+               : read_bytes(entry, member, name, &entry->decoded[1], &entry->value);
 }
 
 /* Escapes jansson's message, because it may quote arbitrary bytes of the line. */
-static int refuse_text(struct vxc_entry_line *entry, const json_error_t *error)
+static int fail_invalid_json(struct vxc_entry_line *entry, const json_error_t *error)
 {
     struct vxc_buffer shown = {0};
     int rv = VXC_ENOMEM;
 
     if (vxc_text_escape(&shown, vxc_slice_of_string(error->text)) == VXC_OK) {
-        rv = complain(entry, "invalid JSON: %.*s (column %d)", (int)shown.size,
-                      shown.data == NULL ? "" : (const char *)shown.data, error->column);
+        rv = fail_line(entry, "invalid JSON: %.*s (column %d)", (int)shown.size,
+                       shown.data == NULL ? "" : (const char *)shown.data, error->column);
     }
     vxc_buffer_free(&shown);
     return rv;
 }
 
-bool vxc_entry_line_is_too_complex(struct vxc_slice beginning)
+bool vxc_entry_line_is_too_complex(struct vxc_slice prefix)
 {
     bool in_string = false;
     size_t count = 0;
 
-    for (size_t i = 0; i < beginning.size && count <= VXC_ENTRY_LINE_PUNCTUATION_MAX; i++) {
-        const uint8_t byte = beginning.data[i];
+    for (size_t i = 0; i < prefix.size && count <= VXC_ENTRY_LINE_PUNCTUATION_MAX; i++) {
+        const uint8_t byte = prefix.data[i];
 
         if (byte == '"') {
             in_string = !in_string;
@@ -178,19 +179,19 @@ bool vxc_entry_line_is_too_complex(struct vxc_slice beginning)
 }
 
 /* Finds and reads the member that names the object. */
-static int take_type(struct vxc_entry_line *entry, const char **type)
+static int read_type(struct vxc_entry_line *entry, const char **type)
 {
-    for (int of = 0; of < VXC_ENTRY_OF_NAMESPACE; of++) {
+    for (int kind = 0; kind < VXC_ENTRY_OF_NAMESPACE; kind++) {
         for (size_t i = 0; i < 2; i++) {
-            const json_t *member = json_object_get(entry->object, types[of][i]);
+            const json_t *member = json_object_get(entry->object, type_members[kind][i]);
 
             if (member != NULL) {
-                *type = types[of][i];
-                entry->of = (enum vxc_entry_of)of;
+                *type = type_members[kind][i];
+                entry->kind = (enum vxc_entry_kind)kind;
                 entry->is_object =
-                    of != VXC_ENTRY_OF_COUNTERS && json_object_size(entry->object) == 1;
-                return take_bytes(entry, member, *type, &entry->decoded[2],
-                                  of == VXC_ENTRY_OF_COUNTERS ? &entry->key : &entry->name);
+                    kind != VXC_ENTRY_OF_COUNTERS && json_object_size(entry->object) == 1;
+                return read_bytes(entry, member, *type, &entry->decoded[2],
+                                  kind == VXC_ENTRY_OF_COUNTERS ? &entry->key : &entry->name);
             }
         }
     }
@@ -198,67 +199,69 @@ static int take_type(struct vxc_entry_line *entry, const char **type)
         json_is_true(json_object_get(entry->object, "end"))) {
         return VXC_OK;
     }
-    return complain(entry,
-                    "missing field map, set, multimap or counter; expected a line from namespace "
-                    "export, such as %s",
-                    forms[VXC_ENTRY_OF_NAMESPACE].example);
+    return fail_line(entry,
+                     "missing field map, set, multimap or counter; expected a line from namespace "
+                     "export, such as %s",
+                     schemas[VXC_ENTRY_OF_NAMESPACE].example);
 }
 
 /* Reads all members except `type`, which has already been read. */
-static int take_members(struct vxc_entry_line *entry, const char *type)
+static int read_members(struct vxc_entry_line *entry, const char *type)
 {
-    const enum vxc_entry_of of = entry->of;
-    const char *const *members = forms[of].members;
+    const enum vxc_entry_kind kind = entry->kind;
+    const char *const *members = schemas[kind].members;
     const char *name;
     json_t *member;
 
     json_object_foreach(entry->object, name, member)
     {
-        const int rv =
-            type != NULL && strcmp(name, type) == 0 ? VXC_OK : take_member(of, entry, name, member);
+        const int rv = type != NULL && strcmp(name, type) == 0
+                           ? VXC_OK
+                           : read_member(kind, entry, name, member);
         if (rv != VXC_OK) {
             return rv;
         }
     }
     if (entry->key.data == NULL) {
-        return complain(entry, "missing %s (field %s or %s)", members[0], members[0], members[1]);
+        return fail_line(entry, "missing %s (field %s or %s)", members[0], members[0], members[1]);
     }
-    if (entry->value.data == NULL && of != VXC_ENTRY_OF_SET) {
-        return complain(entry, "missing value%s",
-                        of == VXC_ENTRY_OF_COUNTERS ? "" : " (field value or value64)");
+    if (entry->value.data == NULL && kind != VXC_ENTRY_OF_SET) {
+        return fail_line(entry, "missing value%s",
+                         kind == VXC_ENTRY_OF_COUNTERS ? "" : " (field value or value64)");
     }
     return VXC_OK;
 }
 
-int vxc_entry_line_read(enum vxc_entry_of of, struct vxc_slice line, struct vxc_entry_line *entry)
+int vxc_entry_line_read(enum vxc_entry_kind kind, struct vxc_slice line,
+                        struct vxc_entry_line *entry)
 {
     const char *type = NULL;
     json_error_t error;
 
-    *entry = (struct vxc_entry_line){.of = of};
+    *entry = (struct vxc_entry_line){.kind = kind};
     entry->object = vxc_flat_json_parse(line);
     if (entry->object == NULL && line.size > VXC_ENTRY_LINE_PUNCTUATION_MAX &&
         vxc_entry_line_is_too_complex(line)) {
-        return complain(entry, "expected a JSON object such as %s", forms[of].example);
+        return fail_line(entry, "expected a JSON object such as %s", schemas[kind].example);
     }
     if (entry->object == NULL) {
         entry->object = json_loadb((const char *)line.data, line.size,
                                    JSON_ALLOW_NUL | JSON_REJECT_DUPLICATES, &error);
     }
     if (entry->object == NULL) {
-        return refuse_text(entry, &error);
+        return fail_invalid_json(entry, &error);
     }
     if (!json_is_object(entry->object)) {
-        return complain(entry, "expected a JSON object such as %s", forms[of].example);
+        return fail_line(entry, "expected a JSON object such as %s", schemas[kind].example);
     }
-    if (of == VXC_ENTRY_OF_NAMESPACE) {
-        const int rv = take_type(entry, &type);
+    if (kind == VXC_ENTRY_OF_NAMESPACE) {
+        const int rv = read_type(entry, &type);
 
-        if (rv != VXC_OK || entry->is_object || entry->of == VXC_ENTRY_OF_NAMESPACE) {
+        if (rv != VXC_OK || entry->is_object || entry->kind == VXC_ENTRY_OF_NAMESPACE) {
             return rv;
         }
     }
-    return take_members(entry, type);
+    return read_members(entry, type);
 }
 
 void vxc_entry_line_free(struct vxc_entry_line *entry)
@@ -278,10 +281,10 @@ static int put_member(struct vxc_buffer *out, bool is_first, const char *name,
     return rv != VXC_OK ? rv : vxc_text_json_member(out, name, bytes);
 }
 
-static int put_stored(struct vxc_buffer *out, const struct vxc_entry *e, bool is_first,
-                      const char *name, struct vxc_slice bytes)
+static int put_key_or_value(struct vxc_buffer *out, const struct vxc_entry *e, bool is_first,
+                            const char *name, struct vxc_slice bytes)
 {
-    if (e->put_decoded == NULL || e->of == VXC_ENTRY_OF_COUNTERS) {
+    if (e->put_decoded == NULL || e->kind == VXC_ENTRY_OF_COUNTERS) {
         return put_member(out, is_first, name, bytes);
     }
     const int rv = vxc_buffer_put_u8(out, is_first ? '{' : ',');
@@ -292,17 +295,18 @@ static int put_stored(struct vxc_buffer *out, const struct vxc_entry *e, bool is
 
 int vxc_entry_line_write(struct vxc_buffer *out, const struct vxc_entry *e)
 {
-    const bool is_counter = e->of == VXC_ENTRY_OF_COUNTERS;
+    const bool is_counter = e->kind == VXC_ENTRY_OF_COUNTERS;
     const bool names_object = e->in_namespace && !is_counter;
-    const char *key = is_counter && e->in_namespace ? types[e->of][0] : forms[e->of].members[0];
+    const char *key =
+        is_counter && e->in_namespace ? type_members[e->kind][0] : schemas[e->kind].members[0];
     char end[40] = "}\n";
-    int rv = names_object ? put_member(out, true, types[e->of][0], e->name) : VXC_OK;
+    int rv = names_object ? put_member(out, true, type_members[e->kind][0], e->name) : VXC_OK;
 
-    rv = rv != VXC_OK ? rv : put_stored(out, e, !names_object, key, e->key);
+    rv = rv != VXC_OK ? rv : put_key_or_value(out, e, !names_object, key, e->key);
     if (is_counter) {
         (void)snprintf(end, sizeof end, ",\"value\":%" PRId64 "}\n", e->number);
-    } else if (rv == VXC_OK && e->of != VXC_ENTRY_OF_SET) {
-        rv = put_stored(out, e, false, "value", e->value);
+    } else if (rv == VXC_OK && e->kind != VXC_ENTRY_OF_SET) {
+        rv = put_key_or_value(out, e, false, "value", e->value);
     }
     if (e->ttl_ms != 0) {
         (void)snprintf(end, sizeof end, ",\"ttl_ms\":%" PRIu64 "}\n", e->ttl_ms);
@@ -310,9 +314,10 @@ int vxc_entry_line_write(struct vxc_buffer *out, const struct vxc_entry *e)
     return rv != VXC_OK ? rv : vxc_buffer_append(out, end, strlen(end));
 }
 
-int vxc_entry_line_write_object(struct vxc_buffer *out, enum vxc_entry_of of, struct vxc_slice name)
+int vxc_entry_line_write_object(struct vxc_buffer *out, enum vxc_entry_kind kind,
+                                struct vxc_slice name)
 {
-    const int rv = put_member(out, true, types[of][0], name);
+    const int rv = put_member(out, true, type_members[kind][0], name);
 
     return rv != VXC_OK ? rv : vxc_buffer_append(out, "}\n", 2);
 }

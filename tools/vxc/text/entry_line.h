@@ -24,7 +24,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-enum vxc_entry_of {
+enum vxc_entry_kind {
     VXC_ENTRY_OF_MAP,
     VXC_ENTRY_OF_SET,
     VXC_ENTRY_OF_MULTIMAP,
@@ -39,32 +39,33 @@ enum vxc_entry_of {
 #define VXC_ENTRY_LINE_PUNCTUATION_MAX 1000u
 
 /* "map", "set", "multimap", "counter". */
-const char *vxc_entry_type_name(enum vxc_entry_of of);
+const char *vxc_entry_type_name(enum vxc_entry_kind kind);
 
 struct vxc_entry_line {
     json_t *object; /* owns the text that key and value may point into; NULL = not parsed */
     struct vxc_buffer decoded[3];
-    enum vxc_entry_of of;  /* VXC_ENTRY_OF_NAMESPACE marks the last line */
-    struct vxc_bytes name; /* of the map, set or multimap, in a namespace export */
-    bool is_object;        /* the line only declares an object */
-    struct vxc_bytes key;  /* a set's value, or a counter's name */
+    enum vxc_entry_kind kind; /* VXC_ENTRY_OF_NAMESPACE marks the last line */
+    struct vxc_bytes name;    /* of the map, set or multimap, in a namespace export */
+    bool is_object;           /* the line only declares an object */
+    struct vxc_bytes key;     /* a set's value, or a counter's name */
     struct vxc_bytes value;
     bool key64; /* the key was given as base64 */
     uint64_t ttl_ms;
-    int64_t number;  /* a counter's value */
-    char wrong[300]; /* why the line is invalid */
+    int64_t number;       /* a counter's value */
+    char error_text[300]; /* why the line is invalid */
 };
 
 /* Parses a line. Returns VXC_OK, or VXC_EINVAL with entry->error_text. Free the entry in any
  * case. */
-int vxc_entry_line_read(enum vxc_entry_of of, struct vxc_slice line, struct vxc_entry_line *entry);
+int vxc_entry_line_read(enum vxc_entry_kind kind, struct vxc_slice line,
+                        struct vxc_entry_line *entry);
 void vxc_entry_line_free(struct vxc_entry_line *entry);
 
 /* Whether the start of a line already exceeds VXC_ENTRY_LINE_PUNCTUATION_MAX. */
-bool vxc_entry_line_is_too_complex(struct vxc_slice beginning);
+bool vxc_entry_line_is_too_complex(struct vxc_slice prefix);
 
 struct vxc_entry {
-    enum vxc_entry_of of;
+    enum vxc_entry_kind kind;
     bool in_namespace;
     struct vxc_slice name; /* of the map, set or multimap, in a namespace export */
     struct vxc_slice key;  /* a set's value, or a counter's name */
@@ -77,7 +78,7 @@ struct vxc_entry {
 
 /* Both functions append one line, with its newline. They return 0 or VXC_ENOMEM. */
 int vxc_entry_line_write(struct vxc_buffer *out, const struct vxc_entry *entry);
-int vxc_entry_line_write_object(struct vxc_buffer *out, enum vxc_entry_of of,
+int vxc_entry_line_write_object(struct vxc_buffer *out, enum vxc_entry_kind kind,
                                 struct vxc_slice name);
 
 #endif

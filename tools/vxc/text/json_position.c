@@ -2,11 +2,11 @@
 
 #include <stdbool.h>
 
-struct walk {
+struct scanner {
     const char *at, *end;
 };
 
-static void skip_space(struct walk *w)
+static void skip_space(struct scanner *w)
 {
     while (w->at < w->end &&
            (*w->at == ' ' || *w->at == '\t' || *w->at == '\r' || *w->at == '\n')) {
@@ -15,7 +15,7 @@ static void skip_space(struct walk *w)
 }
 
 /* Advances from the opening quote past the closing one. */
-static void skip_string(struct walk *w)
+static void skip_string(struct scanner *w)
 {
     for (w->at++; w->at < w->end && *w->at != '"'; w->at++) {
         if (*w->at == '\\') {
@@ -25,7 +25,7 @@ static void skip_string(struct walk *w)
     w->at = w->at < w->end ? w->at + 1 : w->end;
 }
 
-static void skip_value(struct walk *w)
+static void skip_value(struct scanner *w)
 {
     size_t depth = 0;
 
@@ -48,7 +48,7 @@ static void skip_value(struct walk *w)
 }
 
 /* Skips an opening bracket or a comma. Returns false at the end of the array or object. */
-static bool next_item(struct walk *w)
+static bool next_item(struct scanner *w)
 {
     skip_space(w);
     if (w->at == w->end || (*w->at != '{' && *w->at != '[' && *w->at != ',')) {
@@ -60,10 +60,10 @@ static bool next_item(struct walk *w)
 }
 
 /* Advances from the start of an object to a member's name. Leaves *w unchanged if it is missing. */
-static bool find_member(struct walk *w, const char *name)
+static bool find_member(struct scanner *w, const char *name)
 {
     const size_t size = strlen(name);
-    struct walk member = *w;
+    struct scanner member = *w;
 
     while (next_item(&member)) {
         const char *begin = member.at;
@@ -79,9 +79,9 @@ static bool find_member(struct walk *w, const char *name)
     return false;
 }
 
-static bool find_element(struct walk *w, size_t index)
+static bool find_element(struct scanner *w, size_t index)
 {
-    struct walk element = *w;
+    struct scanner element = *w;
 
     while (next_item(&element)) {
         if (index-- == 0) {
@@ -96,7 +96,7 @@ static bool find_element(struct walk *w, size_t index)
 size_t vxc_json_line_of(struct vxc_slice text, const char *list, size_t index, const char *name)
 {
     const char *begin = (const char *)text.data;
-    struct walk w = {begin, begin + text.size};
+    struct scanner w = {begin, begin + text.size};
     size_t line = 1;
 
     skip_space(&w);

@@ -22,10 +22,10 @@ void vxc_lines_free(struct vxc_lines *lines)
 }
 
 /* Moves the complete characters from `raw` to `buffer`, as UTF-8. */
-static int convert(struct vxc_lines *lines)
+static int convert_raw_input(struct vxc_lines *lines)
 {
     struct vxc_buffer *raw = &lines->raw;
-    size_t taken = 0;
+    size_t consumed = 0;
     int rv;
 
     if (lines->encoding == VXC_ENCODING_UNKNOWN) {
@@ -39,10 +39,10 @@ static int convert(struct vxc_lines *lines)
         vxc_buffer_free(raw);
         return rv;
     }
-    rv = vxc_encoding_convert(lines->encoding, vxc_buffer_slice(raw), &taken, &lines->buffer);
-    if (taken > 0) {
-        memmove(raw->data, raw->data + taken, raw->size - taken);
-        raw->size -= taken;
+    rv = vxc_encoding_convert(lines->encoding, vxc_buffer_slice(raw), &consumed, &lines->buffer);
+    if (consumed > 0) {
+        memmove(raw->data, raw->data + consumed, raw->size - consumed);
+        raw->size -= consumed;
     }
     return rv == VXC_OK && lines->at_end && raw->size > 0 ? VXC_EINVAL : rv;
 }
@@ -77,7 +77,7 @@ int vxc_lines_read(struct vxc_lines *lines)
     to->size += (size_t)got;
     lines->bytes_read += (uint64_t)got;
     if (to != b) {
-        const int rv = convert(lines);
+        const int rv = convert_raw_input(lines);
         lines->at_end = lines->at_end || rv != VXC_OK;
         return rv;
     }
@@ -107,7 +107,7 @@ bool vxc_lines_next(struct vxc_lines *lines, struct vxc_slice *line)
         }
         const size_t stop = end == NULL ? b->size : (size_t)(end - b->data);
         *line = vxc_slice(b->data + lines->begin, stop - lines->begin);
-        *line = vxc_encoding_skip_mark(*line); /* concatenated files may each have one */
+        *line = vxc_encoding_skip_bom(*line); /* concatenated files may each have one */
         lines->number++;
         lines->begin = lines->searched = end == NULL ? stop : stop + 1;
         if (!is_blank(*line)) {
@@ -123,5 +123,5 @@ struct vxc_slice vxc_lines_partial(const struct vxc_lines *lines)
 
     return lines->begin == b->size
                ? vxc_slice(NULL, 0)
-               : vxc_encoding_skip_mark(vxc_slice(b->data + lines->begin, b->size - lines->begin));
+               : vxc_encoding_skip_bom(vxc_slice(b->data + lines->begin, b->size - lines->begin));
 }

@@ -34,7 +34,7 @@ int vxc_out_mode_parse(const char *text, enum vxc_out_mode *mode)
 
 void vxc_out_init(struct vxc_out *out, FILE *file, enum vxc_out_mode mode, bool color)
 {
-    const bool terminal = vxc_terminal_is(file);
+    const bool terminal = vxc_is_terminal(file);
 
     *out = (struct vxc_out){
         .file = file, .mode = mode, .color = color && terminal, .terminal = terminal};
@@ -46,7 +46,7 @@ void vxc_out_init(struct vxc_out *out, FILE *file, enum vxc_out_mode mode, bool 
     }
 }
 
-static void keep(int rv)
+static void check_alloc(int rv)
 {
     if (rv != VXC_OK) {
         vxc_fatal("out of memory while formatting the output");
@@ -66,22 +66,22 @@ static struct vxc_slice next_cell(const struct vxc_out *out, size_t *at)
 
 static void put_cell(struct vxc_out *out, const char *text)
 {
-    keep(vxc_buffer_append(&out->cells, text, strlen(text) + 1));
+    check_alloc(vxc_buffer_append(&out->cells, text, strlen(text) + 1));
 }
 
 static void put_headings(struct vxc_out *out)
 {
     for (size_t c = 0; out->columns[c] != NULL; c++) {
         for (const char *p = out->columns[c]; *p != '\0'; p++) {
-            keep(vxc_buffer_put_u8(&out->cells, *p == '_' ? ' ' : (uint8_t)toupper(*p)));
+            check_alloc(vxc_buffer_put_u8(&out->cells, *p == '_' ? ' ' : (uint8_t)toupper(*p)));
         }
-        keep(vxc_buffer_put_u8(&out->cells, 0));
+        check_alloc(vxc_buffer_put_u8(&out->cells, 0));
     }
 }
 
 /* Appends a cell and returns its width. Characters without a defined width (an unassigned code
  * point, or a tab within JSON) are shown as \xNN. */
-static size_t show_cell(struct vxc_buffer *line, struct vxc_slice cell)
+static size_t append_cell(struct vxc_buffer *line, struct vxc_slice cell)
 {
     size_t width = 0;
 
@@ -92,12 +92,12 @@ static size_t show_cell(struct vxc_buffer *line, struct vxc_slice cell)
         char escape[sizeof "\\xNN"];
 
         if (columns >= 0) {
-            keep(vxc_buffer_append(line, cell.data + at, size));
+            check_alloc(vxc_buffer_append(line, cell.data + at, size));
             width += (size_t)columns;
             at += size;
         } else {
             (void)snprintf(escape, sizeof escape, "\\x%02x", cell.data[at++]);
-            keep(vxc_buffer_append(line, escape, strlen(escape)));
+            check_alloc(vxc_buffer_append(line, escape, strlen(escape)));
             width += strlen(escape);
         }
     }
@@ -121,7 +121,7 @@ static unsigned measure_columns(struct vxc_out *out, size_t widths[VXC_OUT_COLUM
     }
     vxc_check(count > 0 && count <= VXC_OUT_COLUMNS_MAX);
     for (size_t at = 0, i = 0; at < out->cells.size; i++) {
-        const size_t width = show_cell(&out->line, next_cell(out, &at));
+        const size_t width = append_cell(&out->line, next_cell(out, &at));
 
         if (width > widths[i % count] && width <= width_max) {
             widths[i % count] = width;
@@ -129,7 +129,7 @@ static unsigned measure_columns(struct vxc_out *out, size_t widths[VXC_OUT_COLUM
         vxc_buffer_clear(&out->line);
         if (i >= count && width > 0 && is_hidden(out, i % count)) {
             out->hidden_columns &= ~(1u << i % count);
-            out->headed = false; /* the earlier heading lacks this column */
+            out->heading_printed = false; /* the earlier heading lacks this column */
         }
     }
     return count;
@@ -140,14 +140,14 @@ static size_t last_width_max(const struct vxc_out *out, const size_t *widths, un
 {
     size_t taken = 0;
 
-    if (!out->terminal || !out->cuts_text) {
+    if (!out->terminal || !out->truncates_last_column) {
         return SIZE_MAX;
     }
     for (unsigned c = 0; c < last; c++) {
         taken += is_hidden(out, c) ? 0 : widths[c] + 1;
     }
-    const size_t all = (size_t)vxc_terminal_columns(out->file);
-    return all > taken + TEXT_COLUMNS_MIN ? all - taken : TEXT_COLUMNS_MIN;
+    const size_t terminal_width = (size_t)vxc_terminal_columns(out->file);
+    return terminal_width > taken + TEXT_COLUMNS_MIN ? terminal_width - taken : TEXT_COLUMNS_MIN;
 }
 
 /* Formats the row at *at into out->line. The last cell is not padded, and may end with "…". */
@@ -163,23 +163,23 @@ static void format_row(struct vxc_out *out, size_t *at, const size_t *widths, un
         if (is_hidden(out, c)) {
             continue;
         }
-        const size_t width = show_cell(&out->line, cell);
+        const size_t width = append_cell(&out->line, cell);
 
         end = out->line.size;
         for (size_t n = width < widths[c] ? width : widths[c]; n <= widths[c]; n++) {
-            keep(vxc_buffer_put_u8(&out->line, ' '));
+            check_alloc(vxc_buffer_put_u8(&out->line, ' '));
         }
     }
     const struct vxc_slice cell = next_cell(out, at);
     if (is_hidden(out, last)) {
         out->line.size = end;
     } else if (vxc_text_width(cell) > width_max) {
-        (void)show_cell(&out->line, vxc_text_fit(cell, width_max - 1));
-        keep(vxc_buffer_append(&out->line, "…", strlen("…")));
+        (void)append_cell(&out->line, vxc_text_fit(cell, width_max - 1));
+        check_alloc(vxc_buffer_append(&out->line, "…", strlen("…")));
     } else {
-        (void)show_cell(&out->line, cell);
+        (void)append_cell(&out->line, cell);
     }
-    keep(vxc_buffer_put_u8(&out->line, '\n'));
+    check_alloc(vxc_buffer_put_u8(&out->line, '\n'));
 }
 
 static void print_table(struct vxc_out *out)
@@ -195,36 +195,36 @@ static void print_table(struct vxc_out *out)
 
     for (unsigned row = 0; row <= out->table_rows; row++) { /* row 0 has the headings */
         format_row(out, &at, widths, last, row == 0 ? SIZE_MAX : width_max);
-        if (row > 0 || !out->headed) {
+        if (row > 0 || !out->heading_printed) {
             /* vxc_out_finish() reports errors */
             (void)fwrite(out->line.data, 1, out->line.size, out->file);
         }
     }
-    out->headed = true;
+    out->heading_printed = true;
     out->table_rows = 0;
     vxc_buffer_clear(&out->cells);
 }
 
 /* ---- rows ---- */
 
-static void begin(struct vxc_out *out, const char *const *columns, bool single)
+static void begin_output(struct vxc_out *out, const char *const *columns, bool single)
 {
     out->columns = columns;
     out->single = single;
     out->rows = 0;
-    out->headed = false;
-    out->cuts_text = false;
+    out->heading_printed = false;
+    out->truncates_last_column = false;
     out->hidden_columns = 0;
 }
 
 void vxc_out_begin(struct vxc_out *out, const char *const *columns)
 {
-    begin(out, columns, false);
+    begin_output(out, columns, false);
 }
 
 void vxc_out_begin_single(struct vxc_out *out, const char *const *columns)
 {
-    begin(out, columns, true);
+    begin_output(out, columns, true);
 }
 
 /* Starts a field: opens the row, or writes a separator. */
@@ -234,20 +234,20 @@ static void begin_field(struct vxc_out *out)
     if (out->column == 0) {
         vxc_buffer_clear(&out->line);
         if (vxc_out_is_json(out)) {
-            keep(vxc_buffer_put_u8(&out->line, '{'));
+            check_alloc(vxc_buffer_put_u8(&out->line, '{'));
         } else if (out->mode == VXC_OUT_TABLE && out->table_rows == 0) {
             put_headings(out);
         }
     } else if (vxc_out_is_json(out)) {
-        keep(vxc_buffer_put_u8(&out->line, ','));
+        check_alloc(vxc_buffer_put_u8(&out->line, ','));
     } else if (out->mode == VXC_OUT_RAW) {
-        keep(vxc_buffer_put_u8(&out->line, '\t'));
+        check_alloc(vxc_buffer_put_u8(&out->line, '\t'));
     }
 }
 
 static void put_string(struct vxc_buffer *buffer, const char *text)
 {
-    keep(vxc_buffer_append(buffer, text, strlen(text)));
+    check_alloc(vxc_buffer_append(buffer, text, strlen(text)));
 }
 
 /* Adds a field that needs no quoting or escaping. */
@@ -258,8 +258,9 @@ static void put_literal(struct vxc_out *out, const char *text)
         put_cell(out, text);
     } else {
         if (vxc_out_is_json(out)) {
-            keep(vxc_text_json_string(&out->line, vxc_slice_of_string(out->columns[out->column])));
-            keep(vxc_buffer_put_u8(&out->line, ':'));
+            check_alloc(
+                vxc_text_json_string(&out->line, vxc_slice_of_string(out->columns[out->column])));
+            check_alloc(vxc_buffer_put_u8(&out->line, ':'));
         }
         put_string(&out->line, text);
     }
@@ -270,13 +271,13 @@ void vxc_out_bytes(struct vxc_out *out, struct vxc_slice bytes)
 {
     begin_field(out);
     if (vxc_out_is_json(out)) {
-        keep(vxc_text_json_member(&out->line, out->columns[out->column], bytes));
+        check_alloc(vxc_text_json_member(&out->line, out->columns[out->column], bytes));
     } else if (out->mode == VXC_OUT_RAW) {
-        keep(vxc_buffer_append(&out->line, bytes.data, bytes.size));
+        check_alloc(vxc_buffer_append(&out->line, bytes.data, bytes.size));
     } else {
         struct vxc_buffer escaped = {0};
-        keep(vxc_text_escape(&escaped, bytes));
-        keep(vxc_buffer_put_u8(&escaped, 0));
+        check_alloc(vxc_text_escape(&escaped, bytes));
+        check_alloc(vxc_buffer_put_u8(&escaped, 0));
         put_cell(out, (const char *)escaped.data);
         vxc_buffer_free(&escaped);
     }
@@ -302,9 +303,9 @@ void vxc_out_i64(struct vxc_out *out, int64_t number)
     put_literal(out, text);
 }
 
-void vxc_out_bool(struct vxc_out *out, bool truth)
+void vxc_out_bool(struct vxc_out *out, bool value)
 {
-    put_literal(out, vxc_out_is_json(out) ? (truth ? "true" : "false") : (truth ? "yes" : "no"));
+    put_literal(out, vxc_out_is_json(out) ? (value ? "true" : "false") : (value ? "yes" : "no"));
 }
 
 void vxc_out_null(struct vxc_out *out)
@@ -316,17 +317,18 @@ void vxc_out_json(struct vxc_out *out, struct vxc_slice json)
 {
     begin_field(out);
     if (vxc_out_is_json(out)) {
-        keep(vxc_text_json_string(&out->line, vxc_slice_of_string(out->columns[out->column])));
-        keep(vxc_buffer_put_u8(&out->line, ':'));
+        check_alloc(
+            vxc_text_json_string(&out->line, vxc_slice_of_string(out->columns[out->column])));
+        check_alloc(vxc_buffer_put_u8(&out->line, ':'));
     }
     if (out->mode == VXC_OUT_TABLE) {
         struct vxc_buffer cell = {0};
-        keep(vxc_text_visible(&cell, json, VXC_TEXT_ESCAPES_JSON));
-        keep(vxc_buffer_put_u8(&cell, 0));
+        check_alloc(vxc_text_escape_lines(&cell, json, VXC_TEXT_ESCAPES_JSON));
+        check_alloc(vxc_buffer_put_u8(&cell, 0));
         put_cell(out, (const char *)cell.data);
         vxc_buffer_free(&cell);
     } else {
-        keep(vxc_buffer_append(&out->line, json.data, json.size));
+        check_alloc(vxc_buffer_append(&out->line, json.data, json.size));
     }
     out->column++;
 }
@@ -335,7 +337,7 @@ void vxc_out_members(struct vxc_out *out, struct vxc_slice members)
 {
     vxc_check(vxc_out_is_json(out));
     begin_field(out);
-    keep(vxc_buffer_append(&out->line, members.data, members.size));
+    check_alloc(vxc_buffer_append(&out->line, members.data, members.size));
     out->column++;
 }
 
@@ -350,12 +352,12 @@ void vxc_out_end_row(struct vxc_out *out)
         }
     } else {
         if (vxc_out_is_json(out)) {
-            keep(vxc_buffer_put_u8(&out->line, '}'));
+            check_alloc(vxc_buffer_put_u8(&out->line, '}'));
         }
         if (out->mode == VXC_OUT_JSON && !out->single) {
             (void)fputs(out->rows > 0 ? ",\n " : "[", out->file);
         } else {
-            keep(vxc_buffer_put_u8(&out->line, '\n'));
+            check_alloc(vxc_buffer_put_u8(&out->line, '\n'));
         }
         /* vxc_out_finish() reports errors */
         (void)fwrite(out->line.data, 1, out->line.size, out->file);
@@ -396,13 +398,13 @@ void vxc_out_flush_stdout(void)
 
 int vxc_out_finish(struct vxc_out *out)
 {
-    int failed = 0;
+    int error = 0;
 
     errno = out->file == stdout ? stdout_error : 0;
     if (fflush(out->file) != 0 || ferror(out->file)) {
-        failed = out->error != 0 ? out->error : errno != 0 ? errno : EIO;
+        error = out->error != 0 ? out->error : errno != 0 ? errno : EIO;
     }
     vxc_buffer_free(&out->line);
     vxc_buffer_free(&out->cells);
-    return failed;
+    return error;
 }

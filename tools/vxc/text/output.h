@@ -38,10 +38,10 @@ struct vxc_out {
     bool single;                /* one object, not a list */
     unsigned column;            /* next field of the row */
     uint64_t rows;
-    bool headed;
+    bool heading_printed;
     /* Set after begin if the last column is free text that may be truncated. Other columns never
      * are, because the next command may need their names, ids or addresses. */
-    bool cuts_text;
+    bool truncates_last_column;
     /* Set after begin: a bit for each column that a table omits until it has a cell with text. */
     unsigned hidden_columns;
     int error; /* errno of the first plain write that failed */
@@ -76,7 +76,7 @@ void vxc_out_bytes(struct vxc_out *out, struct vxc_slice bytes);
 void vxc_out_text(struct vxc_out *out, const char *text);
 void vxc_out_u64(struct vxc_out *out, uint64_t number);
 void vxc_out_i64(struct vxc_out *out, int64_t number);
-void vxc_out_bool(struct vxc_out *out, bool truth);
+void vxc_out_bool(struct vxc_out *out, bool value);
 void vxc_out_null(struct vxc_out *out);
 /* Adds a field of already formatted JSON, which must have no newline. */
 void vxc_out_json(struct vxc_out *out, struct vxc_slice json);

@@ -18,30 +18,30 @@ static uint64_t now_ns(void)
 
 void vxc_bar_init(struct vxc_bar *bar, const struct vxc_cli *cli)
 {
-    *bar = (struct vxc_bar){.shown = !cli->quiet && isatty(STDERR_FILENO) == 1};
+    *bar = (struct vxc_bar){.enabled = !cli->quiet && isatty(STDERR_FILENO) == 1};
 }
 
-void vxc_bar_draw(struct vxc_bar *bar, const char *step, double part, const char *text)
+void vxc_bar_draw(struct vxc_bar *bar, const char *step, double fraction, const char *text)
 {
     char cells[WIDTH + 1];
     char line[160];
 
-    if (!bar->shown) {
+    if (!bar->enabled) {
         return;
     }
-    part = part < 1 ? part : 1;
+    fraction = fraction < 1 ? fraction : 1;
     memset(cells, '.', WIDTH);
-    memset(cells, '#', (size_t)(part * WIDTH));
+    memset(cells, '#', (size_t)(fraction * WIDTH));
     cells[WIDTH] = '\0';
-    (void)snprintf(line, sizeof line, "%-11s [%s] %3.0f %%%s", step, cells, part * 100, text);
-    vxc_terminal_draw(line);
+    (void)snprintf(line, sizeof line, "%-11s [%s] %3.0f %%%s", step, cells, fraction * 100, text);
+    vxc_terminal_draw_status(line);
     bar->drawn = true;
 }
 
 void vxc_bar_clear(struct vxc_bar *bar)
 {
     if (bar->drawn) {
-        vxc_terminal_undraw();
+        vxc_terminal_erase_status();
         bar->drawn = false;
     }
 }
@@ -51,16 +51,16 @@ static void draw(struct vxc_progress_bar *bar, uint64_t done, uint64_t total)
     static const char *const steps[] = {"starting",  "writing",  "checking",
                                         "unpacking", "scanning", "fetching"};
     const double seconds = (double)(now_ns() - bar->began_ns) / 1e9;
-    const double part = total == 0 ? 0 : (double)done / (double)total; /* 0 = unknown */
+    const double fraction = total == 0 ? 0 : (double)done / (double)total; /* 0 = unknown */
     char left[32] = "";
     char text[64];
 
-    if (part > 0 && part < 1) {
-        (void)snprintf(left, sizeof left, "  %.0f s left", seconds / part - seconds);
+    if (fraction > 0 && fraction < 1) {
+        (void)snprintf(left, sizeof left, "  %.0f s left", seconds / fraction - seconds);
     }
     (void)snprintf(text, sizeof text, "  %.0f MB/s%s",
                    seconds > 0 ? (double)done / seconds / 1e6 : 0, left);
-    vxc_bar_draw(&bar->bar, steps[bar->step], part, text);
+    vxc_bar_draw(&bar->bar, steps[bar->step], fraction, text);
 }
 
 bool vxc_progress_is_canceled(struct vxc_progress_bar *bar)
@@ -83,7 +83,7 @@ static bool on_progress(void *data, enum vxc_snapshot_step step, uint64_t done, 
         bar->began_ns = now;
         bar->drawn_ns = 0;
     }
-    if (bar->bar.shown && (now - bar->drawn_ns >= REDRAW_MS * 1000000ull || done == total)) {
+    if (bar->bar.enabled && (now - bar->drawn_ns >= REDRAW_MS * 1000000ull || done == total)) {
         bar->drawn_ns = now;
         draw(bar, done, total);
     }

@@ -11,13 +11,13 @@
 
 /* A progress bar on stderr. */
 struct vxc_bar {
-    bool shown; /* stderr is a terminal, and not --quiet */
-    bool drawn; /* currently on the screen */
+    bool enabled; /* stderr is a terminal, and not --quiet */
+    bool drawn;   /* currently on the screen */
 };
 
 void vxc_bar_init(struct vxc_bar *bar, const struct vxc_cli *cli);
 /* `fraction` is from 0 to 1; `text` follows the bar. */
-void vxc_bar_draw(struct vxc_bar *bar, const char *step, double part, const char *text);
+void vxc_bar_draw(struct vxc_bar *bar, const char *step, double fraction, const char *text);
 /* Erases the bar, so that messages can follow. */
 void vxc_bar_clear(struct vxc_bar *bar);
 

@@ -9,28 +9,28 @@
 #include <string.h>
 #include <strings.h>
 
-enum { LOOK_AT_MAX = 4096 }; /* bytes searched for signs of a known format */
+enum { SNIFF_SIZE_MAX = 4096 }; /* bytes searched for signs of a known format */
 
-static bool tell(struct vxc_remedy *remedy, const char *what, const char *command)
+static bool set_remedy(struct vxc_remedy *remedy, const char *diagnosis, const char *command)
 {
-    remedy->what = what;
+    remedy->diagnosis = diagnosis;
     (void)snprintf(remedy->command, sizeof remedy->command, "%s", command);
     return true;
 }
 
-static bool has(struct vxc_slice text, const char *word)
+static bool head_contains(struct vxc_slice text, const char *word)
 {
-    const size_t size = text.size < LOOK_AT_MAX ? text.size : LOOK_AT_MAX;
+    const size_t size = text.size < SNIFF_SIZE_MAX ? text.size : SNIFF_SIZE_MAX;
     return size > 0 && memmem(text.data, size, word, strlen(word)) != NULL;
 }
 
 /* ---- any text ---- */
 
-static bool is_compressed(struct vxc_slice text, struct vxc_remedy *remedy)
+static bool detect_compression(struct vxc_slice text, struct vxc_remedy *remedy)
 {
     static const struct {
         const char *magic;
-        const char *what, *command;
+        const char *diagnosis, *command;
     } formats[] = {
         {"\x1f\x8b", "the input is compressed with gzip; decompress it:", "gzip -dc"},
         {"\x28\xb5\x2f\xfd", "the input is compressed with zstd; decompress it:", "zstd -dc"},
@@ -48,7 +48,7 @@ static bool is_compressed(struct vxc_slice text, struct vxc_remedy *remedy)
     for (size_t i = 0; i < sizeof formats / sizeof formats[0]; i++) {
         const size_t size = strlen(formats[i].magic);
         if (text.size >= size && memcmp(text.data, formats[i].magic, size) == 0) {
-            return tell(remedy, formats[i].what, formats[i].command);
+            return set_remedy(remedy, formats[i].diagnosis, formats[i].command);
         }
     }
     return false;
@@ -56,13 +56,13 @@ static bool is_compressed(struct vxc_slice text, struct vxc_remedy *remedy)
 
 bool vxc_remedy_of_text(struct vxc_slice text, struct vxc_remedy *remedy)
 {
-    if (is_compressed(text, remedy)) {
+    if (detect_compression(text, remedy)) {
         return true;
     }
     if (text.size > 0 && !vxc_utf8_is_valid(text)) {
-        return tell(remedy,
-                    "the input is not UTF-8; if it is Windows-1252 (Western European), convert it:",
-                    "iconv -f WINDOWS-1252 -t UTF-8");
+        return set_remedy(
+            remedy, "the input is not UTF-8; if it is Windows-1252 (Western European), convert it:",
+            "iconv -f WINDOWS-1252 -t UTF-8");
     }
     return false;
 }
@@ -90,16 +90,17 @@ static size_t count_of(struct vxc_slice line, char wanted)
 }
 
 /* Recognizes CSV, taking the most frequent separator in the first line. */
-static bool is_table(struct vxc_slice rest, enum vxc_encoding encoding, struct vxc_remedy *remedy)
+static bool detect_csv(struct vxc_slice text, enum vxc_encoding encoding, struct vxc_remedy *remedy)
 {
     static const struct {
         char byte;
         const char *name;
     } separators[] = {{',', ","}, {';', ";"}, {'\t', "\\t"}, {'|', "|"}};
-    const struct vxc_slice line = first_line(rest);
-    const struct vxc_slice whole = vxc_slice(rest.data, rest.size - vxc_text_unfinished(rest));
-    const bool headed = line.size > 4 &&
-                        strncasecmp((const char *)line.data + (line.data[0] == '"'), "key", 3) == 0;
+    const struct vxc_slice line = first_line(text);
+    const struct vxc_slice whole = vxc_slice(text.data, text.size - vxc_text_incomplete_size(text));
+    const bool has_header =
+        line.size > 4 &&
+        strncasecmp((const char *)line.data + (line.data[0] == '"'), "key", 3) == 0;
     const char *name = NULL;
     size_t most = 0;
 
@@ -113,10 +114,11 @@ static bool is_table(struct vxc_slice rest, enum vxc_encoding encoding, struct v
     if (name == NULL || line.data[0] == '{' || line.data[0] == '[') {
         return false;
     }
-    remedy->what =
-        headed ? "the input looks like CSV; to import its first two columns as keys and values:"
-               : "the input looks like CSV without a header; to import its first two columns as "
-                 "keys and values:";
+    remedy->diagnosis =
+        has_header
+            ? "the input looks like CSV; to import its first two columns as keys and values:"
+            : "the input looks like CSV without a header; to import its first two columns as "
+              "keys and values:";
     (void)snprintf(remedy->command, sizeof remedy->command,
                    "python3 -c 'import csv,json; [print(json.dumps({\"key\":r[0],\"value\":r[1]})) "
                    "for r in list(csv.reader(open(0,encoding=\"%s\",newline=\"\"),"
@@ -124,44 +126,45 @@ static bool is_table(struct vxc_slice rest, enum vxc_encoding encoding, struct v
                    encoding != VXC_ENCODING_UTF8 ? "utf-16"
                    : vxc_utf8_is_valid(whole)    ? "utf-8-sig"
                                                  : "cp1252",
-                   name, headed ? "[1:]" : "");
+                   name, has_header ? "[1:]" : "");
     return true;
 }
 
-bool vxc_remedy_of_lines(struct vxc_slice rest, enum vxc_encoding encoding, bool pairs,
+bool vxc_remedy_of_lines(struct vxc_slice text, enum vxc_encoding encoding, bool pairs,
                          struct vxc_remedy *remedy)
 {
-    const struct vxc_slice line = first_line(rest);
+    const struct vxc_slice line = first_line(text);
 
     if (line.size == 0) {
         return false;
     }
-    if (is_compressed(rest, remedy)) {
+    if (detect_compression(text, remedy)) {
         return true;
     }
-    if (pairs && has(rest, "\"kvs\":")) {
-        return tell(remedy, "the input looks like etcdctl output; to import its entries:",
-                    "jq -c '.kvs[]? | {key64: .key, value64: (.value // \"\")}'");
+    if (pairs && head_contains(text, "\"kvs\":")) {
+        return set_remedy(remedy, "the input looks like etcdctl output; to import its entries:",
+                          "jq -c '.kvs[]? | {key64: .key, value64: (.value // \"\")}'");
     }
-    if (pairs && line.data[0] == '[' && has(rest, "\"flags\":")) {
-        return tell(remedy, "the input looks like consul kv export output; to import its entries:",
-                    "jq -c '.[] | {key, value64: (.value // \"\")}'");
+    if (pairs && line.data[0] == '[' && head_contains(text, "\"flags\":")) {
+        return set_remedy(remedy,
+                          "the input looks like consul kv export output; to import its entries:",
+                          "jq -c '.[] | {key, value64: (.value // \"\")}'");
     }
     if (line.data[0] == '[') {
-        return tell(remedy,
-                    "the input is a JSON array; convert it to one object per line:", "jq -c '.[]'");
+        return set_remedy(
+            remedy, "the input is a JSON array; convert it to one object per line:", "jq -c '.[]'");
     }
     if (line.data[0] == '{' && memchr("{[,", line.data[line.size - 1], 3) != NULL) {
-        return tell(
+        return set_remedy(
             remedy,
             "the input has objects that span several lines; convert it to one object per line:",
             "jq -c .");
     }
     if (memchr(line.data, '\r', line.size) != NULL) {
-        return tell(remedy, "the input has CR line endings (classic Mac OS); convert them:",
-                    "tr '\\r' '\\n'");
+        return set_remedy(remedy, "the input has CR line endings (classic Mac OS); convert them:",
+                          "tr '\\r' '\\n'");
     }
-    return (pairs && is_table(rest, encoding, remedy)) || vxc_remedy_of_text(line, remedy);
+    return (pairs && detect_csv(text, encoding, remedy)) || vxc_remedy_of_text(line, remedy);
 }
 
 /* ---- the command ---- */
@@ -171,8 +174,8 @@ static int put_text(struct vxc_buffer *out, const char *text)
     return vxc_buffer_append(out, text, strlen(text));
 }
 
-void vxc_remedy_say(const struct vxc_remedy *remedy, enum vxc_encoding encoding, const char *path,
-                    const struct vxc_cli *cli)
+void vxc_remedy_print(const struct vxc_remedy *remedy, enum vxc_encoding encoding, const char *path,
+                      const struct vxc_cli *cli)
 {
     /* jq reads only UTF-8; the CSV command specifies the encoding itself. */
     const bool converts = (encoding == VXC_ENCODING_UTF16LE || encoding == VXC_ENCODING_UTF16BE) &&
@@ -191,7 +194,7 @@ void vxc_remedy_say(const struct vxc_remedy *remedy, enum vxc_encoding encoding,
     rv = rv != VXC_OK ? rv : put_text(&line, " | ");
     rv = rv != VXC_OK ? rv : vxc_start_put_own_command(&line, cli, "-");
     if (rv == VXC_OK) {
-        (void)fprintf(stderr, "  %s\n  %s\n", remedy->what, (const char *)line.data);
+        (void)fprintf(stderr, "  %s\n  %s\n", remedy->diagnosis, (const char *)line.data);
     }
     vxc_buffer_free(&line);
 }

@@ -10,19 +10,19 @@
 #include <string.h>
 #include <unistd.h>
 
-#define PLAIN                                                                                      \
+#define UNQUOTED_CHARACTERS                                                                        \
     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"                               \
     "_-+=.,:/@%"
 
 /* ---- words ---- */
 
-static int put(struct vxc_buffer *out, const char *text)
+static int put_text(struct vxc_buffer *out, const char *text)
 {
     return vxc_buffer_append(out, text, strlen(text));
 }
 
 /* Escapes the brackets of an IPv6 address, which a shell would treat as a glob. */
-static int put_escaped(struct vxc_buffer *out, const char *word)
+static int put_escaping_brackets(struct vxc_buffer *out, const char *word)
 {
     int rv = 0;
 
@@ -37,14 +37,14 @@ int vxc_start_put_word(struct vxc_buffer *out, const char *word)
 {
     int rv;
 
-    if (*word != '\0' && word[strspn(word, PLAIN "[]")] == '\0') {
-        return put_escaped(out, word);
+    if (*word != '\0' && word[strspn(word, UNQUOTED_CHARACTERS "[]")] == '\0') {
+        return put_escaping_brackets(out, word);
     }
-    rv = put(out, "'");
+    rv = put_text(out, "'");
     for (const char *at = word; rv == 0 && *at != '\0'; at++) {
-        rv = *at == '\'' ? put(out, "'\\''") : vxc_buffer_put_u8(out, (uint8_t)*at);
+        rv = *at == '\'' ? put_text(out, "'\\''") : vxc_buffer_put_u8(out, (uint8_t)*at);
     }
-    return rv != 0 ? rv : put(out, "'");
+    return rv != 0 ? rv : put_text(out, "'");
 }
 
 int vxc_start_put_option(struct vxc_buffer *out, const char *name, const char *value)
@@ -52,11 +52,11 @@ int vxc_start_put_option(struct vxc_buffer *out, const char *name, const char *v
     int rv = 0;
 
     if (name != NULL) {
-        rv = put(out, " --");
-        rv = rv != 0 ? rv : put(out, name);
+        rv = put_text(out, " --");
+        rv = rv != 0 ? rv : put_text(out, name);
     }
     if (rv == 0 && value != NULL) {
-        rv = put(out, " ");
+        rv = put_text(out, " ");
         rv = rv != 0 ? rv : vxc_start_put_word(out, value);
     }
     return rv;
@@ -90,7 +90,7 @@ static bool next_member(const char **at, uint64_t *id, struct vxc_endpoint *endp
 
 /* The address to listen on. A host name may later resolve differently, so it maps to all
  * interfaces. */
-static const char *host_of(const struct vxc_endpoint *endpoint)
+static const char *listen_host_of(const struct vxc_endpoint *endpoint)
 {
     return vxc_host_is_numeric(endpoint->host)    ? endpoint->host
            : vxc_host_is_loopback(endpoint->host) ? "127.0.0.1"
@@ -99,7 +99,7 @@ static const char *host_of(const struct vxc_endpoint *endpoint)
 
 /* ---- the vxcd command ---- */
 
-static const char *variable(const char *name)
+static const char *getenv_nonempty(const char *name)
 {
     const char *value = getenv(name);
 
@@ -110,44 +110,44 @@ static const char *variable(const char *name)
  * NULL. */
 static const char *tls_directory(void)
 {
-    const char *named = variable("VERTX_CLUSTER_TLS");
+    const char *named = getenv_nonempty("VERTX_CLUSTER_TLS");
 
     return named != NULL ? named : access("certs/node/tls.crt", F_OK) == 0 ? "certs/node" : NULL;
 }
 
-struct placement {
+struct listen_info {
     struct vxc_endpoint own;
     bool is_exposed; /* a member is not on loopback */
 };
 
-static struct placement place_of(uint64_t id, const char *list)
+static struct listen_info listen_info_of(uint64_t id, const char *list)
 {
-    struct placement place = {0};
+    struct listen_info info = {0};
     struct vxc_endpoint endpoint;
     uint64_t member;
 
     while (list != NULL && next_member(&list, &member, &endpoint)) {
-        place.is_exposed = place.is_exposed || !vxc_host_is_loopback(endpoint.host);
+        info.is_exposed = info.is_exposed || !vxc_host_is_loopback(endpoint.host);
         if (member == id) {
-            place.own = endpoint;
+            info.own = endpoint;
         }
     }
-    return place;
+    return info;
 }
 
-static int put_security(struct vxc_buffer *out, const struct placement *place, bool has_peers,
+static int put_security(struct vxc_buffer *out, const struct listen_info *info, bool has_peers,
                         bool require_auth, bool *secret_is_new)
 {
-    const char *secret = variable("VERTX_CLUSTER_SECRET_FILE");
-    const char *admin_name = variable("VERTX_CLUSTER_ADMIN_NAME");
-    const bool is_protected = place->is_exposed || require_auth;
-    const char *tls = is_protected ? tls_directory() : variable("VERTX_CLUSTER_TLS");
+    const char *secret = getenv_nonempty("VERTX_CLUSTER_SECRET_FILE");
+    const char *admin_name = getenv_nonempty("VERTX_CLUSTER_ADMIN_NAME");
+    const bool is_protected = info->is_exposed || require_auth;
+    const char *tls = is_protected ? tls_directory() : getenv_nonempty("VERTX_CLUSTER_TLS");
     int rv = 0;
 
     if (tls != NULL) {
         rv = vxc_start_put_option(out, "tls", tls);
-    } else if (place->is_exposed) {
-        rv = vxc_start_put_option(out, "i-accept-plaintext-on", host_of(&place->own));
+    } else if (info->is_exposed) {
+        rv = vxc_start_put_option(out, "i-accept-plaintext-on", listen_host_of(&info->own));
     }
     if (secret == NULL && has_peers && is_protected) {
         secret = "secret";
@@ -161,22 +161,22 @@ static int put_security(struct vxc_buffer *out, const struct placement *place, b
 int vxc_start_line(struct vxc_buffer *out, const char *data, uint64_t id, const char *list,
                    bool require_auth, bool *secret_is_new)
 {
-    const struct placement place = place_of(id, list);
+    const struct listen_info info = listen_info_of(id, list);
     char number[24];
-    int rv = put(out, "vxcd");
+    int rv = put_text(out, "vxcd");
 
     *secret_is_new = false;
     (void)snprintf(number, sizeof number, "%" PRIu64, id);
     rv = rv != 0 ? rv : vxc_start_put_option(out, "data", data);
     rv = rv != 0 ? rv : vxc_start_put_option(out, "node-id", number);
     if (list != NULL) {
-        rv = rv != 0 ? rv : vxc_start_put_option(out, "host", host_of(&place.own));
-        rv = rv != 0 ? rv : vxc_start_put_option(out, "port", place.own.port);
+        rv = rv != 0 ? rv : vxc_start_put_option(out, "host", listen_host_of(&info.own));
+        rv = rv != 0 ? rv : vxc_start_put_option(out, "port", info.own.port);
         rv = rv != 0 ? rv : vxc_start_put_option(out, "initial-cluster", list);
     }
     rv = rv != 0 ? rv
-                 : put_security(out, &place,
-                                list != NULL && (place.is_exposed || strchr(list, ',') != NULL),
+                 : put_security(out, &info,
+                                list != NULL && (info.is_exposed || strchr(list, ',') != NULL),
                                 require_auth, secret_is_new);
     return rv != 0 ? rv : vxc_buffer_put_u8(out, 0);
 }
@@ -192,8 +192,8 @@ static int put_own_options(struct vxc_buffer *out, const struct vxc_cli *cli)
             rv = vxc_start_put_option(out, vxc_options[id].name, NULL);
         }
     }
-    for (int i = 0; rv == 0 && i < cli->all_count; i++) {
-        const struct vxc_given *given = &cli->all[i];
+    for (int i = 0; rv == 0 && i < cli->given_count; i++) {
+        const struct vxc_given_option *given = &cli->given_options[i];
 
         if (vxc_options[given->id].argument != NULL) {
             rv = vxc_start_put_option(out, vxc_options[given->id].name, given->value);
@@ -206,7 +206,7 @@ int vxc_start_put_own_command(struct vxc_buffer *out, const struct vxc_cli *cli,
 {
     const int kept = cli->argc - (input != NULL && cli->argc > 0);
     bool needs_separator = false; /* "--", which all options must precede */
-    int rv = put(out, "vxc");
+    int rv = put_text(out, "vxc");
 
     for (int i = 0; i < kept; i++) {
         needs_separator = needs_separator || (cli->argv[i][0] == '-' && cli->argv[i][1] != '\0');
@@ -217,7 +217,7 @@ int vxc_start_put_own_command(struct vxc_buffer *out, const struct vxc_cli *cli,
     }
     if (rv == 0 && needs_separator) {
         rv = put_own_options(out, cli);
-        rv = rv != 0 ? rv : put(out, " --");
+        rv = rv != 0 ? rv : put_text(out, " --");
     }
     for (int i = 0; rv == 0 && i < kept; i++) {
         rv = vxc_start_put_option(out, NULL, cli->argv[i]);

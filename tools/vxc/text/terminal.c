@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 /* The wrapper of stdout or stderr. `held` is an incomplete character from the last write. */
-struct shown {
+struct filtered_stream {
     FILE *file; /* NULL = not a terminal */
     int fd;
     enum vxc_text_escapes escapes;
@@ -19,13 +19,13 @@ struct shown {
     size_t held_size;
 };
 
-static struct shown shown_output = {.fd = STDOUT_FILENO};
-static struct shown shown_errors = {.fd = STDERR_FILENO};
-static bool drawn; /* a status line is on the screen */
+static struct filtered_stream filtered_stdout = {.fd = STDOUT_FILENO};
+static struct filtered_stream filtered_stderr = {.fd = STDERR_FILENO};
+static bool status_drawn; /* a status line is on the screen */
 
 /* ---- closed standard descriptors ---- */
 
-static void take_closed_places(void)
+static void reserve_closed_descriptors(void)
 {
     for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++) {
         if (fcntl(fd, F_GETFD) < 0 && errno == EBADF) {
@@ -57,35 +57,35 @@ static bool write_all(int fd, const uint8_t *data, size_t size)
 /* The fopencookie() callback. Returns `size`, or 0 with errno set. */
 static ssize_t on_write(void *cookie, const char *data, size_t size)
 {
-    struct shown *s = cookie;
+    struct filtered_stream *s = cookie;
     struct vxc_buffer all = {0}, visible = {0};
     bool done = false;
 
-    vxc_terminal_undraw();
+    vxc_terminal_erase_status();
     if (vxc_buffer_append(&all, s->held, s->held_size) == VXC_OK &&
         vxc_buffer_append(&all, data, size) == VXC_OK) {
-        const size_t left = vxc_text_unfinished(vxc_buffer_slice(&all));
+        const size_t left = vxc_text_incomplete_size(vxc_buffer_slice(&all));
         const size_t whole = all.size - left;
-        if (vxc_text_visible(&visible, vxc_slice(all.data, whole), s->escapes) == VXC_OK) {
+        if (vxc_text_escape_lines(&visible, vxc_slice(all.data, whole), s->escapes) == VXC_OK) {
             memcpy(s->held, all.data + whole, left);
             s->held_size = left;
             done = write_all(s->fd, visible.data, visible.size);
         }
     }
-    const int failed = errno;
+    const int saved_errno = errno;
     vxc_buffer_free(&all);
     vxc_buffer_free(&visible);
-    errno = failed;
+    errno = saved_errno;
     return done ? (ssize_t)size : 0;
 }
 
 /* Returns a filtering stream if s->fd is a terminal, else `original`. */
-static FILE *show(struct shown *s, FILE *instead_of, int buffering)
+static FILE *wrap_stream(struct filtered_stream *s, FILE *original, int buffering)
 {
     static const cookie_io_functions_t functions = {.write = on_write};
 
     if (isatty(s->fd) != 1) {
-        return instead_of;
+        return original;
     }
     s->file = fopencookie(s, "w", functions);
     if (s->file == NULL || setvbuf(s->file, NULL, buffering, BUFSIZ) != 0) {
@@ -97,16 +97,16 @@ static FILE *show(struct shown *s, FILE *instead_of, int buffering)
     return s->file;
 }
 
-void vxc_terminal_begin(void)
+void vxc_terminal_init(void)
 {
-    take_closed_places();
-    stdout = show(&shown_output, stdout, _IOLBF);
-    stderr = show(&shown_errors, stderr, _IONBF);
+    reserve_closed_descriptors();
+    stdout = wrap_stream(&filtered_stdout, stdout, _IOLBF);
+    stderr = wrap_stream(&filtered_stderr, stderr, _IONBF);
 }
 
-bool vxc_terminal_is(FILE *file)
+bool vxc_is_terminal(FILE *file)
 {
-    if (file == shown_output.file || file == shown_errors.file) {
+    if (file == filtered_stdout.file || file == filtered_stderr.file) {
         return file != NULL;
     }
     const int fd = fileno(file);
@@ -115,7 +115,7 @@ bool vxc_terminal_is(FILE *file)
 
 void vxc_terminal_expect_json(void)
 {
-    shown_output.escapes = VXC_TEXT_ESCAPES_JSON;
+    filtered_stdout.escapes = VXC_TEXT_ESCAPES_JSON;
 }
 
 int vxc_terminal_columns(FILE *file)
@@ -128,7 +128,7 @@ int vxc_terminal_columns(FILE *file)
 
 /* ---- the status line ---- */
 
-void vxc_terminal_draw(const char *line)
+void vxc_terminal_draw_status(const char *line)
 {
     struct vxc_buffer text = {0};
 
@@ -136,20 +136,20 @@ void vxc_terminal_draw(const char *line)
         return;
     }
     /* A longer line would wrap, and could not be erased. */
-    const size_t room = (size_t)vxc_terminal_columns(stderr) - 1;
+    const size_t width_max = (size_t)vxc_terminal_columns(stderr) - 1;
     if (vxc_buffer_put_u8(&text, '\r') == VXC_OK &&
-        vxc_text_escape(&text, vxc_text_fit(vxc_slice_of_string(line), room)) == VXC_OK &&
+        vxc_text_escape(&text, vxc_text_fit(vxc_slice_of_string(line), width_max)) == VXC_OK &&
         vxc_buffer_append(&text, "\033[K", 3) == VXC_OK) {
         (void)write_all(STDERR_FILENO, text.data, text.size); /* best effort */
-        drawn = true;
+        status_drawn = true;
     }
     vxc_buffer_free(&text);
 }
 
-void vxc_terminal_undraw(void)
+void vxc_terminal_erase_status(void)
 {
-    if (drawn) {
-        drawn = false;
+    if (status_drawn) {
+        status_drawn = false;
         (void)write_all(STDERR_FILENO, (const uint8_t *)"\r\033[K", 4);
     }
 }

@@ -14,18 +14,18 @@
 /* Reserves any closed standard descriptors, so that no later file or socket receives their output;
  * I/O on them still fails. Then wraps stdout and stderr if they are terminals. Call once, before
  * anything else. */
-void vxc_terminal_begin(void);
+void vxc_terminal_init(void);
 
 /* Whether the stream is a terminal, or the wrapper of one. */
-bool vxc_terminal_is(FILE *file);
+bool vxc_is_terminal(FILE *file);
 
 /* Makes stdout escape control characters as \uNNNN instead of \NN, so that JSON stays valid. */
 void vxc_terminal_expect_json(void);
 
 /* Draws a status line on stderr, replacing the previous one; the next output erases it. Does
  * nothing unless stderr is a terminal. */
-void vxc_terminal_draw(const char *line);
-void vxc_terminal_undraw(void);
+void vxc_terminal_draw_status(const char *line);
+void vxc_terminal_erase_status(void);
 
 /* The width of the terminal of stderr or stdout; 80 if unknown. */
 int vxc_terminal_columns(FILE *file);

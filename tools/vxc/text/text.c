@@ -45,23 +45,23 @@ static int put_escaped(struct vxc_buffer *out, const uint8_t *p, size_t size, ui
 }
 
 /* Whether the character needs no escaping. */
-static bool is_plain(struct vxc_slice bytes, size_t at, uint32_t point, bool lines,
+static bool is_plain(struct vxc_slice bytes, size_t at, uint32_t point, bool is_multiline,
                      enum vxc_text_escapes escapes)
 {
     if (point == '\\') {
         return escapes != VXC_TEXT_ESCAPES_ALL;
     }
-    if (lines && (point == '\n' || point == '\t')) {
+    if (is_multiline && (point == '\n' || point == '\t')) {
         return true;
     }
-    if (lines && point == '\r') {
+    if (is_multiline && point == '\r') {
         return at + 1 < bytes.size && bytes.data[at + 1] == '\n';
     }
     return !vxc_unicode_is_control(point);
 }
 
-static int put_shown(struct vxc_buffer *out, struct vxc_slice bytes, bool lines,
-                     enum vxc_text_escapes escapes)
+static int escape_text(struct vxc_buffer *out, struct vxc_slice bytes, bool is_multiline,
+                       enum vxc_text_escapes escapes)
 {
     size_t plain = 0; /* start of the current run of unescaped characters */
     int rv = VXC_OK;
@@ -69,7 +69,7 @@ static int put_shown(struct vxc_buffer *out, struct vxc_slice bytes, bool lines,
     for (size_t at = 0; rv == VXC_OK && at < bytes.size;) {
         uint32_t point = 0;
         size_t size = vxc_utf8_decode(bytes.data + at, bytes.size - at, &point);
-        if (size != 0 && is_plain(bytes, at, point, lines, escapes)) {
+        if (size != 0 && is_plain(bytes, at, point, is_multiline, escapes)) {
             at += size;
             continue;
         }
@@ -87,15 +87,16 @@ static int put_shown(struct vxc_buffer *out, struct vxc_slice bytes, bool lines,
 
 int vxc_text_escape(struct vxc_buffer *out, struct vxc_slice bytes)
 {
-    return put_shown(out, bytes, false, VXC_TEXT_ESCAPES_ALL);
+    return escape_text(out, bytes, false, VXC_TEXT_ESCAPES_ALL);
 }
 
-int vxc_text_visible(struct vxc_buffer *out, struct vxc_slice bytes, enum vxc_text_escapes escapes)
+int vxc_text_escape_lines(struct vxc_buffer *out, struct vxc_slice bytes,
+                          enum vxc_text_escapes escapes)
 {
-    return put_shown(out, bytes, true, escapes);
+    return escape_text(out, bytes, true, escapes);
 }
 
-size_t vxc_text_unfinished(struct vxc_slice bytes)
+size_t vxc_text_incomplete_size(struct vxc_slice bytes)
 {
     if (bytes.size > 0 && bytes.data[bytes.size - 1] == '\r') {
         return 1;
@@ -205,7 +206,7 @@ int vxc_text_timestamp(const char *text, int64_t *unix_ms)
 
 void vxc_text_format_timestamp(int64_t unix_ms, char text[VXC_TEXT_TIMESTAMP_SIZE])
 {
-    char seconds[VXC_UTC_TEXT];
+    char seconds[VXC_UTC_TEXT_SIZE];
 
     vxc_utc_text(unix_ms / 1000, seconds);
     (void)snprintf(text, VXC_TEXT_TIMESTAMP_SIZE, "%.19s.%03dZ", seconds, (int)(unix_ms % 1000));
@@ -253,10 +254,10 @@ const char *vxc_text_suggest(const char *word, const char *const *words, size_t 
     const char *found = NULL;
 
     for (size_t i = 0; i < count; i++) {
-        const bool begins = size >= 3 && strncmp(word, words[i], size) == 0;
-        const size_t far = begins ? 1 : vxc_edit_distance(word, words[i]);
-        if (far < nearest) {
-            nearest = far;
+        const bool is_prefix = size >= 3 && strncmp(word, words[i], size) == 0;
+        const size_t distance = is_prefix ? 1 : vxc_edit_distance(word, words[i]);
+        if (distance < nearest) {
+            nearest = distance;
             found = words[i];
         }
     }

@@ -31,16 +31,17 @@ int vxc_text_escape(struct vxc_buffer *out, struct vxc_slice bytes);
 
 enum vxc_text_escapes {
     /* \NN; backslashes are kept, for text that is already escaped */
-    VXC_TEXT_ESCAPES_SOME,
+    VXC_TEXT_ESCAPES_CONTROLS,
     VXC_TEXT_ESCAPES_ALL,  /* \NN; a backslash becomes \5c, so it is reversible */
     VXC_TEXT_ESCAPES_JSON, /* \uNNNN, for complete JSON text */
 };
 
 /* Appends multi-line text, escaping all control characters except tabs and line endings. */
-int vxc_text_visible(struct vxc_buffer *out, struct vxc_slice bytes, enum vxc_text_escapes escapes);
+int vxc_text_escape_lines(struct vxc_buffer *out, struct vxc_slice bytes,
+                          enum vxc_text_escapes escapes);
 
 /* Returns the number of trailing bytes that may start an incomplete character or CRLF. */
-size_t vxc_text_unfinished(struct vxc_slice bytes);
+size_t vxc_text_incomplete_size(struct vxc_slice bytes);
 
 /* The text's width in terminal columns, and its longest prefix that fits into `columns`. */
 size_t vxc_text_width(struct vxc_slice text);

@@ -11,55 +11,55 @@
 #include <stdlib.h>
 
 /* Identifies an element of "if", "then" or "else" in error messages. */
-struct place {
+struct element_ref {
     const char *list;
     size_t index;
 };
 
-#define WORDS_MAX 16u /* members that an object may have */
+#define FIELD_NAMES_MAX 16u /* members that an object may have */
 
-struct words {
-    const char *list[WORDS_MAX];
+struct field_names {
+    const char *list[FIELD_NAMES_MAX];
     size_t count;
 };
 
 /* Reports an error at the line of `member`, or of the whole element if that is NULL. `suggestion`
  * may be NULL. */
-static int fail_with(struct vxc_txn *t, struct place at, const char *member, const char *what,
-                     const char *name, const char *meant)
+static int fail_with_suggestion(struct vxc_txn *t, struct element_ref at, const char *member,
+                                const char *what, const char *name, const char *suggestion)
 {
     const size_t line = vxc_json_line_of(t->text, at.list, at.index, member);
     struct vxc_buffer shown = {0};
     int status = VXC_EXIT_REFUSED;
 
     if (vxc_text_escape(&shown, vxc_slice_of_string(name)) == VXC_OK) {
-        status = vxc_cli_fail(t->cli, VXC_EXIT_USAGE, "line %zu: %s[%zu]: %s \"%.*s\"%s%s%s", line,
-                              at.list, at.index, what, (int)shown.size,
-                              shown.data == NULL ? "" : (const char *)shown.data,
-                              meant != NULL ? "; did you mean \"" : "", meant != NULL ? meant : "",
-                              meant != NULL ? "\"?" : "");
+        status = vxc_cli_fail(
+            t->cli, VXC_EXIT_USAGE, "line %zu: %s[%zu]: %s \"%.*s\"%s%s%s", line, at.list, at.index,
+            what, (int)shown.size, shown.data == NULL ? "" : (const char *)shown.data,
+            suggestion != NULL ? "; did you mean \"" : "", suggestion != NULL ? suggestion : "",
+            suggestion != NULL ? "\"?" : "");
     }
     vxc_buffer_free(&shown);
     return status;
 }
 
-static int fail_at(struct vxc_txn *t, struct place at, const char *member, const char *what,
+static int fail_at(struct vxc_txn *t, struct element_ref at, const char *member, const char *what,
                    const char *name)
 {
-    return fail_with(t, at, member, what, name, NULL);
+    return fail_with_suggestion(t, at, member, what, name, NULL);
 }
 
 /* ---- members ---- */
 
-static void allow(struct words *words, const char *name)
+static void allow_field(struct field_names *field_names, const char *name)
 {
-    vxc_check(words->count < WORDS_MAX);
-    words->list[words->count++] = name;
+    vxc_check(field_names->count < FIELD_NAMES_MAX);
+    field_names->list[field_names->count++] = name;
 }
 
 /* Rejects unknown members, which would otherwise be silently ignored. */
-static int refuse_others(struct vxc_txn *t, struct place at, const json_t *object,
-                         const struct words *words)
+static int reject_unknown_fields(struct vxc_txn *t, struct element_ref at, const json_t *object,
+                                 const struct field_names *field_names)
 {
     const char *name;
     json_t *member;
@@ -67,20 +67,21 @@ static int refuse_others(struct vxc_txn *t, struct place at, const json_t *objec
     json_object_foreach((json_t *)(uintptr_t)object, name, member)
     {
         size_t i = 0;
-        while (i < words->count && strcmp(name, words->list[i]) != 0) {
+        while (i < field_names->count && strcmp(name, field_names->list[i]) != 0) {
             i++;
         }
-        if (i == words->count) {
-            return fail_with(t, at, name, "unknown field", name,
-                             vxc_text_suggest(name, words->list, words->count));
+        if (i == field_names->count) {
+            return fail_with_suggestion(
+                t, at, name, "unknown field", name,
+                vxc_text_suggest(name, field_names->list, field_names->count));
         }
     }
     return 0;
 }
 
 /* Reads the member `name`, or its base64 form. If neither exists, bytes->data is NULL. */
-static int get_bytes(struct vxc_txn *t, struct place at, const json_t *object, const char *name,
-                     struct vxc_bytes *bytes)
+static int get_bytes(struct vxc_txn *t, struct element_ref at, const json_t *object,
+                     const char *name, struct vxc_bytes *bytes)
 {
     char name64[32];
     const json_t *text = json_object_get(object, name);
@@ -109,15 +110,15 @@ static int get_bytes(struct vxc_txn *t, struct place at, const json_t *object, c
     return 0;
 }
 
-static int need_bytes(struct vxc_txn *t, struct place at, const json_t *object, const char *name,
-                      struct vxc_bytes *bytes)
+static int require_bytes(struct vxc_txn *t, struct element_ref at, const json_t *object,
+                         const char *name, struct vxc_bytes *bytes)
 {
     const int rv = get_bytes(t, at, object, name, bytes);
     return rv == 0 && bytes->data == NULL ? fail_at(t, at, NULL, "missing field", name) : rv;
 }
 
-static int need_number(struct vxc_txn *t, struct place at, const json_t *object, const char *name,
-                       int64_t *number)
+static int require_number(struct vxc_txn *t, struct element_ref at, const json_t *object,
+                          const char *name, int64_t *number)
 {
     const json_t *member = json_object_get(object, name);
 
@@ -133,7 +134,7 @@ static int need_number(struct vxc_txn *t, struct place at, const json_t *object,
 static const struct relation {
     const char *name;
     int condition;
-    bool of_maps, of_sets, of_counters;
+    bool for_maps, for_sets, for_counters;
 } relations[] = {
     {"equal", VXC_IF_EQUAL, true, false, true},
     {"not_equal", VXC_IF_NOT_EQUAL, true, false, true},
@@ -145,14 +146,14 @@ static const struct relation {
 
 #define RELATIONS_COUNT (sizeof relations / sizeof relations[0])
 
-static bool is_of(const struct relation *relation, int target)
+static bool applies_to(const struct relation *relation, int target)
 {
-    return target == VXC_CALL_MAP_GET        ? relation->of_maps
-           : target == VXC_CALL_SET_CONTAINS ? relation->of_sets
-                                             : relation->of_counters;
+    return target == VXC_CALL_MAP_GET        ? relation->for_maps
+           : target == VXC_CALL_SET_CONTAINS ? relation->for_sets
+                                             : relation->for_counters;
 }
 
-static bool is_there(const json_t *object, const char *name)
+static bool has_field(const json_t *object, const char *name)
 {
     char name64[32];
 
@@ -160,7 +161,7 @@ static bool is_there(const json_t *object, const char *name)
     return json_object_get(object, name) != NULL || json_object_get(object, name64) != NULL;
 }
 
-static int read_relation(struct vxc_txn *t, struct place at, const json_t *object,
+static int read_relation(struct vxc_txn *t, struct element_ref at, const json_t *object,
                          const struct relation *relation, struct vxc_condition_on *c)
 {
     c->condition = relation->condition;
@@ -170,8 +171,8 @@ static int read_relation(struct vxc_txn *t, struct place at, const json_t *objec
                    : fail_at(t, at, relation->name, "expected true in field", relation->name);
     }
     return c->target == VXC_CALL_COUNTER_GET
-               ? need_number(t, at, object, relation->name, &c->number)
-               : need_bytes(t, at, object, relation->name, &c->expected);
+               ? require_number(t, at, object, relation->name, &c->number)
+               : require_bytes(t, at, object, relation->name, &c->expected);
 }
 
 static int add_condition(struct vxc_txn *t, const struct vxc_condition_on *condition)
@@ -185,16 +186,16 @@ static int add_condition(struct vxc_txn *t, const struct vxc_condition_on *condi
 }
 
 /* Adds one condition for each relation in the object; all must hold. */
-static int read_relations(struct vxc_txn *t, struct place at, const json_t *object,
-                          const struct vxc_condition_on *of)
+static int read_relations(struct vxc_txn *t, struct element_ref at, const json_t *object,
+                          const struct vxc_condition_on *subject)
 {
     const size_t before = t->compares_count;
 
     for (size_t i = 0; i < RELATIONS_COUNT; i++) {
-        if (!is_of(&relations[i], of->target) || !is_there(object, relations[i].name)) {
+        if (!applies_to(&relations[i], subject->target) || !has_field(object, relations[i].name)) {
             continue;
         }
-        struct vxc_condition_on condition = *of;
+        struct vxc_condition_on condition = *subject;
         int rv = read_relation(t, at, object, &relations[i], &condition);
 
         rv = rv != 0 ? rv : add_condition(t, &condition);
@@ -206,65 +207,65 @@ static int read_relations(struct vxc_txn *t, struct place at, const json_t *obje
         return 0;
     }
     return fail_at(t, at, NULL,
-                   of->target == VXC_CALL_MAP_GET
+                   subject->target == VXC_CALL_MAP_GET
                        ? "missing comparison: expected \"equal\", \"not_equal\", \"exists\" or"
-                   : of->target == VXC_CALL_SET_CONTAINS
+                   : subject->target == VXC_CALL_SET_CONTAINS
                        ? "missing comparison: expected \"exists\" or"
                        : "missing comparison: expected \"equal\", \"not_equal\", \"less\" or",
-                   of->target == VXC_CALL_COUNTER_GET ? "greater" : "absent");
+                   subject->target == VXC_CALL_COUNTER_GET ? "greater" : "absent");
 }
 
-static int read_lock_condition(struct vxc_txn *t, struct place at, const json_t *object)
+static int read_lock_condition(struct vxc_txn *t, struct element_ref at, const json_t *object)
 {
-    static const struct words words = {{"lock", "lock64", "token"}, 3};
+    static const struct field_names field_names = {{"lock", "lock64", "token"}, 3};
     struct vxc_condition_on held = {.target = VXC_CALL_LOCK_GET, .condition = VXC_IF_EQUAL};
-    int rv = refuse_others(t, at, object, &words);
+    int rv = reject_unknown_fields(t, at, object, &field_names);
 
-    rv = rv != 0 ? rv : need_bytes(t, at, object, "lock", &held.name);
-    rv = rv != 0 ? rv : need_number(t, at, object, "token", &held.number);
+    rv = rv != 0 ? rv : require_bytes(t, at, object, "lock", &held.name);
+    rv = rv != 0 ? rv : require_number(t, at, object, "token", &held.number);
     if (rv == 0 && held.number <= 0) {
         return fail_at(t, at, "token", "expected a positive fencing token in field", "token");
     }
     return rv != 0 ? rv : add_condition(t, &held);
 }
 
-static int read_condition(struct vxc_txn *t, struct place at, const json_t *object)
+static int read_condition(struct vxc_txn *t, struct element_ref at, const json_t *object)
 {
-    struct vxc_condition_on of = {.target = VXC_CALL_COUNTER_GET};
-    struct words words = {0};
+    struct vxc_condition_on subject = {.target = VXC_CALL_COUNTER_GET};
+    struct field_names field_names = {0};
     int rv;
 
-    if (is_there(object, "map")) {
-        of.target = VXC_CALL_MAP_GET;
-        allow(&words, "map"), allow(&words, "map64");
-        allow(&words, "key"), allow(&words, "key64");
-    } else if (is_there(object, "set")) {
-        of.target = VXC_CALL_SET_CONTAINS;
-        allow(&words, "set"), allow(&words, "set64");
-        allow(&words, "value"), allow(&words, "value64");
-    } else if (is_there(object, "counter")) {
-        allow(&words, "counter"), allow(&words, "counter64");
-    } else if (is_there(object, "lock")) {
+    if (has_field(object, "map")) {
+        subject.target = VXC_CALL_MAP_GET;
+        allow_field(&field_names, "map"), allow_field(&field_names, "map64");
+        allow_field(&field_names, "key"), allow_field(&field_names, "key64");
+    } else if (has_field(object, "set")) {
+        subject.target = VXC_CALL_SET_CONTAINS;
+        allow_field(&field_names, "set"), allow_field(&field_names, "set64");
+        allow_field(&field_names, "value"), allow_field(&field_names, "value64");
+    } else if (has_field(object, "counter")) {
+        allow_field(&field_names, "counter"), allow_field(&field_names, "counter64");
+    } else if (has_field(object, "lock")) {
         return read_lock_condition(t, at, object);
     } else {
         return fail_at(t, at, NULL, "missing field \"map\", \"set\", \"counter\" or", "lock");
     }
     for (size_t i = 0; i < RELATIONS_COUNT; i++) {
-        if (is_of(&relations[i], of.target)) {
-            allow(&words, relations[i].name);
+        if (applies_to(&relations[i], subject.target)) {
+            allow_field(&field_names, relations[i].name);
         }
     }
-    if (of.target == VXC_CALL_MAP_GET) {
-        allow(&words, "equal64"), allow(&words, "not_equal64");
+    if (subject.target == VXC_CALL_MAP_GET) {
+        allow_field(&field_names, "equal64"), allow_field(&field_names, "not_equal64");
     }
-    rv = refuse_others(t, at, object, &words);
+    rv = reject_unknown_fields(t, at, object, &field_names);
     if (rv == 0) {
-        rv = need_bytes(t, at, object, words.list[0], &of.name);
+        rv = require_bytes(t, at, object, field_names.list[0], &subject.name);
     }
-    if (rv == 0 && of.target != VXC_CALL_COUNTER_GET) {
-        rv = need_bytes(t, at, object, words.list[2], &of.key);
+    if (rv == 0 && subject.target != VXC_CALL_COUNTER_GET) {
+        rv = require_bytes(t, at, object, field_names.list[2], &subject.key);
     }
-    return rv != 0 ? rv : read_relations(t, at, object, &of);
+    return rv != 0 ? rv : read_relations(t, at, object, &subject);
 }
 
 /* ---- operations ---- */
@@ -295,8 +296,8 @@ static const struct vxc_cli_command *find_operation(const char *op,
 
 /* Gets the JSON member names for a command's argument: the plain one, and the base64 one (NULL for
  * numbers). */
-static void name_field(char field, const struct vxc_family *family, int operation,
-                       const char *names[2])
+static void get_member_names(char field, const struct vxc_family *family, int operation,
+                             const char *names[2])
 {
     static const char *const pairs[][2] = {
         {"map", "map64"}, {"set", "set64"}, {"counter", "counter64"}};
@@ -328,26 +329,26 @@ static void name_field(char field, const struct vxc_family *family, int operatio
     }
 }
 
-static int read_field(struct vxc_txn *t, struct place at, const json_t *object, char field,
+static int read_field(struct vxc_txn *t, struct element_ref at, const json_t *object, char field,
                       const char *name, struct vxc_request *call)
 {
     switch (field) {
     case 'n':
-        return need_bytes(t, at, object, name, &call->name);
+        return require_bytes(t, at, object, name, &call->name);
     case 'k':
-        return need_bytes(t, at, object, name, &call->key);
+        return require_bytes(t, at, object, name, &call->key);
     case 'v':
-        return need_bytes(t, at, object, name, &call->value);
+        return require_bytes(t, at, object, name, &call->value);
     case 'x':
-        return need_bytes(t, at, object, name, &call->expected);
+        return require_bytes(t, at, object, name, &call->expected);
     case 'D':
-        return need_number(t, at, object, name, &call->expected_number);
+        return require_number(t, at, object, name, &call->expected_number);
     default: /* 'd' */
-        return need_number(t, at, object, name, &call->number);
+        return require_number(t, at, object, name, &call->number);
     }
 }
 
-static int read_ttl(struct vxc_txn *t, struct place at, const json_t *object,
+static int read_ttl(struct vxc_txn *t, struct element_ref at, const json_t *object,
                     struct vxc_request *call)
 {
     const json_t *ttl = json_object_get(object, "ttl_ms");
@@ -369,13 +370,13 @@ static int read_ttl(struct vxc_txn *t, struct place at, const json_t *object,
     return 0;
 }
 
-static int read_operation(struct vxc_txn *t, struct place at, const json_t *object,
+static int read_operation(struct vxc_txn *t, struct element_ref at, const json_t *object,
                           struct vxc_request *call)
 {
     const json_t *op = json_object_get(object, "op");
     const struct vxc_family *family;
     const struct vxc_cli_command *command;
-    struct words words = {0};
+    struct field_names field_names = {0};
     const char *names[2];
     int rv;
 
@@ -388,27 +389,27 @@ static int read_operation(struct vxc_txn *t, struct place at, const json_t *obje
                        "expected an operation on maps, sets or counters, such as \"map put\", not",
                        json_string_value(op));
     }
-    allow(&words, "op");
+    allow_field(&field_names, "op");
     for (const char *field = command->fields; *field != '\0'; field++) {
-        name_field(*field, family, command->operation, names);
-        allow(&words, names[0]);
+        get_member_names(*field, family, command->operation, names);
+        allow_field(&field_names, names[0]);
         if (names[1] != NULL) {
-            allow(&words, names[1]);
+            allow_field(&field_names, names[1]);
         }
     }
     if ((command->options & VXC_OPTION_BIT(TTL)) != 0) {
-        allow(&words, "ttl_ms");
+        allow_field(&field_names, "ttl_ms");
     }
     if ((command->options & VXC_OPTION_BIT(KEEP_TTL)) != 0) {
-        allow(&words, "keep_ttl");
+        allow_field(&field_names, "keep_ttl");
     }
     *call = vxc_request(command->operation);
     call->flags = command->show == VXC_SHOW_REMOVED || command->show == VXC_SHOW_ABSENT
                       ? VXC_REQUEST_WANT_OLD
                       : 0;
-    rv = refuse_others(t, at, object, &words);
+    rv = reject_unknown_fields(t, at, object, &field_names);
     for (const char *field = command->fields; rv == 0 && *field != '\0'; field++) {
-        name_field(*field, family, command->operation, names);
+        get_member_names(*field, family, command->operation, names);
         rv = read_field(t, at, object, *field, names[0], call);
     }
     return rv != 0 ? rv : read_ttl(t, at, object, call);
@@ -417,7 +418,7 @@ static int read_operation(struct vxc_txn *t, struct place at, const json_t *obje
 /* ---- the transaction ---- */
 
 static int read_list(struct vxc_txn *t, const char *name,
-                     int (*read)(struct vxc_txn *t, struct place at, const json_t *object))
+                     int (*read)(struct vxc_txn *t, struct element_ref at, const json_t *object))
 {
     const json_t *list = json_object_get(t->root, name);
     size_t index;
@@ -433,7 +434,7 @@ static int read_list(struct vxc_txn *t, const char *name,
     }
     json_array_foreach(list, index, object)
     {
-        const struct place at = {name, index};
+        const struct element_ref at = {name, index};
         const int rv = json_is_object(object) ? read(t, at, object)
                                               : fail_at(t, at, NULL, "expected an object in", name);
         if (rv != 0) {
@@ -443,13 +444,13 @@ static int read_list(struct vxc_txn *t, const char *name,
     return 0;
 }
 
-static int read_then(struct vxc_txn *t, struct place at, const json_t *object)
+static int read_then(struct vxc_txn *t, struct element_ref at, const json_t *object)
 {
     t->counts[0] = at.index + 1;
     return read_operation(t, at, object, &t->calls[0][at.index]);
 }
 
-static int read_else(struct vxc_txn *t, struct place at, const json_t *object)
+static int read_else(struct vxc_txn *t, struct element_ref at, const json_t *object)
 {
     t->counts[1] = at.index + 1;
     return read_operation(t, at, object, &t->calls[1][at.index]);
@@ -465,13 +466,13 @@ static int read_all(struct vxc_txn *t)
     json_object_foreach(t->root, name, member)
     {
         if (strcmp(name, "if") != 0 && strcmp(name, "then") != 0 && strcmp(name, "else") != 0) {
-            const char *meant = vxc_text_suggest(name, lists, 3);
+            const char *suggestion = vxc_text_suggest(name, lists, 3);
             return vxc_cli_fail(
                 t->cli, VXC_EXIT_USAGE,
                 "line %zu: unknown field \"%.40s\"; expected if, then or else%s%s%s",
                 vxc_json_line_of(t->text, name, SIZE_MAX, NULL), name,
-                meant != NULL ? "; did you mean \"" : "", meant != NULL ? meant : "",
-                meant != NULL ? "\"?" : "");
+                suggestion != NULL ? "; did you mean \"" : "", suggestion != NULL ? suggestion : "",
+                suggestion != NULL ? "\"?" : "");
         }
     }
     rv = read_list(t, "if", read_condition);
@@ -496,8 +497,8 @@ static size_t count_members(const json_t *value)
     return count;
 }
 
-static int fail_text(struct vxc_txn *t, const json_error_t *error, struct vxc_slice file,
-                     const char *path)
+static int fail_invalid_json(struct vxc_txn *t, const json_error_t *error, struct vxc_slice file,
+                             const char *path)
 {
     struct vxc_buffer shown = {0};
     struct vxc_remedy remedy;
@@ -507,7 +508,7 @@ static int fail_text(struct vxc_txn *t, const json_error_t *error, struct vxc_sl
         status = vxc_cli_fail(t->cli, VXC_EXIT_USAGE, "line %d: %.*s", error->line, (int)shown.size,
                               shown.data == NULL ? "" : (const char *)shown.data);
         if (!t->cli->quiet && vxc_remedy_of_text(file, &remedy)) {
-            vxc_remedy_say(&remedy, VXC_ENCODING_UTF8, path, t->cli);
+            vxc_remedy_print(&remedy, VXC_ENCODING_UTF8, path, t->cli);
         }
     }
     vxc_buffer_free(&shown);
@@ -525,7 +526,7 @@ int vxc_txn_load(struct vxc_txn *t, struct vxc_cli *cli, const char *path)
     if (rv != 0) {
         return rv;
     }
-    rv = vxc_encoding_read(vxc_slice(file.data, file.size), &t->converted, &t->text);
+    rv = vxc_encoding_to_utf8(vxc_slice(file.data, file.size), &t->converted, &t->text);
     if (rv != VXC_OK) {
         return rv == VXC_EINVAL
                    ? vxc_cli_fail(cli, VXC_EXIT_USAGE, "%s contains invalid UTF-16", path)
@@ -534,7 +535,7 @@ int vxc_txn_load(struct vxc_txn *t, struct vxc_cli *cli, const char *path)
     t->root = json_loadb((const char *)t->text.data, t->text.size,
                          JSON_ALLOW_NUL | JSON_REJECT_DUPLICATES, &error);
     if (t->root == NULL) {
-        return fail_text(t, &error, vxc_slice(file.data, file.size), path);
+        return fail_invalid_json(t, &error, vxc_slice(file.data, file.size), path);
     }
     if (!json_is_object(t->root)) {
         return vxc_cli_fail(cli, VXC_EXIT_USAGE, "line 1: expected a JSON object");

@@ -15,7 +15,7 @@ struct vxc_request vxc_top_clients_request(enum vxc_top_client_order order)
     return request;
 }
 
-void vxc_top_clients_keep(struct vxc_buffer *records, const struct vxc_reply *reply)
+void vxc_top_clients_store(struct vxc_buffer *records, const struct vxc_reply *reply)
 {
     struct vxc_rows rows = reply->rows;
     struct vxc_bytes id, record;
@@ -27,7 +27,7 @@ void vxc_top_clients_keep(struct vxc_buffer *records, const struct vxc_reply *re
 }
 
 void vxc_top_clients_add(struct vxc_buffer *clients, const struct vxc_buffer *records,
-                         const char *only)
+                         const char *namespace_filter)
 {
     char host[VXC_SELF_HOST_SIZE];
     const struct vxc_process self = vxc_self_describe(host);
@@ -39,8 +39,8 @@ void vxc_top_clients_add(struct vxc_buffer *clients, const struct vxc_buffer *re
         const struct vxc_top_client client = {.info = m.connection_info, .connections = 1};
 
         if ((client.info.pid != self.pid || !vxc_slice_equal(client.info.host, self.host)) &&
-            (only == NULL ||
-             vxc_slice_equal(client.info.namespace_name, vxc_slice_of_string(only)))) {
+            (namespace_filter == NULL ||
+             vxc_slice_equal(client.info.namespace_name, vxc_slice_of_string(namespace_filter)))) {
             (void)vxc_buffer_append(clients, &client, sizeof client);
         }
     }

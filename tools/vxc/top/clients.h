@@ -23,12 +23,12 @@ struct vxc_top_client {
 struct vxc_request vxc_top_clients_request(enum vxc_top_client_order order);
 /* Replaces `records` with the rows of the reply to vxc_top_clients_request(); an error empties
  * it. */
-void vxc_top_clients_keep(struct vxc_buffer *records, const struct vxc_reply *reply);
+void vxc_top_clients_store(struct vxc_buffer *records, const struct vxc_reply *reply);
 
 /* Appends the connections in `records` to `clients`, an array of struct vxc_top_client. Skips those
  * of this process, and those outside `namespace_filter` unless it is NULL. */
 void vxc_top_clients_add(struct vxc_buffer *clients, const struct vxc_buffer *records,
-                         const char *only);
+                         const char *namespace_filter);
 /* Merges the connections of each process and sorts the result. Returns the number of clients. */
 size_t vxc_top_clients_rank(struct vxc_buffer *clients, enum vxc_top_client_order order);
 

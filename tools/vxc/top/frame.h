@@ -21,7 +21,7 @@ struct vxc_top_frame {
 };
 
 void vxc_top_frame_begin(struct vxc_top_frame *frame);
-size_t vxc_top_frame_left(const struct vxc_top_frame *frame);
+size_t vxc_top_frame_lines_left(const struct vxc_top_frame *frame);
 void vxc_top_frame_line(struct vxc_top_frame *frame, enum vxc_top_style style, const char *text);
 
 /* ---- tables ---- */
@@ -31,12 +31,12 @@ void vxc_top_frame_line(struct vxc_top_frame *frame, enum vxc_top_style style, c
 struct vxc_top_column {
     const char *heading; /* "" hides a column whose cells are empty */
     bool is_text;        /* left-aligned; numbers are right-aligned */
-    int drop;            /* if too wide, the highest is dropped first; 0 = never */
+    int drop_order;      /* if too wide, the highest is dropped first; 0 = never */
 };
 
 struct vxc_top_table {
     const struct vxc_top_column *columns; /* ends with heading NULL */
-    size_t columns_count, rows, room;
+    size_t columns_count, rows, rows_max;
     struct vxc_buffer *cells; /* escaped and NUL-terminated */
     enum vxc_top_style *styles;
     size_t column; /* next cell of the last row */
@@ -44,10 +44,10 @@ struct vxc_top_table {
 
 /* Rows beyond `rows_max` are ignored. */
 void vxc_top_table_begin(struct vxc_top_table *table, const struct vxc_top_column *columns,
-                         size_t room);
+                         size_t rows_max);
 /* Starts a row; false if the table is full. */
 bool vxc_top_table_row(struct vxc_top_table *table, enum vxc_top_style style);
-void vxc_top_table_bytes(struct vxc_top_table *table, struct vxc_slice bytes, bool cut);
+void vxc_top_table_bytes(struct vxc_top_table *table, struct vxc_slice bytes, bool is_truncated);
 void vxc_top_table_cell(struct vxc_top_table *table, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 /* Draws the table and frees what it holds. */

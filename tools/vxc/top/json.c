@@ -5,14 +5,14 @@
 #include "tools/vxc/top/view.h"
 
 /* In this file, allocation failures only omit fields. */
-static void put(json_t *object, const char *name, json_t *value)
+static void put_field(json_t *object, const char *name, json_t *value)
 {
     (void)json_object_set_new(object, name, value);
 }
 
 static void put_number(json_t *object, const char *name, uint64_t number)
 {
-    put(object, name, json_integer((json_int_t)number));
+    put_field(object, name, json_integer((json_int_t)number));
 }
 
 /* Bytes that are not UTF-8 are written in base64, with "64" appended to the name. */
@@ -43,13 +43,13 @@ static void put_process(json_t *object, struct vxc_process process)
 }
 
 /* Rounds to one decimal; JSON null if unknown. */
-static json_t *real(bool known, double value)
+static json_t *rounded_or_null(bool known, double value)
 {
     return known ? json_real((double)(int64_t)(value * 10 + 0.5) / 10) : json_null();
 }
 
-static void put_figures(json_t *object, const struct vxc_top_look *look,
-                        const struct vxc_status_poll_row *m)
+static void put_member_stats(json_t *object, const struct vxc_top_monitor *monitor,
+                             const struct vxc_status_poll_row *m)
 {
     static const char *const copied[] = {"term",        "commit_index", "applied_index",
                                          "connections", "uptime_ms",    "version",
@@ -61,39 +61,40 @@ static void put_figures(json_t *object, const struct vxc_top_look *look,
 
     for (size_t i = 0; i < sizeof copied / sizeof copied[0]; i++) {
         json_t *value = json_object_get(m->status, copied[i]);
-        put(object, copied[i], value == NULL ? json_null() : json_incref(value));
+        put_field(object, copied[i], value == NULL ? json_null() : json_incref(value));
     }
-    put(object, "lag_entries",
-        vxc_top_lag_of(look, m, &lag) ? json_integer((json_int_t)lag) : json_null());
+    put_field(object, "lag_entries",
+              vxc_top_lag_of(monitor, m, &lag) ? json_integer((json_int_t)lag) : json_null());
     put_number(object, "flush_recent_us", vxc_status_number(m->status, "flush_us_recent"));
-    put(object, "flush_p99_us", p99_us == 0 ? json_null() : json_integer((json_int_t)p99_us));
-    put(object, "writes_per_second", real(rates.known, rates.writes));
-    put(object, "reads_per_second", real(rates.known, rates.reads));
-    const char *fullest = vxc_top_fullest(m, &percent);
-    put(object, "fullest_bound", fullest == NULL ? json_null() : json_string(fullest));
+    put_field(object, "flush_p99_us", p99_us == 0 ? json_null() : json_integer((json_int_t)p99_us));
+    put_field(object, "writes_per_second", rounded_or_null(rates.known, rates.writes));
+    put_field(object, "reads_per_second", rounded_or_null(rates.known, rates.reads));
+    const char *fullest = vxc_top_fullest_limit(m, &percent);
+    put_field(object, "fullest_bound", fullest == NULL ? json_null() : json_string(fullest));
     put_number(object, "fullest_percent", percent);
 }
 
-static json_t *member_json(const struct vxc_top_look *look, const struct vxc_status_poll_row *m,
-                           const char *summary)
+static json_t *member_json(const struct vxc_top_monitor *monitor,
+                           const struct vxc_status_poll_row *m, const char *summary)
 {
     const char *role = json_string_value(json_object_get(m->status, "role"));
-    char trouble[VXC_TROUBLE_SIZE + VXC_ERROR_TEXT_MAX + 2];
+    char problem[VXC_PROBLEM_SIZE + VXC_ERROR_TEXT_MAX + 2];
     json_t *object = json_object();
 
-    put(object, "id", m->id == 0 ? json_null() : json_integer((json_int_t)m->id));
-    put(object, "address", json_string(m->address));
-    put(object, "answers", json_boolean(m->status != NULL));
-    put(object, "role", json_string(m->status != NULL && role != NULL ? role : "unreachable"));
+    put_field(object, "id", m->id == 0 ? json_null() : json_integer((json_int_t)m->id));
+    put_field(object, "address", json_string(m->address));
+    put_field(object, "answers", json_boolean(m->status != NULL));
+    put_field(object, "role",
+              json_string(m->status != NULL && role != NULL ? role : "unreachable"));
     if (m->status != NULL) {
-        put_figures(object, look, m);
+        put_member_stats(object, monitor, m);
     }
     /* The error of a failed request replaces "no answer", but follows what the primary reports. */
     const char *error = m->status == NULL ? m->err.text : "";
     summary = error[0] != '\0' && strcmp(summary, "no answer") == 0 ? "" : summary;
-    (void)snprintf(trouble, sizeof trouble, "%s%s%s", summary,
+    (void)snprintf(problem, sizeof problem, "%s%s%s", summary,
                    summary[0] != '\0' && error[0] != '\0' ? "; " : "", error);
-    put(object, "trouble", json_string(trouble));
+    put_field(object, "trouble", json_string(problem));
     return object;
 }
 
@@ -105,7 +106,7 @@ static json_t *locks_json(const struct vxc_top_page *page)
         const struct vxc_top_lock *l = &page->locks[i];
         json_t *lock = json_object();
         put_name(lock, "name", &l->name);
-        put_name(lock, "namespace", &l->place);
+        put_name(lock, "namespace", &l->namespace_name);
         put_number(lock, "waiting", l->waiting);
         put_name(lock, "owner", &l->owner);
         put_number(lock, "session", l->session);
@@ -126,7 +127,7 @@ static json_t *sessions_json(const struct vxc_top_page *page)
         put_number(session, "session", s->id);
         put_name(session, "name", &s->name);
         put_name(session, "address", &s->address);
-        put(session, "connected", json_boolean(s->connected));
+        put_field(session, "connected", json_boolean(s->connected));
         put_number(session, "idle_ms", s->idle_ms);
         put_number(session, "locks_held", s->locks_held);
         put_number(session, "locks_waiting", s->locks_waiting);
@@ -162,27 +163,29 @@ static json_t *clients_json(const struct vxc_top_view *view)
 
 json_t *vxc_top_json(const struct vxc_top_view *view)
 {
-    const struct vxc_status_poll_row *primary = vxc_top_primary(view->look);
+    const struct vxc_status_poll_row *primary = vxc_top_primary(view->monitor);
     const struct vxc_top_page *page = vxc_top_lists_page(view->lists);
     const json_t *status = primary == NULL ? NULL : primary->status;
     json_t *object = json_object(), *members = json_array();
 
-    put(object, "primary_id",
-        primary == NULL ? json_null() : json_integer((json_int_t)primary->id));
+    put_field(object, "primary_id",
+              primary == NULL ? json_null() : json_integer((json_int_t)primary->id));
     put_number(object, "term", vxc_status_number(status, "term"));
-    put_number(object, "members_answering", vxc_top_answering(view->look));
+    put_number(object, "members_answering", vxc_top_responding_count(view->monitor));
     put_number(object, "sessions_total", vxc_status_number(status, "sessions"));
     put_number(object, "locks_held", vxc_status_number(status, "locks_held"));
     put_number(object, "locks_waiting", vxc_status_number(status, "locks_waiting"));
-    for (size_t i = 0; i < view->look->census.count; i++) {
-        (void)json_array_append_new(members, member_json(view->look, &view->look->census.rows[i],
-                                                         view->look->diagnosis.troubles[i]));
+    for (size_t i = 0; i < view->monitor->status_poll.count; i++) {
+        (void)json_array_append_new(members,
+                                    member_json(view->monitor, &view->monitor->status_poll.rows[i],
+                                                view->monitor->diagnosis.problems[i]));
     }
-    put(object, "members", members);
-    put(object, "findings", vxc_findings_json(&view->look->diagnosis, VXC_NOTICE, VXC_CRITICAL));
-    put(object, "locks", locks_json(page));
-    put(object, "sessions", sessions_json(page));
-    put(object, "clients", clients_json(view));
-    put(object, "lists_are_part", json_boolean(page->is_part));
+    put_field(object, "members", members);
+    put_field(object, "findings",
+              vxc_findings_json(&view->monitor->diagnosis, VXC_NOTICE, VXC_CRITICAL));
+    put_field(object, "locks", locks_json(page));
+    put_field(object, "sessions", sessions_json(page));
+    put_field(object, "clients", clients_json(view));
+    put_field(object, "lists_are_part", json_boolean(page->is_partial));
     return object;
 }

@@ -8,12 +8,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { PATIENCE_MS = 2000, PAGE_ROWS = 1000 };
+enum { REQUEST_TIMEOUT_MS = 2000, PAGE_ROWS = 1000 };
 
 enum step {
     STEP_NONE,
-    STEP_FIND,     /* check that the namespace exists; entering would create it */
-    STEP_SESSIONS, /* also shows whether any lock has waiters */
+    STEP_FIND_NAMESPACE, /* check that the namespace exists; entering would create it */
+    STEP_SESSIONS,       /* also shows whether any lock has waiters */
     STEP_LOCKS,
     STEP_OWN_LOCKS, /* servers before 0.5.0 list only the client's own namespace */
     STEP_CONNECTIONS,
@@ -21,39 +21,39 @@ enum step {
 
 struct vxc_top_lists {
     char *endpoints;
-    const char *only; /* NULL = all namespaces */
-    bool is_found, is_entered;
+    const char *namespace_filter; /* NULL = all namespaces */
+    bool namespace_found, namespace_entered;
     bool is_upgraded;
     struct vxc_client *client; /* switches to the filtered namespace once it is found */
-    uint64_t answers;
+    uint64_t response_count;
 
     enum step step;
-    enum vxc_top_order order;
+    enum vxc_top_session_order order;
     enum vxc_top_client_order client_order;
-    bool anybody_waits;
-    size_t read; /* in this step */
+    bool has_lock_waiters;
+    size_t rows_read; /* in this step */
     bool replied;
     int code;
-    char why[160];
+    char error_text[160];
     struct vxc_top_page next, shown;
     struct vxc_buffer connections;
 };
 
 /* ---- names ---- */
 
-static void take_name(struct vxc_top_name *name, struct vxc_slice bytes)
+static void copy_name(struct vxc_top_name *name, struct vxc_slice bytes)
 {
-    name->cut = bytes.size > sizeof name->data;
-    name->size = name->cut ? sizeof name->data : bytes.size;
+    name->is_truncated = bytes.size > sizeof name->data;
+    name->size = name->is_truncated ? sizeof name->data : bytes.size;
     if (name->size > 0) {
         memcpy(name->data, bytes.data, name->size);
     }
 }
 
-static void take_process(struct vxc_top_process *to, struct vxc_process process)
+static void copy_process(struct vxc_top_process *to, struct vxc_process process)
 {
-    take_name(&to->program, process.program);
-    take_name(&to->host, process.host);
+    copy_name(&to->program, process.program);
+    copy_name(&to->host, process.host);
     to->pid = process.pid;
 }
 
@@ -67,33 +67,33 @@ static int compare_names(const struct vxc_top_name *a, const struct vxc_top_name
 
 /* ---- sorted insertion ---- */
 
-static int falling(uint64_t a, uint64_t b)
+static int descending(uint64_t a, uint64_t b)
 {
     return (a < b) - (a > b);
 }
 
 static int compare_sessions(const struct vxc_top_session *a, const struct vxc_top_session *b,
-                            enum vxc_top_order order)
+                            enum vxc_top_session_order order)
 {
     int rv = 0;
 
     if (order == VXC_TOP_BY_NAME) {
         rv = compare_names(&a->name, &b->name);
     } else if (order == VXC_TOP_BY_IDLE) {
-        rv = falling(a->idle_ms, b->idle_ms);
+        rv = descending(a->idle_ms, b->idle_ms);
     } else {
-        rv = falling(a->locks_waiting, b->locks_waiting);
-        rv = rv != 0 ? rv : falling(a->locks_held, b->locks_held);
+        rv = descending(a->locks_waiting, b->locks_waiting);
+        rv = rv != 0 ? rv : descending(a->locks_held, b->locks_held);
     }
     return rv != 0 ? rv : (a->id > b->id) - (a->id < b->id);
 }
 
-static void keep_session(struct vxc_top_page *page, const struct vxc_top_session *s,
-                         enum vxc_top_order order)
+static void insert_session(struct vxc_top_page *page, const struct vxc_top_session *s,
+                           enum vxc_top_session_order order)
 {
     size_t at = page->sessions_count;
 
-    page->is_part = page->is_part || at == VXC_TOP_ROWS_MAX;
+    page->is_partial = page->is_partial || at == VXC_TOP_ROWS_MAX;
     while (at > 0 && compare_sessions(s, &page->sessions[at - 1], order) < 0) {
         at--;
     }
@@ -106,11 +106,11 @@ static void keep_session(struct vxc_top_page *page, const struct vxc_top_session
     page->sessions[at] = *s;
 }
 
-static void keep_lock(struct vxc_top_page *page, const struct vxc_top_lock *l)
+static void insert_lock(struct vxc_top_page *page, const struct vxc_top_lock *l)
 {
     size_t at = page->locks_count;
 
-    page->is_part = page->is_part || at == VXC_TOP_ROWS_MAX;
+    page->is_partial = page->is_partial || at == VXC_TOP_ROWS_MAX;
     while (at > 0 && l->waiting > page->locks[at - 1].waiting) {
         at--;
     }
@@ -125,19 +125,19 @@ static void keep_lock(struct vxc_top_page *page, const struct vxc_top_lock *l)
 
 /* ---- rows ---- */
 
-static bool is_only(const struct vxc_top_lists *l, struct vxc_slice name)
+static bool matches_filter(const struct vxc_top_lists *l, struct vxc_slice name)
 {
-    return vxc_slice_equal(name, vxc_slice_of_string(l->only));
+    return vxc_slice_equal(name, vxc_slice_of_string(l->namespace_filter));
 }
 
-static void take_session(struct vxc_top_lists *l, struct vxc_bytes record)
+static void on_session_row(struct vxc_top_lists *l, struct vxc_bytes record)
 {
     struct vxc_message m;
     const struct vxc_msg_session_info *r = &m.session_info;
     struct vxc_top_session s;
 
     if (vxc_message_decode(VXC_KIND_SESSION_INFO, vxc_slice_of(record), &m) != VXC_OK ||
-        (l->only != NULL && l->is_upgraded && !is_only(l, r->namespace_name))) {
+        (l->namespace_filter != NULL && l->is_upgraded && !matches_filter(l, r->namespace_name))) {
         return;
     }
     s = (struct vxc_top_session){.id = r->session,
@@ -145,14 +145,14 @@ static void take_session(struct vxc_top_lists *l, struct vxc_bytes record)
                                  .locks_held = r->locks_held,
                                  .locks_waiting = r->locks_waiting,
                                  .connected = r->connected};
-    take_name(&s.name, r->name.size > 0 ? r->name : r->node_id);
-    take_name(&s.address, r->address);
-    take_process(&s.process, VXC_PROCESS_OF_FIELDS(r));
-    keep_session(&l->next, &s, l->order);
-    l->anybody_waits = l->anybody_waits || s.locks_waiting > 0;
+    copy_name(&s.name, r->name.size > 0 ? r->name : r->node_id);
+    copy_name(&s.address, r->address);
+    copy_process(&s.process, VXC_PROCESS_OF_FIELDS(r));
+    insert_session(&l->next, &s, l->order);
+    l->has_lock_waiters = l->has_lock_waiters || s.locks_waiting > 0;
 }
 
-static void take_lock(struct vxc_top_lists *l, struct vxc_bytes name, struct vxc_bytes record)
+static void on_lock_row(struct vxc_top_lists *l, struct vxc_bytes name, struct vxc_bytes record)
 {
     struct vxc_message m;
     struct vxc_msg_lock_info *r = &m.lock_info;
@@ -163,18 +163,18 @@ static void take_lock(struct vxc_top_lists *l, struct vxc_bytes name, struct vxc
         return;
     }
     if (l->step == STEP_OWN_LOCKS) {
-        r->namespace_name = vxc_slice_of(vxc_text(l->only));
+        r->namespace_name = vxc_slice_of(vxc_text(l->namespace_filter));
     }
-    if (l->only != NULL && !is_only(l, r->namespace_name)) {
+    if (l->namespace_filter != NULL && !matches_filter(l, r->namespace_name)) {
         return;
     }
     lock = (struct vxc_top_lock){
         .session = r->session, .token = r->token, .waiting = r->waiting, .held = r->held};
-    take_name(&lock.name, vxc_slice_of(name));
-    take_name(&lock.place, r->namespace_name);
-    take_name(&lock.owner, r->owner);
-    take_process(&lock.process, VXC_PROCESS_OF_FIELDS(r));
-    keep_lock(&l->next, &lock);
+    copy_name(&lock.name, vxc_slice_of(name));
+    copy_name(&lock.namespace_name, r->namespace_name);
+    copy_name(&lock.owner, r->owner);
+    copy_process(&lock.process, VXC_PROCESS_OF_FIELDS(r));
+    insert_lock(&l->next, &lock);
 }
 
 /* ---- requests ---- */
@@ -183,7 +183,7 @@ static void on_page(void *data, const struct vxc_reply *reply);
 
 static void submit(struct vxc_top_lists *l, struct vxc_bytes cursor)
 {
-    static const int operations[] = {[STEP_FIND] = VXC_CALL_NAMESPACE_LIST,
+    static const int operations[] = {[STEP_FIND_NAMESPACE] = VXC_CALL_NAMESPACE_LIST,
                                      [STEP_SESSIONS] = VXC_CALL_SESSION_LIST,
                                      [STEP_LOCKS] = VXC_CALL_LOCK_SEARCH,
                                      [STEP_OWN_LOCKS] = VXC_CALL_LOCK_LIST};
@@ -194,11 +194,11 @@ static void submit(struct vxc_top_lists *l, struct vxc_bytes cursor)
     request.what = l->step == STEP_LOCKS ? VXC_LOCKS_AWAITED : request.what;
     request.cursor = cursor;
     request.limit_rows = PAGE_ROWS;
-    request.timeout_ms = PATIENCE_MS;
+    request.timeout_ms = REQUEST_TIMEOUT_MS;
     l->replied = false;
     l->code = vxc_client_submit(l->client, &request, l, on_page);
     if (l->code != VXC_OK) {
-        (void)snprintf(l->why, sizeof l->why, "%s", vxc_strerror(l->code));
+        (void)snprintf(l->error_text, sizeof l->error_text, "%s", vxc_strerror(l->code));
         l->replied = true;
     }
 }
@@ -210,31 +210,31 @@ static void on_page(void *data, const struct vxc_reply *reply)
     struct vxc_bytes first, second;
 
     l->replied = true;
-    l->answers++;
+    l->response_count++;
     if (l->step == STEP_CONNECTIONS) { /* an error here does not fail the other lists */
-        vxc_top_clients_keep(&l->connections, reply);
+        vxc_top_clients_store(&l->connections, reply);
         return;
     }
     l->code = reply->code;
     if (reply->code != VXC_OK) {
-        (void)snprintf(l->why, sizeof l->why, "%s", reply->message);
+        (void)snprintf(l->error_text, sizeof l->error_text, "%s", reply->message);
         return;
     }
     while (vxc_rows_next(&rows, &first, &second)) {
-        l->read++;
-        if (l->step == STEP_FIND) {
-            l->is_found = l->is_found || is_only(l, vxc_slice_of(first));
+        l->rows_read++;
+        if (l->step == STEP_FIND_NAMESPACE) {
+            l->namespace_found = l->namespace_found || matches_filter(l, vxc_slice_of(first));
         } else if (l->step == STEP_SESSIONS) {
-            take_session(l, second.size > 0 ? second : first);
+            on_session_row(l, second.size > 0 ? second : first);
         } else {
-            take_lock(l, first, second);
+            on_lock_row(l, first, second);
         }
     }
     if (reply->next.data != NULL) {
-        if (l->read < VXC_TOP_READ_MAX || l->step == STEP_FIND) {
+        if (l->rows_read < VXC_TOP_READ_MAX || l->step == STEP_FIND_NAMESPACE) {
             submit(l, reply->next);
         } else {
-            l->next.is_part = true;
+            l->next.is_partial = true;
         }
     }
 }
@@ -243,16 +243,17 @@ static void on_notice(void *data, const struct vxc_notice *notice)
 {
     struct vxc_top_lists *l = data;
 
-    l->answers += notice->type == VXC_NOTICE_CONNECTED ? 2 : 0; /* the hello and the member list */
+    l->response_count +=
+        notice->type == VXC_NOTICE_CONNECTED ? 2 : 0; /* the hello and the member list */
 }
 
-static int dial(struct vxc_top_lists *l, struct vxc_bytes name, struct vxc_client **client)
+static int create_client(struct vxc_top_lists *l, struct vxc_bytes name, struct vxc_client **client)
 {
     struct vxc_client_options options = vxc_client_options();
 
     options.endpoints = l->endpoints;
     options.client_name = "vxc top";
-    options.timeout_ms = PATIENCE_MS;
+    options.timeout_ms = REQUEST_TIMEOUT_MS;
     options.data = l;
     options.on_notice = on_notice;
     options.namespace_name = name;
@@ -261,19 +262,20 @@ static int dial(struct vxc_top_lists *l, struct vxc_bytes name, struct vxc_clien
 
 /* ---- steps of a refresh ---- */
 
-static void enter_only(struct vxc_top_lists *l)
+static void enter_namespace(struct vxc_top_lists *l)
 {
     struct vxc_client *client = NULL;
 
-    l->code = l->is_found ? dial(l, vxc_text(l->only), &client) : VXC_ENOTFOUND;
+    l->code = l->namespace_found ? create_client(l, vxc_text(l->namespace_filter), &client)
+                                 : VXC_ENOTFOUND;
     if (l->code == VXC_OK) {
         vxc_client_free(l->client);
         l->client = client;
-        l->is_entered = true;
+        l->namespace_entered = true;
         return;
     }
-    (void)snprintf(l->why, sizeof l->why, "%s",
-                   l->is_found
+    (void)snprintf(l->error_text, sizeof l->error_text, "%s",
+                   l->namespace_found
                        ? vxc_strerror(l->code)
                        : "the namespace does not exist, or this user has no permission for it");
 }
@@ -283,46 +285,48 @@ static enum step next_step(struct vxc_top_lists *l)
     const bool is_tenant = (vxc_client_levels(l->client) & VXC_LEVEL_BIT(VXC_LEVEL_OPERATOR)) == 0;
 
     if (l->step == STEP_LOCKS && l->code == VXC_EKIND) {
-        l->next.is_part = l->next.is_part || l->only == NULL;
+        l->next.is_partial = l->next.is_partial || l->namespace_filter == NULL;
         return STEP_OWN_LOCKS;
     }
-    if (l->step == STEP_FIND && l->code == VXC_OK) {
-        enter_only(l);
+    if (l->step == STEP_FIND_NAMESPACE && l->code == VXC_OK) {
+        enter_namespace(l);
     }
     if (l->code != VXC_OK || l->step == STEP_CONNECTIONS) {
         return STEP_NONE;
     }
-    if (l->step == STEP_FIND) {
+    if (l->step == STEP_FIND_NAMESPACE) {
         return STEP_SESSIONS;
     }
-    if (l->step == STEP_SESSIONS && l->anybody_waits) {
+    if (l->step == STEP_SESSIONS && l->has_lock_waiters) {
         return STEP_LOCKS;
     }
-    return is_tenant && l->only != NULL && l->only[0] != '\0' ? STEP_CONNECTIONS : STEP_NONE;
+    return is_tenant && l->namespace_filter != NULL && l->namespace_filter[0] != '\0'
+               ? STEP_CONNECTIONS
+               : STEP_NONE;
 }
 
-static void step_on(struct vxc_top_lists *l)
+static void advance_step(struct vxc_top_lists *l)
 {
-    l->read = 0;
+    l->rows_read = 0;
     l->step = next_step(l);
     if (l->step != STEP_NONE) {
         submit(l, vxc_bytes(NULL, 0));
     } else if (l->code == VXC_OK) {
-        l->why[0] = '\0';
+        l->error_text[0] = '\0';
         l->shown = l->next;
     }
 }
 
 /* ---- public interface ---- */
 
-struct vxc_top_lists *vxc_top_lists_new(const char *endpoints, const char *only)
+struct vxc_top_lists *vxc_top_lists_new(const char *endpoints, const char *namespace_filter)
 {
     struct vxc_top_lists *l = calloc(1, sizeof *l);
 
     if (l != NULL) {
-        l->only = only;
+        l->namespace_filter = namespace_filter;
         l->endpoints = strdup(endpoints);
-        if (l->endpoints == NULL || dial(l, vxc_text(""), &l->client) != VXC_OK) {
+        if (l->endpoints == NULL || create_client(l, vxc_text(""), &l->client) != VXC_OK) {
             vxc_top_lists_free(l);
             l = NULL;
         }
@@ -340,27 +344,28 @@ void vxc_top_lists_free(struct vxc_top_lists *l)
     }
 }
 
-void vxc_top_lists_ask(struct vxc_top_lists *l, enum vxc_top_order order,
-                       enum vxc_top_client_order client_order, bool is_upgraded)
+void vxc_top_lists_refresh(struct vxc_top_lists *l, enum vxc_top_session_order order,
+                           enum vxc_top_client_order client_order, bool is_upgraded)
 {
     if (l->step != STEP_NONE) {
         return;
     }
     memset(&l->next, 0, sizeof l->next);
     l->order = order;
-    l->read = 0;
-    l->anybody_waits = false;
+    l->rows_read = 0;
+    l->has_lock_waiters = false;
     l->is_upgraded = is_upgraded;
     l->client_order = client_order;
-    l->step = l->only != NULL && !l->is_entered ? STEP_FIND : STEP_SESSIONS;
+    l->step =
+        l->namespace_filter != NULL && !l->namespace_entered ? STEP_FIND_NAMESPACE : STEP_SESSIONS;
     submit(l, vxc_bytes(NULL, 0));
 }
 
-bool vxc_top_lists_turn(struct vxc_top_lists *l)
+bool vxc_top_lists_dispatch(struct vxc_top_lists *l)
 {
     (void)vxc_client_dispatch(l->client);
     while (l->step != STEP_NONE && l->replied) {
-        step_on(l);
+        advance_step(l);
     }
     return l->step == STEP_NONE;
 }
@@ -379,9 +384,9 @@ const struct vxc_buffer *vxc_top_lists_connections(const struct vxc_top_lists *l
     return &l->connections;
 }
 
-uint64_t vxc_top_lists_answers(const struct vxc_top_lists *l)
+uint64_t vxc_top_lists_response_count(const struct vxc_top_lists *l)
 {
-    return l->answers;
+    return l->response_count;
 }
 
 const struct vxc_top_page *vxc_top_lists_page(const struct vxc_top_lists *l)
@@ -389,7 +394,7 @@ const struct vxc_top_page *vxc_top_lists_page(const struct vxc_top_lists *l)
     return &l->shown;
 }
 
-const char *vxc_top_lists_why(const struct vxc_top_lists *l)
+const char *vxc_top_lists_error(const struct vxc_top_lists *l)
 {
-    return l->why;
+    return l->error_text;
 }

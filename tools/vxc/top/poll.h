@@ -11,20 +11,20 @@
 
 /* The `data` of a status poll row; NULL before its first poll, or if out of memory. */
 struct vxc_top_history {
-    json_t *now;    /* the last status, even if later requests failed */
-    json_t *before; /* the status before `latest` */
-    json_t *window; /* the status at the start of the flush latency window */
-    json_t *middle; /* the status at which the next window starts */
-    uint64_t middle_ms;
-    uint64_t own;                  /* responses to vxc top's own requests */
-    uint64_t own_now, own_before;  /* their count at `latest` and at `previous` */
-    struct vxc_buffer connections; /* the busiest connections (clients.h) */
+    json_t *latest;        /* the last status, even if later requests failed */
+    json_t *previous;      /* the status before `latest` */
+    json_t *window_start;  /* the status at the start of the flush latency window */
+    json_t *window_middle; /* the status at which the next window starts */
+    uint64_t window_middle_ms;
+    uint64_t own_responses;                  /* responses to vxc top's own requests */
+    uint64_t own_at_latest, own_at_previous; /* their count at `latest` and at `previous` */
+    struct vxc_buffer connections;           /* the busiest connections (clients.h) */
 };
 
-struct vxc_top_look {
-    struct vxc_status_poll census;
+struct vxc_top_monitor {
+    struct vxc_status_poll status_poll;
     struct vxc_diagnosis diagnosis; /* as of the last dispatch */
-    uint64_t others;                /* responses of the primary to the requests in lists.c */
+    uint64_t list_responses;        /* responses of the primary to the requests in lists.c */
 };
 
 /* Request rates between a member's last two statuses. */
@@ -34,24 +34,24 @@ struct vxc_top_rates {
 };
 
 /* Polling starts with `endpoints`; their responses reveal the other members. */
-void vxc_top_look_begin(struct vxc_top_look *look, const char *endpoints);
+void vxc_top_monitor_init(struct vxc_top_monitor *monitor, const char *endpoints);
 /* Requests the status of every member that has no request in flight. */
-void vxc_top_look_ask(struct vxc_top_look *look, enum vxc_top_client_order order);
+void vxc_top_monitor_refresh(struct vxc_top_monitor *monitor, enum vxc_top_client_order order);
 /* Handles received responses. Returns true if none is outstanding. */
-bool vxc_top_look_turn(struct vxc_top_look *look);
+bool vxc_top_monitor_dispatch(struct vxc_top_monitor *monitor);
 
 /* Returns the primary if it responds, else NULL. */
-const struct vxc_status_poll_row *vxc_top_primary(const struct vxc_top_look *look);
-size_t vxc_top_answering(const struct vxc_top_look *look);
+const struct vxc_status_poll_row *vxc_top_primary(const struct vxc_top_monitor *monitor);
+size_t vxc_top_responding_count(const struct vxc_top_monitor *monitor);
 struct vxc_top_rates vxc_top_rates_of(const struct vxc_status_poll_row *member);
 /* How many entries the member's applied index is behind the primary's commit index; false if
  * unknown. */
-bool vxc_top_lag_of(const struct vxc_top_look *look, const struct vxc_status_poll_row *member,
+bool vxc_top_lag_of(const struct vxc_top_monitor *monitor, const struct vxc_status_poll_row *member,
                     uint64_t *entries);
 /* The p99 flush latency, rounded up to a bucket of base/stats/latency.h. It covers the window, or
  * the member's whole uptime if the window has too few flushes. 0 if unknown. */
 uint64_t vxc_top_flush_p99_us(const struct vxc_status_poll_row *member);
 /* Returns the name of the most heavily used limit, and its usage in *percent; NULL if unknown. */
-const char *vxc_top_fullest(const struct vxc_status_poll_row *member, unsigned *percent);
+const char *vxc_top_fullest_limit(const struct vxc_status_poll_row *member, unsigned *percent);
 
 #endif

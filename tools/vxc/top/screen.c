@@ -19,7 +19,7 @@ static const char leave[] = "\033[0m\033[?25h\033[?1049l";
 static struct {
     volatile sig_atomic_t open;
     bool has_keys;
-    struct termios before;
+    struct termios saved_termios;
     int signals;
     sigset_t mask;
 } screen = {.signals = -1};
@@ -41,31 +41,31 @@ static void write_all(const void *data, size_t size)
     }
 }
 
-bool vxc_top_screen_can(void)
+bool vxc_top_screen_is_supported(void)
 {
     const char *term = getenv("TERM");
     return isatty(STDOUT_FILENO) == 1 && term != NULL && *term != '\0' && strcmp(term, "dumb") != 0;
 }
 
 /* Async-signal-safe. */
-static void give_back(void)
+static void restore_terminal(void)
 {
     if (screen.open) {
         screen.open = 0;
         write_all(leave, sizeof leave - 1);
         if (screen.has_keys) {
-            (void)tcsetattr(STDIN_FILENO, TCSADRAIN, &screen.before);
+            (void)tcsetattr(STDIN_FILENO, TCSADRAIN, &screen.saved_termios);
         }
     }
 }
 
-static void take(void)
+static void enter_full_screen(void)
 {
     struct termios raw;
 
-    screen.has_keys = tcgetattr(STDIN_FILENO, &screen.before) == 0;
+    screen.has_keys = tcgetattr(STDIN_FILENO, &screen.saved_termios) == 0;
     if (screen.has_keys) {
-        raw = screen.before;
+        raw = screen.saved_termios;
         raw.c_lflag &= ~(tcflag_t)(ICANON | ECHO); /* ISIG stays: Ctrl-C and Ctrl-Z are signals */
         raw.c_cc[VMIN] = 1;
         raw.c_cc[VTIME] = 0;
@@ -79,39 +79,39 @@ static void take(void)
 
 static void on_crash(int number)
 {
-    give_back();
+    restore_terminal();
     (void)raise(number); /* SA_RESETHAND has restored the default action */
 }
 
 static void on_fatal(void *data)
 {
     (void)data;
-    give_back();
+    restore_terminal();
 }
 
-static struct vxc_last_wish wish = {.run = on_fatal};
+static struct vxc_fatal_hook fatal_cleanup = {.run = on_fatal};
 
-static void expect_crashes(void)
+static void install_crash_handlers(void)
 {
-    static const int deadly[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT};
+    static const int fatal_signals[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT};
     struct sigaction action = {.sa_handler = on_crash, .sa_flags = (int)SA_RESETHAND | SA_NODEFER};
 
-    for (size_t i = 0; i < sizeof deadly / sizeof deadly[0]; i++) {
-        (void)sigaction(deadly[i], &action, NULL);
+    for (size_t i = 0; i < sizeof fatal_signals / sizeof fatal_signals[0]; i++) {
+        (void)sigaction(fatal_signals[i], &action, NULL);
     }
-    vxc_last_wish_add(&wish);
+    vxc_fatal_hook_add(&fatal_cleanup);
 }
 
 /* ---- public interface ---- */
 
 int vxc_top_screen_open(void)
 {
-    static const int heard[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGTSTP, SIGWINCH};
+    static const int numbers[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGTSTP, SIGWINCH};
     sigset_t set;
 
     (void)sigemptyset(&set);
-    for (size_t i = 0; i < sizeof heard / sizeof heard[0]; i++) {
-        (void)sigaddset(&set, heard[i]);
+    for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
+        (void)sigaddset(&set, numbers[i]);
     }
     if (sigprocmask(SIG_BLOCK, &set, &screen.mask) != 0) {
         return errno;
@@ -120,15 +120,15 @@ int vxc_top_screen_open(void)
     if (screen.signals < 0) {
         return errno;
     }
-    expect_crashes();
-    take();
+    install_crash_handlers();
+    enter_full_screen();
     return 0;
 }
 
 void vxc_top_screen_close(void)
 {
-    give_back();
-    vxc_last_wish_withdraw(&wish);
+    restore_terminal();
+    vxc_fatal_hook_remove(&fatal_cleanup);
     (void)close(screen.signals);
     screen.signals = -1;
     (void)sigprocmask(SIG_SETMASK, &screen.mask, NULL);
@@ -156,25 +156,25 @@ void vxc_top_screen_show(struct vxc_slice text)
     vxc_buffer_free(&all);
 }
 
-int vxc_top_screen_signals(void)
+int vxc_top_screen_signal_fd(void)
 {
     return screen.signals;
 }
 
-int vxc_top_screen_keys(void)
+int vxc_top_screen_key_fd(void)
 {
     return screen.has_keys ? STDIN_FILENO : -1;
 }
 
-int vxc_top_screen_signal(void)
+int vxc_top_screen_handle_signals(void)
 {
     struct signalfd_siginfo info;
 
     while (read(screen.signals, &info, sizeof info) == (ssize_t)sizeof info) {
         if (info.ssi_signo == SIGTSTP) {
-            give_back();
+            restore_terminal();
             (void)raise(SIGSTOP); /* until fg or bg */
-            take();
+            enter_full_screen();
         } else if (info.ssi_signo != SIGWINCH) {
             return (int)info.ssi_signo;
         } else {

@@ -5,20 +5,20 @@
 
 #include <stdlib.h>
 
-size_t vxc_top_answering(const struct vxc_top_look *look)
+size_t vxc_top_responding_count(const struct vxc_top_monitor *monitor)
 {
     size_t count = 0;
 
-    for (size_t i = 0; i < look->census.count; i++) {
-        count += look->census.rows[i].status != NULL;
+    for (size_t i = 0; i < monitor->status_poll.count; i++) {
+        count += monitor->status_poll.rows[i].status != NULL;
     }
     return count;
 }
 
-bool vxc_top_lag_of(const struct vxc_top_look *look, const struct vxc_status_poll_row *member,
+bool vxc_top_lag_of(const struct vxc_top_monitor *monitor, const struct vxc_status_poll_row *member,
                     uint64_t *entries)
 {
-    const struct vxc_status_poll_row *primary = vxc_top_primary(look);
+    const struct vxc_status_poll_row *primary = vxc_top_primary(monitor);
 
     *entries = 0;
     if (primary == NULL || member->status == NULL) {
@@ -37,7 +37,8 @@ static const json_t *counts_of(const json_t *status, const char *what)
 }
 
 /* Sums the first `steps` buckets of latency histogram `what` since `before` (NULL = startup). */
-static uint64_t counted(const json_t *now, const json_t *before, const char *what, size_t steps)
+static uint64_t count_samples(const json_t *now, const json_t *before, const char *what,
+                              size_t steps)
 {
     const json_t *new = counts_of(now, what), *old = counts_of(before, what);
     json_int_t sum = 0;
@@ -51,25 +52,27 @@ static uint64_t counted(const json_t *now, const json_t *before, const char *wha
 
 #define SECONDS_MIN 0.05 /* rates over shorter intervals are noise */
 
-static double grown(const struct vxc_top_history *h, const char *name)
+static double increase_of(const struct vxc_top_history *h, const char *name)
 {
-    return (double)vxc_status_number(h->now, name) - (double)vxc_status_number(h->before, name);
+    return (double)vxc_status_number(h->latest, name) -
+           (double)vxc_status_number(h->previous, name);
 }
 
 struct vxc_top_rates vxc_top_rates_of(const struct vxc_status_poll_row *m)
 {
     struct vxc_top_rates rates = {.known = false};
     const struct vxc_top_history *h = m->data;
-    const double seconds = h == NULL || h->before == NULL ? 0 : grown(h, "uptime_ms") / 1000;
+    const double seconds =
+        h == NULL || h->previous == NULL ? 0 : increase_of(h, "uptime_ms") / 1000;
 
     if (m->status == NULL || seconds < SECONDS_MIN ||
-        !json_equal(json_object_get(m->status, "role"), json_object_get(h->before, "role"))) {
+        !json_equal(json_object_get(m->status, "role"), json_object_get(h->previous, "role"))) {
         return rates;
     }
-    const double writes = (double)counted(m->status, h->before, "write", SIZE_MAX);
+    const double writes = (double)count_samples(m->status, h->previous, "write", SIZE_MAX);
     /* All other responses count as reads, except those to our own requests. */
-    const double reads =
-        grown(h, "replies_total") - writes - ((double)h->own_now - (double)h->own_before);
+    const double reads = increase_of(h, "replies_total") - writes -
+                         ((double)h->own_at_latest - (double)h->own_at_previous);
     rates.known = true;
     rates.writes = writes / seconds;
     rates.reads = reads > 0 ? reads / seconds : 0;
@@ -80,21 +83,21 @@ struct vxc_top_rates vxc_top_rates_of(const struct vxc_status_poll_row *m)
 
 uint64_t vxc_top_flush_p99_us(const struct vxc_status_poll_row *m)
 {
-    enum { ENOUGH = 100 }; /* with fewer samples, p99 is just the maximum */
+    enum { SAMPLES_MIN = 100 }; /* with fewer samples, p99 is just the maximum */
     const json_t *steps = json_object_get(json_object_get(m->status, "latency"), "steps_us");
     const struct vxc_top_history *h = m->data;
-    const json_t *before = h == NULL ? NULL : h->window;
-    uint64_t all = counted(m->status, before, "flush", SIZE_MAX);
+    const json_t *before = h == NULL ? NULL : h->window_start;
+    uint64_t all = count_samples(m->status, before, "flush", SIZE_MAX);
 
-    if (all < ENOUGH) {
+    if (all < SAMPLES_MIN) {
         before = NULL;
-        all = counted(m->status, before, "flush", SIZE_MAX);
+        all = count_samples(m->status, before, "flush", SIZE_MAX);
     }
     if (all == 0) {
         return 0;
     }
     for (size_t step = 0; step < json_array_size(steps); step++) {
-        if (counted(m->status, before, "flush", step + 1) * 100 >= all * 99) {
+        if (count_samples(m->status, before, "flush", step + 1) * 100 >= all * 99) {
             return (uint64_t)json_integer_value(json_array_get(steps, step));
         }
     }
@@ -110,7 +113,7 @@ static bool is_cache(const char *name)
            strcmp(name, "event_history") == 0 || strcmp(name, "log_memory") == 0;
 }
 
-const char *vxc_top_fullest(const struct vxc_status_poll_row *m, unsigned *percent)
+const char *vxc_top_fullest_limit(const struct vxc_status_poll_row *m, unsigned *percent)
 {
     const char *fullest = NULL, *name;
     double most = -1;

@@ -18,22 +18,22 @@ enum {
     EVERY_MS = 1000,
     EVERY_MS_MIN = 100, /* faster would be unreadable */
     EVERY_MS_MAX = 3600000,
-    ONCE_MS = 500, /* between the two samples that --once needs for rates */
-    DRAW_MS = 300, /* after this, late members are drawn with their last status */
+    ONCE_MS = 500,          /* between the two samples that --once needs for rates */
+    DRAW_DEADLINE_MS = 300, /* after this, late members are drawn with their last status */
     FDS_MAX = VXC_STATUS_POLL_MAX + 3, /* plus the lists, signals and keys */
 };
 
 struct top {
     struct vxc_cli *cli;
-    struct vxc_top_look look;
+    struct vxc_top_monitor monitor;
     struct vxc_top_lists *lists;
     struct vxc_top_frame frame;
     uint64_t every_ms;
-    enum vxc_top_order order;
+    enum vxc_top_session_order order;
     enum vxc_top_client_order client_order;
     struct vxc_buffer clients; /* array of struct vxc_top_client */
     bool paused, on_screen;
-    uint64_t asked_ms;
+    uint64_t refreshed_ms;
 };
 
 /* The view is valid until the next dispatch(). */
@@ -43,8 +43,8 @@ static struct vxc_top_view view_of(struct top *t)
 
     vxc_buffer_clear(&t->clients);
     vxc_top_clients_add(&t->clients, vxc_top_lists_connections(t->lists), only);
-    for (size_t i = 0; i < t->look.census.count; i++) {
-        const struct vxc_status_poll_row *m = &t->look.census.rows[i];
+    for (size_t i = 0; i < t->monitor.status_poll.count; i++) {
+        const struct vxc_status_poll_row *m = &t->monitor.status_poll.rows[i];
         const struct vxc_top_history *history = m->data;
 
         if (m->status != NULL && history != NULL) {
@@ -53,7 +53,7 @@ static struct vxc_top_view view_of(struct top *t)
     }
     const size_t count = vxc_top_clients_rank(&t->clients, t->client_order);
 
-    return (struct vxc_top_view){.look = &t->look,
+    return (struct vxc_top_view){.monitor = &t->monitor,
                                  .lists = t->lists,
                                  .order = t->order,
                                  .clients = (const void *)t->clients.data,
@@ -65,35 +65,36 @@ static struct vxc_top_view view_of(struct top *t)
 
 /* ---- polling ---- */
 
-static void ask(struct top *t)
+static void start_refresh(struct top *t)
 {
-    const struct vxc_status_poll_row *primary = vxc_top_primary(&t->look);
+    const struct vxc_status_poll_row *primary = vxc_top_primary(&t->monitor);
     const bool is_upgraded = primary == NULL || primary->parsed->state_format >= VXC_FORMAT_ACCESS;
 
-    t->asked_ms = vxc_clock_now_ms();
-    vxc_top_look_ask(&t->look, t->client_order);
-    vxc_top_lists_ask(t->lists, t->order, t->client_order, is_upgraded);
+    t->refreshed_ms = vxc_clock_now_ms();
+    vxc_top_monitor_refresh(&t->monitor, t->client_order);
+    vxc_top_lists_refresh(t->lists, t->order, t->client_order, is_upgraded);
 }
 
 /* Handles received responses. Returns true if none is outstanding. */
-static bool turn(struct top *t)
+static bool dispatch(struct top *t)
 {
-    const bool lists = vxc_top_lists_turn(t->lists);
+    const bool lists = vxc_top_lists_dispatch(t->lists);
 
-    t->look.others = vxc_top_lists_answers(t->lists);
-    return vxc_top_look_turn(&t->look) && lists;
+    t->monitor.list_responses = vxc_top_lists_response_count(t->lists);
+    return vxc_top_monitor_dispatch(&t->monitor) && lists;
 }
 
 /* Waits for a response, the timeout or, in full-screen mode, a signal or key. */
-static void wait_for(const struct top *t, uint64_t timeout_ms, bool *signal, bool *key)
+static void wait_for_events(const struct top *t, uint64_t timeout_ms, bool *signal, bool *key)
 {
     struct pollfd fds[FDS_MAX];
     int64_t wait_ms = (int64_t)timeout_ms;
     nfds_t count = 2;
 
-    fds[0] = (struct pollfd){.fd = t->on_screen ? vxc_top_screen_signals() : -1, .events = POLLIN};
-    fds[1] = (struct pollfd){.fd = t->on_screen ? vxc_top_screen_keys() : -1, .events = POLLIN};
-    count += vxc_status_poll_fds(&t->look.census, fds + count, &wait_ms);
+    fds[0] =
+        (struct pollfd){.fd = t->on_screen ? vxc_top_screen_signal_fd() : -1, .events = POLLIN};
+    fds[1] = (struct pollfd){.fd = t->on_screen ? vxc_top_screen_key_fd() : -1, .events = POLLIN};
+    count += vxc_status_poll_fds(&t->monitor.status_poll, fds + count, &wait_ms);
     fds[count++] = vxc_top_lists_poll(t->lists, &wait_ms);
     const bool any = poll(fds, count, (int)wait_ms) > 0;
     *signal = any && fds[0].revents != 0;
@@ -101,19 +102,19 @@ static void wait_for(const struct top *t, uint64_t timeout_ms, bool *signal, boo
 }
 
 /* Refreshes, and waits until all members have responded or the poll times out. */
-static void look_once(struct top *t)
+static void refresh_and_wait(struct top *t)
 {
     bool signal, key;
 
-    ask(t);
-    while (!turn(t) && vxc_clock_now_ms() - t->asked_ms < VXC_STATUS_POLL_MS) {
-        wait_for(t, 100, &signal, &key);
+    start_refresh(t);
+    while (!dispatch(t) && vxc_clock_now_ms() - t->refreshed_ms < VXC_STATUS_POLL_MS) {
+        wait_for_events(t, 100, &signal, &key);
     }
 }
 
 /* ---- output ---- */
 
-static int show(struct top *t)
+static int show_view(struct top *t)
 {
     const enum vxc_out_mode mode = t->cli->out.mode;
     const struct vxc_top_view view = view_of(t);
@@ -138,7 +139,7 @@ static int show(struct top *t)
 /* ---- main loop ---- */
 
 /* Returns true to quit. */
-static bool take_key(struct top *t)
+static bool handle_keys(struct top *t)
 {
     char keys[64];
     const ssize_t count = read(STDIN_FILENO, keys, sizeof keys);
@@ -154,11 +155,11 @@ static bool take_key(struct top *t)
             break;
         case 's':
             t->order = (t->order + 1) % VXC_TOP_ORDERS_COUNT;
-            t->asked_ms = 0; /* refresh now, in the new order */
+            t->refreshed_ms = 0; /* refresh now, in the new order */
             break;
         case 'c':
             t->client_order = (t->client_order + 1) % VXC_TOP_CLIENT_ORDERS_COUNT;
-            t->asked_ms = 0;
+            t->refreshed_ms = 0;
             break;
         case 27: /* ignore the rest of an escape sequence */
             return false;
@@ -170,50 +171,50 @@ static bool take_key(struct top *t)
 }
 
 /* Runs until q or a signal, and returns the exit status. */
-static int live(struct top *t)
+static int run_live(struct top *t)
 {
     bool drawn = false, signal, key;
 
     for (;;) {
-        if (!t->paused && vxc_clock_now_ms() - t->asked_ms >= t->every_ms) {
-            ask(t);
+        if (!t->paused && vxc_clock_now_ms() - t->refreshed_ms >= t->every_ms) {
+            start_refresh(t);
             drawn = false;
         }
-        const bool all = turn(t);
-        uint64_t since_ms = vxc_clock_now_ms() - t->asked_ms;
-        if (!drawn && (all || since_ms >= DRAW_MS)) {
-            const int rv = show(t);
+        const bool all_responded = dispatch(t);
+        uint64_t since_ms = vxc_clock_now_ms() - t->refreshed_ms;
+        if (!drawn && (all_responded || since_ms >= DRAW_DEADLINE_MS)) {
+            const int rv = show_view(t);
             drawn = true;
             if (rv != 0 || (!t->on_screen && (fflush(stdout) != 0 || ferror(stdout)))) {
                 return rv; /* vxc_out_finish() reports write errors */
             }
         }
-        const uint64_t next_ms = t->paused ? EVERY_MS_MAX : drawn ? t->every_ms : DRAW_MS;
+        const uint64_t next_ms = t->paused ? EVERY_MS_MAX : drawn ? t->every_ms : DRAW_DEADLINE_MS;
         since_ms = t->paused ? 0 : since_ms;
-        wait_for(t, next_ms > since_ms ? next_ms - since_ms : 0, &signal, &key);
-        const int number = signal ? vxc_top_screen_signal() : 0;
+        wait_for_events(t, next_ms > since_ms ? next_ms - since_ms : 0, &signal, &key);
+        const int number = signal ? vxc_top_screen_handle_signals() : 0;
         if (number != 0) {
             return VXC_EXIT_SIGNAL + number;
         }
-        if (key && take_key(t)) {
+        if (key && handle_keys(t)) {
             return VXC_EXIT_DONE;
         }
         drawn = drawn && !signal && !key;
     }
 }
 
-static int live_on_screen(struct top *t)
+static int run_full_screen(struct top *t)
 {
-    const int failed = vxc_top_screen_open();
+    const int error = vxc_top_screen_open();
     int rv;
 
-    if (failed != 0) {
+    if (error != 0) {
         return vxc_cli_fail(t->cli, VXC_EXIT_REFUSED, "cannot set up the terminal: %s",
-                            strerror(failed));
+                            strerror(error));
     }
     t->on_screen = t->frame.screen = true;
     t->frame.color = t->cli->out.color;
-    rv = live(t);
+    rv = run_live(t);
     vxc_top_screen_close();
     return rv;
 }
@@ -244,7 +245,7 @@ static int fail_unreached(const struct vxc_cli *cli, const struct vxc_status_pol
                              row->err.text);
 }
 
-static int begin(struct top *t)
+static int connect_to_members(struct top *t)
 {
     int rv = vxc_cli_client(t->cli); /* only to find the endpoints */
 
@@ -255,15 +256,15 @@ static int begin(struct top *t)
     if (t->lists == NULL) {
         return vxc_cli_fail_code(t->cli, VXC_ENOMEM, "");
     }
-    vxc_top_look_begin(&t->look, t->cli->endpoints);
-    look_once(t);
-    if (vxc_top_answering(&t->look) == 0) {
-        return fail_unreached(t->cli, &t->look.census.rows[0]);
+    vxc_top_monitor_init(&t->monitor, t->cli->endpoints);
+    refresh_and_wait(t);
+    if (vxc_top_responding_count(&t->monitor) == 0) {
+        return fail_unreached(t->cli, &t->monitor.status_poll.rows[0]);
     }
-    look_once(t); /* baseline for rates, excluding the load of connecting */
-    if (vxc_namespace_filter(t->cli) != NULL && vxc_top_lists_why(t->lists)[0] != '\0') {
+    refresh_and_wait(t); /* baseline for rates, excluding the load of connecting */
+    if (vxc_namespace_filter(t->cli) != NULL && vxc_top_lists_error(t->lists)[0] != '\0') {
         vxc_cli_print_message(t->cli, "cannot list sessions and locks: %s",
-                              vxc_top_lists_why(t->lists));
+                              vxc_top_lists_error(t->lists));
     }
     return 0;
 }
@@ -275,13 +276,13 @@ static int show_once(struct top *t)
 
     for (uint64_t now_ms = vxc_clock_now_ms(), began_ms = now_ms; now_ms - began_ms < t->every_ms;
          now_ms = vxc_clock_now_ms()) {
-        wait_for(t, t->every_ms - (now_ms - began_ms), &signal, &key);
-        (void)turn(t);
+        wait_for_events(t, t->every_ms - (now_ms - began_ms), &signal, &key);
+        (void)dispatch(t);
     }
-    look_once(t);
-    rv = show(t);
-    if (rv == 0 && !t->look.diagnosis.has_primary) {
-        rv = vxc_cli_fail(t->cli, VXC_EXIT_UNREACHED,
+    refresh_and_wait(t);
+    rv = show_view(t);
+    if (rv == 0 && !t->monitor.diagnosis.has_primary) {
+        rv = vxc_cli_fail(t->cli, VXC_EXIT_UNREACHABLE,
                           "the cluster has no primary: reads and writes are rejected");
     }
     return rv;
@@ -296,15 +297,15 @@ static int run(struct vxc_cli *cli)
     *t = (struct top){.cli = cli};
     rv = read_options(t);
     if (rv == 0) {
-        rv = begin(t);
+        rv = connect_to_members(t);
     }
     if (rv == 0) {
         const bool json = cli->out.mode == VXC_OUT_JSON || cli->out.mode == VXC_OUT_JSONL;
-        rv = vxc_cli_has(cli, VXC_OPTION_ONCE) ? show_once(t)
-             : !json && vxc_top_screen_can()   ? live_on_screen(t)
-                                               : live(t);
+        rv = vxc_cli_has(cli, VXC_OPTION_ONCE)        ? show_once(t)
+             : !json && vxc_top_screen_is_supported() ? run_full_screen(t)
+                                                      : run_live(t);
     }
-    vxc_status_poll_free(&t->look.census);
+    vxc_status_poll_free(&t->monitor.status_poll);
     vxc_top_lists_free(t->lists);
     vxc_buffer_free(&t->frame.text);
     vxc_buffer_free(&t->clients);

@@ -69,7 +69,7 @@ static const char *age_text(uint64_t ms, char text[NUMBER_SIZE])
 
 static void draw_summary(const struct vxc_top_view *view, struct vxc_top_frame *frame)
 {
-    const struct vxc_status_poll_row *primary = vxc_top_primary(view->look);
+    const struct vxc_status_poll_row *primary = vxc_top_primary(view->monitor);
     char line[256], clock[16] = "", writes[NUMBER_SIZE];
     const time_t now = time(NULL);
     struct tm tm;
@@ -79,8 +79,8 @@ static void draw_summary(const struct vxc_top_view *view, struct vxc_top_frame *
     }
     if (primary == NULL) {
         (void)snprintf(line, sizeof line, "%s  %s  %zu of %zu members reachable%s", clock,
-                       view->look->diagnosis.has_primary ? "PRIMARY UNREACHABLE" : "NO PRIMARY",
-                       vxc_top_answering(view->look), view->look->census.count,
+                       view->monitor->diagnosis.has_primary ? "PRIMARY UNREACHABLE" : "NO PRIMARY",
+                       vxc_top_responding_count(view->monitor), view->monitor->status_poll.count,
                        view->paused ? "  (paused)" : "");
         vxc_top_frame_line(frame, VXC_TOP_RED, line);
         return;
@@ -100,7 +100,7 @@ static void draw_summary(const struct vxc_top_view *view, struct vxc_top_frame *
 
 /* ---- members ---- */
 
-static void put_place(struct vxc_top_table *t, const struct vxc_status_poll_row *m)
+static void put_id_and_address(struct vxc_top_table *t, const struct vxc_status_poll_row *m)
 {
     if (m->id == 0) {
         vxc_top_table_cell(t, "–");
@@ -110,7 +110,7 @@ static void put_place(struct vxc_top_table *t, const struct vxc_status_poll_row 
     vxc_top_table_cell(t, "%s", m->address);
 }
 
-static void put_member(struct vxc_top_table *t, const struct vxc_top_look *look,
+static void put_member(struct vxc_top_table *t, const struct vxc_top_monitor *monitor,
                        const struct vxc_status_poll_row *m)
 {
     const char *role = json_string_value(json_object_get(m->status, "role"));
@@ -120,11 +120,11 @@ static void put_member(struct vxc_top_table *t, const struct vxc_top_look *look,
     uint64_t lag;
 
     vxc_top_table_cell(t, "%s",
-                       role == NULL ? "?" : vxc_role_for_display(role, vxc_terminal_is(stdout)));
+                       role == NULL ? "?" : vxc_role_for_display(role, vxc_is_terminal(stdout)));
     vxc_top_table_cell(t, "%" PRIu64, vxc_status_number(m->status, "term"));
     vxc_top_table_cell(t, "%" PRIu64, vxc_status_number(m->status, "commit_index"));
     vxc_top_table_cell(t, "%" PRIu64, vxc_status_number(m->status, "applied_index"));
-    if (vxc_top_lag_of(look, m, &lag)) {
+    if (vxc_top_lag_of(monitor, m, &lag)) {
         vxc_top_table_cell(t, "%" PRIu64, lag);
     } else {
         vxc_top_table_cell(t, "–");
@@ -134,7 +134,7 @@ static void put_member(struct vxc_top_table *t, const struct vxc_top_look *look,
     vxc_top_table_cell(t, "%s", rate_text(rates.known, rates.writes, text));
     vxc_top_table_cell(t, "%s", rate_text(rates.known, rates.reads, text));
     vxc_top_table_cell(t, "%" PRIu64, vxc_status_number(m->status, "connections"));
-    const char *fullest = vxc_top_fullest(m, &percent);
+    const char *fullest = vxc_top_fullest_limit(m, &percent);
     if (fullest != NULL && percent > 0) {
         vxc_top_table_cell(t, "%u%% %s", percent, fullest);
     } else {
@@ -143,9 +143,9 @@ static void put_member(struct vxc_top_table *t, const struct vxc_top_look *look,
     vxc_top_table_cell(t, "%s", age_text(vxc_status_number(m->status, "uptime_ms"), text));
 }
 
-static void draw_members(const struct vxc_top_look *look, struct vxc_top_frame *frame)
+static void draw_members(const struct vxc_top_monitor *monitor, struct vxc_top_frame *frame)
 {
-    const struct vxc_topology *topology = &look->diagnosis.topology;
+    const struct vxc_topology *topology = &monitor->diagnosis.topology;
     const bool has_sites = vxc_topology_has_sites(topology);
     const char *const site = has_sites ? "SITE" : "";
     const struct vxc_top_column columns[] = {
@@ -153,19 +153,19 @@ static void draw_members(const struct vxc_top_look *look, struct vxc_top_frame *
         {"TERM", false, 5},  {"COMMIT", false, 6},  {"APPLIED", false, 9},  {"LAG", false, 1},
         {"FLUSH", false, 7}, {"P99", false, 3},     {"WRITES/S", false, 2}, {"READS/S", false, 2},
         {"CONNS", false, 8}, {"FULLEST", true, 10}, {"UP", false, 11},      {NULL, false, 0}};
-    const struct vxc_status_poll_row *primary = vxc_top_primary(look);
+    const struct vxc_status_poll_row *primary = vxc_top_primary(monitor);
     struct vxc_top_table t;
 
-    vxc_top_table_begin(&t, columns, look->census.count);
-    for (size_t i = 0; i < look->census.count; i++) {
-        const struct vxc_status_poll_row *m = &look->census.rows[i];
+    vxc_top_table_begin(&t, columns, monitor->status_poll.count);
+    for (size_t i = 0; i < monitor->status_poll.count; i++) {
+        const struct vxc_status_poll_row *m = &monitor->status_poll.rows[i];
         (void)vxc_top_table_row(&t, m->status == NULL ? VXC_TOP_RED
                                     : m == primary    ? VXC_TOP_BOLD
                                                       : VXC_TOP_PLAIN);
-        put_place(&t, m);
+        put_id_and_address(&t, m);
         vxc_top_table_cell(&t, "%s", has_sites ? vxc_topology_site_of(topology, m) : "");
         if (m->status != NULL) {
-            put_member(&t, look, m);
+            put_member(&t, monitor, m);
         } else {
             vxc_top_table_cell(&t, "unreachable");
         }
@@ -175,25 +175,25 @@ static void draw_members(const struct vxc_top_look *look, struct vxc_top_frame *
 
 /* ---- findings and errors ---- */
 
-static void draw_troubles(const struct vxc_top_view *view, struct vxc_top_frame *frame)
+static void draw_findings(const struct vxc_top_view *view, struct vxc_top_frame *frame)
 {
-    const struct vxc_diagnosis *d = &view->look->diagnosis;
+    const struct vxc_diagnosis *d = &view->monitor->diagnosis;
     char line[VXC_ERROR_TEXT_MAX + 64];
-    const char *why = vxc_top_lists_why(view->lists);
+    const char *why = vxc_top_lists_error(view->lists);
 
     for (const struct vxc_finding *f = d->findings; f < d->findings + d->count; f++) {
         vxc_top_frame_line(frame, f->severity == VXC_NOTICE ? VXC_TOP_DIM : VXC_TOP_RED,
                            vxc_finding_text(f).text);
     }
-    for (size_t i = 0; i < view->look->census.count; i++) {
-        const struct vxc_status_poll_row *m = &view->look->census.rows[i];
+    for (size_t i = 0; i < view->monitor->status_poll.count; i++) {
+        const struct vxc_status_poll_row *m = &view->monitor->status_poll.rows[i];
         if (m->status == NULL && m->err.text[0] != '\0') {
             (void)snprintf(line, sizeof line, "%.40s: %s", m->address, m->err.text);
             vxc_top_frame_line(frame, VXC_TOP_RED,
                                strstr(m->err.text, m->address) != NULL ? m->err.text : line);
         }
     }
-    if (why[0] != '\0' && vxc_top_primary(view->look) != NULL) {
+    if (why[0] != '\0' && vxc_top_primary(view->monitor) != NULL) {
         (void)snprintf(line, sizeof line, "cannot list sessions and locks: %s", why);
         vxc_top_frame_line(frame, VXC_TOP_RED, line);
     }
@@ -203,7 +203,7 @@ static void draw_troubles(const struct vxc_top_view *view, struct vxc_top_frame 
 
 static void put_name(struct vxc_top_table *t, const struct vxc_top_name *name)
 {
-    vxc_top_table_bytes(t, vxc_slice(name->data, name->size), name->cut);
+    vxc_top_table_bytes(t, vxc_slice(name->data, name->size), name->is_truncated);
 }
 
 static void put_process(struct vxc_top_table *t, struct vxc_process process,
@@ -271,7 +271,7 @@ static void draw_locks(const struct vxc_top_view *view, struct vxc_top_frame *fr
         }
         vxc_top_table_cell(&t, "%" PRIu64, l->session);
         vxc_top_table_cell(&t, "%" PRIu64, l->token);
-        put_name(&t, &l->place);
+        put_name(&t, &l->namespace_name);
     }
     vxc_top_table_end(&t, frame);
 }
@@ -324,7 +324,7 @@ static void draw_keys(const struct vxc_top_view *view, struct vxc_top_frame *fra
     static const char *const client_orders[] = {"requests", "traffic", "connections"};
     char line[128];
 
-    while (vxc_top_frame_left(frame) > 1) {
+    while (vxc_top_frame_lines_left(frame) > 1) {
         vxc_top_frame_line(frame, VXC_TOP_PLAIN, "");
     }
     (void)snprintf(line, sizeof line, "q quit  space %s  c clients by %s  s sessions by %s",
@@ -335,7 +335,7 @@ static void draw_keys(const struct vxc_top_view *view, struct vxc_top_frame *fra
 
 static size_t lines_left(const struct vxc_top_frame *frame, size_t reserved)
 {
-    return vxc_top_frame_left(frame) - vxc_min_u64(reserved, vxc_top_frame_left(frame));
+    return vxc_top_frame_lines_left(frame) - vxc_min_u64(reserved, vxc_top_frame_lines_left(frame));
 }
 
 /* A table has a blank line and a heading before its rows. */
@@ -351,8 +351,8 @@ void vxc_top_draw(const struct vxc_top_view *view, struct vxc_top_frame *frame)
 
     vxc_top_frame_begin(frame);
     draw_summary(view, frame);
-    draw_members(view->look, frame);
-    draw_troubles(view, frame);
+    draw_members(view->monitor, frame);
+    draw_findings(view, frame);
     if (frame->lines == SIZE_MAX) {
         draw_clients(view, frame, SIZE_MAX);
         draw_locks(view, frame, SIZE_MAX);

@@ -7,9 +7,9 @@
 #include "tools/vxc/top/poll.h"
 
 struct vxc_top_view {
-    const struct vxc_top_look *look;
+    const struct vxc_top_monitor *monitor;
     const struct vxc_top_lists *lists;
-    enum vxc_top_order order; /* of the sessions */
+    enum vxc_top_session_order order; /* of the sessions */
     const struct vxc_top_client *clients;
     size_t client_count;
     enum vxc_top_client_order client_order;

@@ -11,10 +11,10 @@
 
 struct exporter {
     struct vxc_cli *cli;
-    struct vxc_source source;
+    struct vxc_fetch_source source;
     struct vxc_typed typed;
-    enum vxc_entry_of of;
-    bool of_namespace;
+    enum vxc_entry_kind kind;
+    bool is_namespace;
     struct vxc_slice name; /* of the map, set or multimap */
     uint64_t left;         /* lines left under --limit */
     struct vxc_buffer line;
@@ -34,8 +34,8 @@ static int print_line(struct exporter *e, int code)
 static int on_entry(void *data, const struct vxc_source_row *row)
 {
     struct exporter *e = data;
-    const struct vxc_entry entry = {.of = e->of,
-                                    .in_namespace = e->of_namespace,
+    const struct vxc_entry entry = {.kind = e->kind,
+                                    .in_namespace = e->is_namespace,
                                     .name = e->name,
                                     .key = row->key,
                                     .value = row->value,
@@ -51,24 +51,24 @@ static int on_object(void *data, const struct vxc_source_row *row)
     struct exporter *e = data;
     int rv;
 
-    if (vxc_transfer_skips(e->of, row->key)) {
+    if (vxc_transfer_skips(e->kind, row->key)) {
         vxc_cli_print_message(e->cli, "skipping " VXC_VERTX_HA_MAP
                                       ", which describes running Vert.x nodes");
         return 0;
     }
     e->name = row->key;
-    rv = print_line(e, vxc_entry_line_write_object(&e->line, e->of, e->name));
-    return rv != 0 ? rv : vxc_source_scan(&e->source, e->of, e->name, e, on_entry);
+    rv = print_line(e, vxc_entry_line_write_object(&e->line, e->kind, e->name));
+    return rv != 0 ? rv : vxc_source_scan(&e->source, e->kind, e->name, e, on_entry);
 }
 
 static int export_namespace(struct exporter *e)
 {
     int rv = 0;
 
-    for (int of = 0; rv == 0 && of < VXC_ENTRY_OF_NAMESPACE; of++) {
-        e->of = (enum vxc_entry_of)of;
-        rv = vxc_source_list(&e->source, e->of, e,
-                             e->of == VXC_ENTRY_OF_COUNTERS ? on_entry : on_object);
+    for (int kind = 0; rv == 0 && kind < VXC_ENTRY_OF_NAMESPACE; kind++) {
+        e->kind = (enum vxc_entry_kind)kind;
+        rv = vxc_source_list(&e->source, e->kind, e,
+                             e->kind == VXC_ENTRY_OF_COUNTERS ? on_entry : on_object);
     }
     if (rv == 0 && !ferror(e->cli->out.file)) {
         vxc_out_plain(&e->cli->out, vxc_slice_of_string(VXC_ENTRY_LINE_END "\n"));
@@ -78,33 +78,33 @@ static int export_namespace(struct exporter *e)
 
 static int export_object(struct exporter *e)
 {
-    const int rv = vxc_source_require(&e->source, e->of, e->name);
+    const int rv = vxc_source_require(&e->source, e->kind, e->name);
 
-    return rv != 0 ? rv : vxc_source_scan(&e->source, e->of, e->name, e, on_entry);
+    return rv != 0 ? rv : vxc_source_scan(&e->source, e->kind, e->name, e, on_entry);
 }
 
 /* Selects the namespace named by the argument, without creating it. */
 static int enter_namespace(struct vxc_cli *cli)
 {
-    bool nowhere = false;
-    int rv = vxc_namespace_take_argument(cli);
+    bool namespace_missing = false;
+    int rv = vxc_namespace_set_from_argument(cli);
 
     if (rv == 0 && !vxc_cli_has(cli, VXC_OPTION_SNAPSHOT)) {
-        rv = vxc_namespace_look(cli, &nowhere);
+        rv = vxc_namespace_check(cli, &namespace_missing);
     }
-    return nowhere ? VXC_EXIT_FALSE : rv;
+    return namespace_missing ? VXC_EXIT_FALSE : rv;
 }
 
-int vxc_run_export(struct vxc_cli *cli, enum vxc_entry_of of)
+int vxc_run_export(struct vxc_cli *cli, enum vxc_entry_kind kind)
 {
-    struct exporter e = {.cli = cli, .of = of, .of_namespace = of == VXC_ENTRY_OF_NAMESPACE};
+    struct exporter e = {.cli = cli, .kind = kind, .is_namespace = kind == VXC_ENTRY_OF_NAMESPACE};
     struct vxc_bytes name = {0};
     int rv = vxc_cli_count(cli, VXC_OPTION_LIMIT, 0, UINT64_MAX, UINT64_MAX, &e.left);
 
     rv = rv != 0 ? rv : vxc_typed_init(&e.typed, cli, false, false); /* sends no request */
-    if (rv == 0 && e.of_namespace) {
+    if (rv == 0 && e.is_namespace) {
         rv = enter_namespace(cli);
-    } else if (rv == 0 && of != VXC_ENTRY_OF_COUNTERS) {
+    } else if (rv == 0 && kind != VXC_ENTRY_OF_COUNTERS) {
         rv = vxc_cli_bytes(cli, cli->argv[0], vxc_cli_has(cli, VXC_OPTION_NAME64), false, &name);
     }
     if (rv != 0 || e.left == 0) {
@@ -114,9 +114,9 @@ int vxc_run_export(struct vxc_cli *cli, enum vxc_entry_of of)
     e.name = vxc_slice_of(name);
     rv = vxc_source_open(cli, &e.source);
     if (rv == 0) {
-        rv = e.of_namespace                ? export_namespace(&e)
-             : of == VXC_ENTRY_OF_COUNTERS ? vxc_source_list(&e.source, of, &e, on_entry)
-                                           : export_object(&e);
+        rv = e.is_namespace                  ? export_namespace(&e)
+             : kind == VXC_ENTRY_OF_COUNTERS ? vxc_source_list(&e.source, kind, &e, on_entry)
+                                             : export_object(&e);
     }
     vxc_source_close(&e.source);
     vxc_buffer_free(&e.line);

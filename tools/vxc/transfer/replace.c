@@ -14,20 +14,20 @@ static const struct {
     [VXC_ENTRY_OF_COUNTERS] = {.destroy = VXC_CALL_COUNTER_DESTROY},
 };
 
-bool vxc_transfer_skips(enum vxc_entry_of of, struct vxc_slice name)
+bool vxc_transfer_skips(enum vxc_entry_kind kind, struct vxc_slice name)
 {
-    return of == VXC_ENTRY_OF_MAP && vxc_slice_equal(name, vxc_slice_of_string(VXC_VERTX_HA_MAP));
+    return kind == VXC_ENTRY_OF_MAP && vxc_slice_equal(name, vxc_slice_of_string(VXC_VERTX_HA_MAP));
 }
 
-bool vxc_transfer_replaces(const struct vxc_import_input *input, enum vxc_entry_of of,
+bool vxc_transfer_replaces(const struct vxc_import_input *input, enum vxc_entry_kind kind,
                            struct vxc_slice name)
 {
     return vxc_cli_has(input->cli, VXC_OPTION_REPLACE) &&
-           !(input->of == VXC_ENTRY_OF_NAMESPACE && vxc_transfer_skips(of, name));
+           !(input->kind == VXC_ENTRY_OF_NAMESPACE && vxc_transfer_skips(kind, name));
 }
 
 struct listing {
-    enum vxc_entry_of of;
+    enum vxc_entry_kind kind;
     void *data;
     vxc_replaced_cb on_object;
 };
@@ -36,26 +36,26 @@ static int on_listed(void *data, const struct vxc_source_row *row)
 {
     const struct listing *l = data;
 
-    return vxc_transfer_skips(l->of, row->key) ? 0 : l->on_object(l->data, l->of, row->key);
+    return vxc_transfer_skips(l->kind, row->key) ? 0 : l->on_object(l->data, l->kind, row->key);
 }
 
 int vxc_transfer_each_replaced(struct vxc_import_input *input, void *data,
                                vxc_replaced_cb on_object)
 {
-    struct vxc_source source;
+    struct vxc_fetch_source source;
     int rv;
 
     if (!vxc_cli_has(input->cli, VXC_OPTION_REPLACE)) {
         return 0;
     }
-    if (input->of != VXC_ENTRY_OF_NAMESPACE) {
-        return on_object(data, input->of, vxc_slice_of(input->name));
+    if (input->kind != VXC_ENTRY_OF_NAMESPACE) {
+        return on_object(data, input->kind, vxc_slice_of(input->name));
     }
     rv = vxc_source_open(input->cli, &source);
     for (int kind = 0; rv == 0 && kind < VXC_ENTRY_OF_NAMESPACE; kind++) {
-        struct listing listing = {(enum vxc_entry_of)kind, data, on_object};
+        struct listing listing = {(enum vxc_entry_kind)kind, data, on_object};
 
-        rv = vxc_source_list(&source, listing.of, &listing, on_listed);
+        rv = vxc_source_list(&source, listing.kind, &listing, on_listed);
     }
     vxc_source_close(&source);
     return rv;
@@ -66,11 +66,11 @@ struct removal {
     bool has_changed;
 };
 
-static int remove_object(void *data, enum vxc_entry_of of, struct vxc_slice name)
+static int remove_object(void *data, enum vxc_entry_kind kind, struct vxc_slice name)
 {
     struct removal *r = data;
-    struct vxc_request request =
-        vxc_request(r->input->of == VXC_ENTRY_OF_NAMESPACE ? calls[of].destroy : calls[of].clear);
+    struct vxc_request request = vxc_request(
+        r->input->kind == VXC_ENTRY_OF_NAMESPACE ? calls[kind].destroy : calls[kind].clear);
     struct vxc_reply reply = {0};
     int rv = vxc_import_check_signal(r->input);
 

@@ -32,8 +32,8 @@ static const struct {
 
 /* One list or scan in progress. */
 struct walk {
-    struct vxc_source *source;
-    enum vxc_entry_of of;
+    struct vxc_fetch_source *source;
+    enum vxc_entry_kind kind;
     bool is_list;
     struct vxc_slice name;
     void *data;
@@ -44,7 +44,7 @@ struct walk {
 
 /* ---- opening ---- */
 
-static int fail_missing(const struct vxc_source *s, const char *what, struct vxc_slice name)
+static int fail_missing(const struct vxc_fetch_source *s, const char *what, struct vxc_slice name)
 {
     struct vxc_buffer shown = {0};
     int status;
@@ -60,7 +60,7 @@ static int fail_missing(const struct vxc_source *s, const char *what, struct vxc
     return status;
 }
 
-static int query(struct vxc_source *s, struct vxc_command *command, struct vxc_result *result)
+static int query(struct vxc_fetch_source *s, struct vxc_command *command, struct vxc_result *result)
 {
     struct vxc_error err = {0};
 
@@ -72,11 +72,12 @@ static int query(struct vxc_source *s, struct vxc_command *command, struct vxc_r
     return result->code != VXC_OK ? vxc_cli_fail_code(s->cli, result->code, result->text) : 0;
 }
 
-static int open_snapshot(struct vxc_source *s)
+static int open_snapshot(struct vxc_fetch_source *s)
 {
-    const char *space = s->cli->value[VXC_OPTION_NAMESPACE];
-    struct vxc_command find = {.op = VXC_OP_NAMESPACE_FIND,
-                               .name = vxc_slice_of_string(space != NULL ? space : "")};
+    const char *namespace_name = s->cli->value[VXC_OPTION_NAMESPACE];
+    struct vxc_command find = {
+        .op = VXC_OP_NAMESPACE_FIND,
+        .name = vxc_slice_of_string(namespace_name != NULL ? namespace_name : "")};
     struct vxc_error err = {0};
     struct vxc_result result;
     int rv = vxc_snapshot_open_view(s->cli, s->cli->value[VXC_OPTION_SNAPSHOT], &s->view);
@@ -95,22 +96,22 @@ static int open_snapshot(struct vxc_source *s)
     return rv == 0 && !result.found ? fail_missing(s, "namespace", find.name) : rv;
 }
 
-int vxc_source_open(struct vxc_cli *cli, struct vxc_source *s)
+int vxc_source_open(struct vxc_cli *cli, struct vxc_fetch_source *s)
 {
-    *s = (struct vxc_source){.cli = cli, .has_expiry = true};
+    *s = (struct vxc_fetch_source){.cli = cli, .has_expiry = true};
     return vxc_cli_has(cli, VXC_OPTION_SNAPSHOT) ? open_snapshot(s) : 0;
 }
 
-void vxc_source_close(struct vxc_source *s)
+void vxc_source_close(struct vxc_fetch_source *s)
 {
     vxc_fsm_free(s->fsm);
     vxc_table_free(s->table);
-    vxc_snapshot_state_close(&s->view);
+    vxc_snapshot_unpacked_close(&s->view);
 }
 
-int vxc_source_require(struct vxc_source *s, enum vxc_entry_of of, struct vxc_slice name)
+int vxc_source_require(struct vxc_fetch_source *s, enum vxc_entry_kind kind, struct vxc_slice name)
 {
-    struct vxc_command size = {.op = kinds[of].size_op, .name = name};
+    struct vxc_command size = {.op = kinds[kind].size_op, .name = name};
     struct vxc_result result;
     int rv;
 
@@ -118,18 +119,18 @@ int vxc_source_require(struct vxc_source *s, enum vxc_entry_of of, struct vxc_sl
         return 0;
     }
     rv = query(s, &size, &result);
-    return rv == 0 && !result.found ? fail_missing(s, vxc_entry_type_name(of), name) : rv;
+    return rv == 0 && !result.found ? fail_missing(s, vxc_entry_type_name(kind), name) : rv;
 }
 
 /* ---- prefixes ---- */
 
-bool vxc_source_next_prefix(const struct vxc_cli *cli, bool of_keys, unsigned *position,
+bool vxc_source_next_prefix(const struct vxc_cli *cli, bool for_keys, unsigned *position,
                             struct vxc_buffer *prefix)
 {
     /* The tags of readable payloads, in key order. The first pass has no tag. */
     static const char tags[] = "\0BabdfhijlUsty";
     const char *text = cli->value[VXC_OPTION_PREFIX] != NULL ? cli->value[VXC_OPTION_PREFIX] : "";
-    const bool is_decoded = of_keys && (cli->out.terminal || vxc_cli_has(cli, VXC_OPTION_TYPE));
+    const bool is_decoded = for_keys && (cli->out.terminal || vxc_cli_has(cli, VXC_OPTION_TYPE));
 
     while (*position < (is_decoded ? sizeof tags - 1 : 1)) {
         const int rv = vxc_value_key_prefix(tags[(*position)++], vxc_slice_of_string(text), prefix);
@@ -148,20 +149,21 @@ bool vxc_source_next_prefix(const struct vxc_cli *cli, bool of_keys, unsigned *p
 
 /* Passes a row to the callback. Its expiry time becomes a remaining TTL, because the importing
  * cluster has a different clock. */
-static int pass_row(const struct walk *w, struct vxc_slice first, struct vxc_slice second)
+static int emit_row(const struct walk *w, struct vxc_slice first, struct vxc_slice second)
 {
-    const struct vxc_source *s = w->source;
+    const struct vxc_fetch_source *s = w->source;
     struct vxc_source_row row = {.key = first, .value = second};
 
     if (!vxc_slice_has_prefix(first, vxc_buffer_slice(&w->prefix))) {
         return 0;
     }
-    if (w->of == VXC_ENTRY_OF_COUNTERS && second.size >= NUMBER_SIZE) {
+    if (w->kind == VXC_ENTRY_OF_COUNTERS && second.size >= NUMBER_SIZE) {
         row.number = (int64_t)vxc_load_u64(second.data);
-    } else if (w->of == VXC_ENTRY_OF_MAP && !w->is_list && s->has_expiry &&
+    } else if (w->kind == VXC_ENTRY_OF_MAP && !w->is_list && s->has_expiry &&
                second.size >= NUMBER_SIZE) {
         const uint64_t expires_ms = vxc_load_u64(second.data);
-        const uint64_t now_ms = s->cluster_ms + (s->at_ms == 0 ? 0 : vxc_clock_now_ms() - s->at_ms);
+        const uint64_t now_ms =
+            s->cluster_ms + (s->sampled_ms == 0 ? 0 : vxc_clock_now_ms() - s->sampled_ms);
 
         if (expires_ms != 0 && expires_ms <= now_ms) {
             return 0; /* expired, but not removed yet */
@@ -172,7 +174,7 @@ static int pass_row(const struct walk *w, struct vxc_slice first, struct vxc_sli
     return w->on_row(w->data, &row);
 }
 
-static int keep_cursor(struct walk *w, const void *data, size_t size)
+static int save_cursor(struct walk *w, const void *data, size_t size)
 {
     vxc_buffer_clear(&w->cursor);
     return data != NULL && vxc_buffer_append(&w->cursor, data, size) != VXC_OK
@@ -187,9 +189,10 @@ static int read_snapshot_page(struct walk *w)
     static const int64_t what[] = {[VXC_ENTRY_OF_MAP] = VXC_SCAN_TIMED_ENTRIES,
                                    [VXC_ENTRY_OF_SET] = VXC_SCAN_KEYS,
                                    [VXC_ENTRY_OF_MULTIMAP] = VXC_SCAN_ENTRIES};
-    const bool has_pairs = w->is_list || w->of != VXC_ENTRY_OF_SET;
-    struct vxc_command command = {.op = w->is_list ? kinds[w->of].list_op : kinds[w->of].scan_op,
-                                  .a = w->is_list ? 0 : what[w->of],
+    const bool has_pairs = w->is_list || w->kind != VXC_ENTRY_OF_SET;
+    struct vxc_command command = {.op =
+                                      w->is_list ? kinds[w->kind].list_op : kinds[w->kind].scan_op,
+                                  .a = w->is_list ? 0 : what[w->kind],
                                   .name = w->name,
                                   .key = vxc_buffer_slice(&w->cursor),
                                   .value = vxc_buffer_slice(&w->prefix)};
@@ -199,7 +202,7 @@ static int read_snapshot_page(struct walk *w)
     struct vxc_list list = {0};
     int rv = query(w->source, &command, &result);
 
-    rv = rv != 0 ? rv : keep_cursor(w, result.next.data, result.next.size);
+    rv = rv != 0 ? rv : save_cursor(w, result.next.data, result.next.size);
     if (rv == 0) {
         int code = vxc_buffer_append(&page, result.value.data, result.value.size);
 
@@ -208,7 +211,7 @@ static int read_snapshot_page(struct walk *w)
     }
     while (rv == 0 && vxc_list_next_item(&list, &first) &&
            (!has_pairs || vxc_list_next_item(&list, &second))) {
-        rv = pass_row(w, first, second);
+        rv = emit_row(w, first, second);
     }
     vxc_buffer_free(&page);
     return rv;
@@ -216,7 +219,7 @@ static int read_snapshot_page(struct walk *w)
 
 /* ---- pages of the cluster ---- */
 
-static int ask_time(struct vxc_source *s)
+static int read_cluster_time(struct vxc_fetch_source *s)
 {
     const struct vxc_request request = vxc_request(VXC_CALL_STATUS);
     struct vxc_reply reply;
@@ -226,27 +229,28 @@ static int ask_time(struct vxc_source *s)
         json_t *status = json_loadb(reply.value.data, reply.value.size, JSON_ALLOW_NUL, NULL);
 
         s->cluster_ms = (uint64_t)json_integer_value(json_object_get(status, "cluster_time_ms"));
-        s->at_ms = vxc_clock_now_ms();
+        s->sampled_ms = vxc_clock_now_ms();
         json_decref(status);
     }
     return rv;
 }
 
 /* Falls back to entries without expiry times if the server runs an older release. */
-static int ask_page(struct vxc_source *s, struct vxc_request *request, struct vxc_reply *reply)
+static int request_page(struct vxc_fetch_source *s, struct vxc_request *request,
+                        struct vxc_reply *reply)
 {
     struct vxc_cli *cli = s->cli;
 
     if (request->what == VXC_ROWS_TIMED_ENTRIES) {
-        int rv = s->at_ms == 0 ? ask_time(s) : 0;
+        int rv = s->sampled_ms == 0 ? read_cluster_time(s) : 0;
 
         if (rv != 0) {
             return rv;
         }
         request->flags |= vxc_cli_read_flags(cli);
-        vxc_reply_free(&cli->kept);
-        rv = vxc_client_call(cli->client, request, &cli->kept);
-        *reply = cli->kept;
+        vxc_reply_free(&cli->last_reply);
+        rv = vxc_client_call(cli->client, request, &cli->last_reply);
+        *reply = cli->last_reply;
         if (rv != VXC_EINVAL) {
             return rv == VXC_OK ? 0 : vxc_cli_fail_code(cli, rv, reply->message);
         }
@@ -261,9 +265,9 @@ static int ask_page(struct vxc_source *s, struct vxc_request *request, struct vx
 
 static int read_cluster_page(struct walk *w)
 {
-    struct vxc_source *s = w->source;
+    struct vxc_fetch_source *s = w->source;
     struct vxc_request request =
-        vxc_request(w->is_list ? kinds[w->of].list_call : kinds[w->of].scan_call);
+        vxc_request(w->is_list ? kinds[w->kind].list_call : kinds[w->kind].scan_call);
     struct vxc_bytes first, second;
     struct vxc_reply reply, page;
     int rv;
@@ -271,20 +275,20 @@ static int read_cluster_page(struct walk *w)
     if (!w->is_list) {
         request.name = vxc_bytes_of(w->name);
         request.limit_bytes = VXC_SCAN_PAGE_BYTES_MAX;
-        request.what =
-            w->of == VXC_ENTRY_OF_MAP && s->has_expiry ? VXC_ROWS_TIMED_ENTRIES : VXC_ROWS_ENTRIES;
+        request.what = w->kind == VXC_ENTRY_OF_MAP && s->has_expiry ? VXC_ROWS_TIMED_ENTRIES
+                                                                    : VXC_ROWS_ENTRIES;
     }
     vxc_request_set_prefix(&request, vxc_buffer_slice(&w->prefix));
     request.cursor = vxc_bytes(w->cursor.data, w->cursor.size);
-    rv = ask_page(s, &request, &reply);
+    rv = request_page(s, &request, &reply);
     if (rv != 0) {
         return rv;
     }
-    page = s->cli->kept; /* take ownership: the callback may make another call */
-    s->cli->kept = (struct vxc_reply){0};
-    rv = keep_cursor(w, reply.next.data, reply.next.size);
+    page = s->cli->last_reply; /* take ownership: the callback may make another call */
+    s->cli->last_reply = (struct vxc_reply){0};
+    rv = save_cursor(w, reply.next.data, reply.next.size);
     while (rv == 0 && vxc_rows_next(&reply.rows, &first, &second)) {
-        rv = pass_row(w, vxc_slice_of(first), vxc_slice_of(second));
+        rv = emit_row(w, vxc_slice_of(first), vxc_slice_of(second));
     }
     vxc_reply_free(&page);
     return rv;
@@ -307,16 +311,16 @@ static int walk(struct walk *w)
     return rv == VXC_SOURCE_STOP ? 0 : rv;
 }
 
-int vxc_source_list(struct vxc_source *source, enum vxc_entry_of of, void *data,
+int vxc_source_list(struct vxc_fetch_source *source, enum vxc_entry_kind kind, void *data,
                     vxc_source_row_cb on_row)
 {
     return walk(&(struct walk){
-        .source = source, .of = of, .is_list = true, .data = data, .on_row = on_row});
+        .source = source, .kind = kind, .is_list = true, .data = data, .on_row = on_row});
 }
 
-int vxc_source_scan(struct vxc_source *source, enum vxc_entry_of of, struct vxc_slice name,
-                    void *data, vxc_source_row_cb on_row)
+int vxc_source_scan(struct vxc_fetch_source *source, enum vxc_entry_kind kind,
+                    struct vxc_slice name, void *data, vxc_source_row_cb on_row)
 {
-    return walk(
-        &(struct walk){.source = source, .of = of, .name = name, .data = data, .on_row = on_row});
+    return walk(&(struct walk){
+        .source = source, .kind = kind, .name = name, .data = data, .on_row = on_row});
 }

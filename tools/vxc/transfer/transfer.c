@@ -67,8 +67,8 @@ struct import {
     uint64_t pipeline;
     int acked_fd; /* -1 = none */
     struct vxc_buffer acked;
-    struct entry *under_way; /* ordered entries, hashed by key */
-    size_t bytes_under_way;
+    struct entry *in_flight; /* ordered entries, hashed by key */
+    size_t bytes_in_flight;
     uint64_t done;
     uint64_t progress_ms; /* time of the last acknowledgment, or of the start */
     uint64_t began_ms;
@@ -87,20 +87,20 @@ struct import {
  * commute. */
 static bool is_ordered(const struct vxc_entry_line *p)
 {
-    return !p->is_object && (p->of == VXC_ENTRY_OF_MAP || p->of == VXC_ENTRY_OF_COUNTERS);
+    return !p->is_object && (p->kind == VXC_ENTRY_OF_MAP || p->kind == VXC_ENTRY_OF_COUNTERS);
 }
 
 enum { IDENTITY_HEAD_SIZE = 4 };
 
 /* Builds the key that identifies a line's target: u32 size of the map's name plus one (0 for a
  * counter), that name, and the entry's key. */
-static int identify(struct import *import, const struct vxc_entry_line *p)
+static int build_identity(struct import *import, const struct vxc_entry_line *p)
 {
     struct vxc_buffer *out = &import->identity;
     int rv;
 
     vxc_buffer_clear(out);
-    rv = vxc_buffer_put_u32(out, p->of == VXC_ENTRY_OF_COUNTERS ? 0 : (uint32_t)p->name.size + 1);
+    rv = vxc_buffer_put_u32(out, p->kind == VXC_ENTRY_OF_COUNTERS ? 0 : (uint32_t)p->name.size + 1);
     rv = rv != VXC_OK ? rv : vxc_buffer_append(out, p->name.data, p->name.size);
     rv = rv != VXC_OK ? rv : vxc_buffer_append(out, p->key.data, p->key.size);
     return rv != VXC_OK ? vxc_cli_fail_code(import->cli, rv, "") : 0;
@@ -143,9 +143,9 @@ static void on_put(void *data, const struct vxc_reply *reply)
     struct import *import = entry->import;
 
     if (entry->is_ordered) {
-        HASH_DEL(import->under_way, entry);
+        HASH_DEL(import->in_flight, entry);
     }
-    import->bytes_under_way -= entry->size;
+    import->bytes_in_flight -= entry->size;
     import->progress_ms = vxc_clock_now_ms();
     import->has_written = import->has_written || !is_rejection(reply->code);
     if (reply->code == VXC_OK) {
@@ -155,7 +155,7 @@ static void on_put(void *data, const struct vxc_reply *reply)
             vxc_fatal("out of memory while recording acknowledged keys");
         }
     } else if (import->status == 0 && reply->code != VXC_ECANCELED) {
-        import->status = vxc_cli_exit_of(import->cli, reply->code);
+        import->status = vxc_cli_exit_status(import->cli, reply->code);
         (void)vxc_cli_fail(import->cli, import->status, "line %" PRIu64 ": %s", entry->line,
                            reply->message);
     }
@@ -186,11 +186,11 @@ static void write_acked(struct import *import)
     vxc_buffer_clear(&import->acked);
 }
 
-static bool is_under_way(struct import *import)
+static bool is_in_flight(struct import *import)
 {
     struct entry *found;
     vxc_check(import->identity.data != NULL); /* set by build_identity() */
-    HASH_FIND(hh, import->under_way, import->identity.data, import->identity.size, found);
+    HASH_FIND(hh, import->in_flight, import->identity.data, import->identity.size, found);
     return found != NULL;
 }
 
@@ -214,7 +214,7 @@ static int set_counter(struct entry *entry, int64_t expected)
 }
 
 /* Completes an entry whose request could not be sent, as if it had been rejected. */
-static void give_up(struct entry *entry, int code)
+static void fail_entry(struct entry *entry, int code)
 {
     const struct vxc_reply reply = {.code = code,
                                     .message = vxc_client_message(entry->import->cli->client)};
@@ -231,7 +231,7 @@ static void on_counter_value(void *data, const struct vxc_reply *reply)
     }
     code = set_counter(data, reply->number);
     if (code != VXC_OK) {
-        give_up(data, code);
+        fail_entry(data, code);
     }
 }
 
@@ -249,7 +249,7 @@ static void on_counter(void *data, const struct vxc_reply *reply)
     get.timeout_ms = -1;
     code = vxc_client_submit(entry->import->cli->client, &get, entry, on_counter_value);
     if (code != VXC_OK) {
-        give_up(entry, code);
+        fail_entry(entry, code);
     }
 }
 
@@ -261,7 +261,7 @@ static int submit_write(struct import *import, const struct vxc_entry_line *p, s
 
     write.timeout_ms = -1; /* has_stalled() enforces the timeout */
     return vxc_client_submit(import->cli->client, &write, entry,
-                             p->of == VXC_ENTRY_OF_COUNTERS ? on_counter : on_put);
+                             p->kind == VXC_ENTRY_OF_COUNTERS ? on_counter : on_put);
 }
 
 static int submit(struct import *import, const struct vxc_entry_line *p)
@@ -285,13 +285,14 @@ static int submit(struct import *import, const struct vxc_entry_line *p)
     if (rv != VXC_OK) {
         vxc_buffer_free(&entry->acked);
         free(entry);
-        return vxc_cli_fail(import->cli, vxc_cli_exit_of(import->cli, rv), "line %" PRIu64 ": %s",
-                            import->input.lines.number, vxc_client_message(import->cli->client));
+        return vxc_cli_fail(import->cli, vxc_cli_exit_status(import->cli, rv),
+                            "line %" PRIu64 ": %s", import->input.lines.number,
+                            vxc_client_message(import->cli->client));
     }
     if (entry->is_ordered) {
-        HASH_ADD_KEYPTR(hh, import->under_way, entry->key, entry->key_size, entry);
+        HASH_ADD_KEYPTR(hh, import->in_flight, entry->key, entry->key_size, entry);
     }
-    import->bytes_under_way += entry->size;
+    import->bytes_in_flight += entry->size;
     return 0;
 }
 
@@ -304,13 +305,13 @@ static void show_progress(struct import *import)
     const double rate = took_ms == 0 ? 0 : (double)import->done * 1000 / (double)took_ms;
     char text[96];
 
-    if (!import->bar.shown || now - import->shown_ms < PROGRESS_MS) {
+    if (!import->bar.enabled || now - import->shown_ms < PROGRESS_MS) {
         return;
     }
     import->shown_ms = now;
     (void)snprintf(text, sizeof text, "  %" PRIu64 " entries  %.0f/s", import->done, rate);
     if (import->input.size == 0) {
-        vxc_terminal_draw(text + 2);
+        vxc_terminal_draw_status(text + 2);
     } else {
         vxc_bar_draw(&import->bar, "importing",
                      (double)import->input.lines.bytes_read / (double)import->input.size, text);
@@ -320,33 +321,34 @@ static void show_progress(struct import *import)
 /* ---- the import ---- */
 
 /* Submits lines until the pipeline is full. Sets *wants_input if it ran out of buffered lines. */
-static void submit_lines(struct import *import, struct vxc_entry_line *held, bool *wants_input)
+static void submit_lines(struct import *import, struct vxc_entry_line *pending_line,
+                         bool *wants_input)
 {
     *wants_input = false;
     while (import->status == 0 && vxc_client_pending(import->cli->client) < import->pipeline &&
-           import->bytes_under_way < INFLIGHT_BYTES_MAX) {
-        if (held->object == NULL) {
-            import->status = vxc_import_input_next(&import->input, held);
-            if (import->status != 0 || held->object == NULL) {
+           import->bytes_in_flight < INFLIGHT_BYTES_MAX) {
+        if (pending_line->object == NULL) {
+            import->status = vxc_import_input_next(&import->input, pending_line);
+            if (import->status != 0 || pending_line->object == NULL) {
                 *wants_input = import->status == 0 && !import->input.lines.at_end;
                 return;
             }
-            import->status = identify(import, held);
+            import->status = build_identity(import, pending_line);
             if (import->status == 0 && import->input.is_stream &&
-                vxc_import_note_suspect(&import->suspects, &import->input, held)) {
+                vxc_import_note_suspect(&import->suspects, &import->input, pending_line)) {
                 /* An earlier write may fail during the check. */
                 const int rv = vxc_import_check_suspects(&import->suspects, &import->input);
 
                 import->status = import->status != 0 ? import->status : rv;
             }
         }
-        if (import->status == 0 && is_ordered(held) && is_under_way(import)) {
+        if (import->status == 0 && is_ordered(pending_line) && is_in_flight(import)) {
             return; /* the later line of a key waits for the earlier one */
         }
-        if (import->status == 0 && held->of != VXC_ENTRY_OF_NAMESPACE) {
-            import->status = submit(import, held);
+        if (import->status == 0 && pending_line->kind != VXC_ENTRY_OF_NAMESPACE) {
+            import->status = submit(import, pending_line);
         }
-        vxc_entry_line_free(held);
+        vxc_entry_line_free(pending_line);
     }
 }
 
@@ -358,18 +360,18 @@ static bool has_stalled(struct import *import)
 
 static void run_import(struct import *import)
 {
-    struct vxc_entry_line held = {0};
+    struct vxc_entry_line pending_line = {0};
     struct vxc_client *client = import->cli->client;
 
     for (;;) {
         bool wants_input;
         const bool idle = vxc_client_pending(client) == 0;
-        submit_lines(import, &held, &wants_input);
+        submit_lines(import, &pending_line, &wants_input);
         if (idle) {
             import->progress_ms = vxc_clock_now_ms(); /* waiting for input is not a stall */
         }
         if (vxc_client_pending(client) == 0 && !wants_input &&
-            (held.object == NULL || import->status != 0)) {
+            (pending_line.object == NULL || import->status != 0)) {
             break;
         }
         if (vxc_cli_poll(import->cli, wants_input ? import->input.lines.fd : -1, PROGRESS_MS) &&
@@ -391,8 +393,8 @@ static void run_import(struct import *import)
             break;
         }
     }
-    vxc_entry_line_free(&held);
-    vxc_terminal_undraw();
+    vxc_entry_line_free(&pending_line);
+    vxc_terminal_erase_status();
 }
 
 static int open_acked(struct import *import)
@@ -436,7 +438,7 @@ static uint32_t import_lease(const struct vxc_cli *cli)
 }
 
 /* Partly imported data is reported even with --quiet. */
-static void say_incomplete(const struct import *import)
+static void report_incomplete(const struct import *import)
 {
     struct vxc_buffer command = {0};
 
@@ -501,7 +503,7 @@ static int validate(struct import *import)
 
 /* Runs `step` with signals delivered to input.signal_fd. Outside the steps, where vxc may wait for
  * an unreachable cluster, signals have their default effect. */
-static int catching_signals(struct import *import, int (*step)(struct import *import))
+static int run_catching_signals(struct import *import, int (*step)(struct import *import))
 {
     sigset_t mask;
     int rv;
@@ -513,8 +515,8 @@ static int catching_signals(struct import *import, int (*step)(struct import *im
     }
     rv = step(import);
     if (rv != 0) {
-        say_incomplete(import);
-        vxc_import_input_say_remedy(&import->input);
+        report_incomplete(import);
+        vxc_import_input_print_remedy(&import->input);
     }
     (void)close(import->input.signal_fd);
     (void)sigprocmask(SIG_SETMASK, &mask, NULL);
@@ -526,9 +528,9 @@ static int sample_types(struct import *import)
 {
     const struct vxc_import_input *input = &import->input;
 
-    if (import->typed.encodes && input->of != VXC_ENTRY_OF_NAMESPACE) {
+    if (import->typed.encodes && input->kind != VXC_ENTRY_OF_NAMESPACE) {
         const struct vxc_request write =
-            vxc_import_request_of(input, &(struct vxc_entry_line){.of = input->of});
+            vxc_import_request_of(input, &(struct vxc_entry_line){.kind = input->kind});
 
         (void)vxc_typed_sample(&import->typed, &write, NULL, 0);
     }
@@ -540,13 +542,13 @@ static int import_all(struct import *import)
     int rv = sample_types(import);
 
     import->began_ms = vxc_clock_now_ms();
-    rv = rv != 0 ? rv : catching_signals(import, validate);
+    rv = rv != 0 ? rv : run_catching_signals(import, validate);
     rv = rv != 0 ? rv : vxc_cli_session(import->cli, import_lease(import->cli));
     if (rv != 0) {
         return rv;
     }
-    rv = catching_signals(import, check_and_write);
-    if (rv != VXC_EXIT_TIMEOUT && rv != VXC_EXIT_UNREACHED) {
+    rv = run_catching_signals(import, check_and_write);
+    if (rv != VXC_EXIT_TIMEOUT && rv != VXC_EXIT_UNREACHABLE) {
         (void)vxc_client_session_close(import->cli->client); /* on failure, the lease expires */
     }
     if (rv == 0) {
@@ -555,22 +557,22 @@ static int import_all(struct import *import)
     return rv;
 }
 
-int vxc_run_import(struct vxc_cli *cli, enum vxc_entry_of of)
+int vxc_run_import(struct vxc_cli *cli, enum vxc_entry_kind kind)
 {
     struct import import = {.cli = cli,
-                            .input = {.cli = cli, .of = of, .path = cli->argv[cli->argc - 1]},
+                            .input = {.cli = cli, .kind = kind, .path = cli->argv[cli->argc - 1]},
                             .acked_fd = -1};
     int rv = vxc_cli_count(cli, VXC_OPTION_PIPELINE, 1, PIPELINE_MAX, PIPELINE_DEFAULT,
                            &import.pipeline);
 
     import.input.typed = &import.typed;
-    rv = rv != 0 ? rv : vxc_typed_init(&import.typed, cli, of != VXC_ENTRY_OF_SET, true);
+    rv = rv != 0 ? rv : vxc_typed_init(&import.typed, cli, kind != VXC_ENTRY_OF_SET, true);
     if (rv == 0 && vxc_cli_has(cli, VXC_OPTION_REPLACE)) {
         rv = vxc_cli_confirm(cli);
     }
-    if (rv == 0 && of == VXC_ENTRY_OF_NAMESPACE) {
-        rv = vxc_namespace_take_argument(cli);
-    } else if (rv == 0 && of != VXC_ENTRY_OF_COUNTERS) {
+    if (rv == 0 && kind == VXC_ENTRY_OF_NAMESPACE) {
+        rv = vxc_namespace_set_from_argument(cli);
+    } else if (rv == 0 && kind != VXC_ENTRY_OF_COUNTERS) {
         rv = vxc_cli_bytes(cli, cli->argv[0], vxc_cli_has(cli, VXC_OPTION_NAME64), false,
                            &import.input.name);
     }

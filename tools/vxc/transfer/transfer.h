@@ -15,10 +15,10 @@
 struct vxc_import_input;
 
 /* The command's arguments are the name (omitted for counters) and the file. */
-int vxc_run_import(struct vxc_cli *cli, enum vxc_entry_of of);
+int vxc_run_import(struct vxc_cli *cli, enum vxc_entry_kind kind);
 
 /* The command's argument is the name (omitted for counters). */
-int vxc_run_export(struct vxc_cli *cli, enum vxc_entry_of of);
+int vxc_run_export(struct vxc_cli *cli, enum vxc_entry_kind kind);
 
 /* ---- replace.c ---- */
 
@@ -27,14 +27,14 @@ int vxc_run_export(struct vxc_cli *cli, enum vxc_entry_of of);
 #define VXC_VERTX_HA_MAP "__vertx.haInfo"
 
 /* Whether a namespace export or replacement skips this object. */
-bool vxc_transfer_skips(enum vxc_entry_of of, struct vxc_slice name);
+bool vxc_transfer_skips(enum vxc_entry_kind kind, struct vxc_slice name);
 /* Whether the import removes the existing data of an object that it writes to. */
-bool vxc_transfer_replaces(const struct vxc_import_input *input, enum vxc_entry_of of,
+bool vxc_transfer_replaces(const struct vxc_import_input *input, enum vxc_entry_kind kind,
                            struct vxc_slice name);
 
 /* The following return 0, or an exit status after a message. Without --replace they do nothing. */
 
-typedef int (*vxc_replaced_cb)(void *data, enum vxc_entry_of of, struct vxc_slice name);
+typedef int (*vxc_replaced_cb)(void *data, enum vxc_entry_kind kind, struct vxc_slice name);
 /* Calls back for the object that the import clears, or for each one that it destroys. */
 int vxc_transfer_each_replaced(struct vxc_import_input *input, void *data,
                                vxc_replaced_cb on_object);

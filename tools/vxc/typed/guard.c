@@ -18,8 +18,8 @@ enum {
 
 bool vxc_guard_is_interactive(const struct vxc_cli *cli)
 {
-    return cli->out.terminal && vxc_terminal_is(stderr) &&
-           (cli->keep == NULL || cli->keep->is_typed);
+    return cli->out.terminal && vxc_is_terminal(stderr) &&
+           (cli->cache == NULL || cli->cache->is_interactive);
 }
 
 static bool is_invalid(const char *noun, struct vxc_bytes bytes, char reason[VXC_GUARD_REASON_SIZE])
@@ -65,18 +65,18 @@ static bool fits_inline(const struct vxc_cli *cli, int index, struct vxc_bytes b
 static void put_command(struct vxc_buffer *out, struct vxc_cli *copy, const char *types)
 {
     struct vxc_buffer all = {0};
-    const struct vxc_given type = {.id = VXC_OPTION_TYPE, .value = types};
+    const struct vxc_given_option type = {.id = VXC_OPTION_TYPE, .value = types};
 
     (void)vxc_typed_check_memory(
-        vxc_buffer_append(&all, copy->all, (size_t)copy->all_count * sizeof type));
+        vxc_buffer_append(&all, copy->given_options, (size_t)copy->given_count * sizeof type));
     (void)vxc_typed_check_memory(vxc_buffer_append(&all, &type, sizeof type));
-    copy->all = (void *)all.data;
-    copy->all_count += types != NULL;
+    copy->given_options = (void *)all.data;
+    copy->given_count += types != NULL;
     copy->given[VXC_OPTION_YES] = copy->given[VXC_OPTION_YES] && copy->given[VXC_OPTION_REPLACE];
     (void)vxc_typed_check_memory(vxc_start_put_own_command(out, copy, NULL));
     vxc_buffer_free(&all);
-    (void)vxc_typed_check_memory(
-        vxc_text_visible(&all, vxc_slice(out->data, out->size - 1), VXC_TEXT_ESCAPES_SOME));
+    (void)vxc_typed_check_memory(vxc_text_escape_lines(&all, vxc_slice(out->data, out->size - 1),
+                                                       VXC_TEXT_ESCAPES_CONTROLS));
     if (all.size != out->size - 1) { /* unprintable: the terminal would show a different command */
         vxc_buffer_clear(out);
     }
@@ -85,9 +85,9 @@ static void put_command(struct vxc_buffer *out, struct vxc_cli *copy, const char
 
 /* Appends the NUL-terminated command that sends `corrected`. It uses tagged arguments, or --type if
  * one comes from a file or is unprintable. Appends nothing if neither works. */
-static void suggest(struct vxc_buffer *out, const struct vxc_cli *cli,
-                    const struct vxc_request *given, const struct vxc_request *corrected,
-                    bool keeps_ttl)
+static void suggest_command(struct vxc_buffer *out, const struct vxc_cli *cli,
+                            const struct vxc_request *given, const struct vxc_request *corrected,
+                            bool keeps_ttl)
 {
     const char *fields = cli->command->fields;
     struct vxc_buffer words[ARGUMENTS_MAX] = {{0}};
@@ -143,8 +143,9 @@ static const char *collection_noun(const struct vxc_request *request)
 }
 
 /* Refuses the write or warns about it. `remedy` introduces `command`, which may be empty. */
-static int report(const struct vxc_typed *t, const struct vxc_request *write, const char *place,
-                  const char *reason, const char *remedy, const struct vxc_buffer *command)
+static int refuse_or_warn(const struct vxc_typed *t, const struct vxc_request *write,
+                          const char *location, const char *reason, const char *remedy,
+                          const struct vxc_buffer *command)
 {
     const struct vxc_cli *cli = t->cli;
     const bool refuses = vxc_guard_is_interactive(cli) && !vxc_cli_has(cli, VXC_OPTION_YES);
@@ -153,11 +154,11 @@ static int report(const struct vxc_typed *t, const struct vxc_request *write, co
     (void)snprintf(
         text, sizeof text,
         "%s%s%s; this %s is in the encoding of Vert.x, whose applications cannot use such an entry",
-        place, place[0] != '\0' ? ": " : "", reason, collection_noun(write));
+        location, location[0] != '\0' ? ": " : "", reason, collection_noun(write));
     if (refuses) {
         (void)vxc_cli_fail(cli, VXC_EXIT_UNSAFE, "%s", text);
     } else {
-        vxc_cli_warn("%s: %s", cli->doing, text);
+        vxc_cli_warn("%s: %s", cli->label, text);
     }
     if (remedy[0] != '\0') {
         (void)fprintf(stderr, "  %s%s\n", remedy, command->size > 0 ? (char *)command->data : "");
@@ -169,8 +170,8 @@ static int report(const struct vxc_typed *t, const struct vxc_request *write, co
 }
 
 /* Whether a valid key or element differs from the one that an application would look up. */
-static bool is_misplaced(const char *noun, struct vxc_bytes given, struct vxc_bytes corrected,
-                         char reason[VXC_GUARD_REASON_SIZE])
+static bool is_mismatched(const char *noun, struct vxc_bytes given, struct vxc_bytes corrected,
+                          char reason[VXC_GUARD_REASON_SIZE])
 {
     const char tag = vxc_value_parse(vxc_slice_of(corrected)).tag;
 
@@ -188,7 +189,7 @@ static bool is_misplaced(const char *noun, struct vxc_bytes given, struct vxc_by
 }
 
 /* The result of checking a write on a terminal. */
-struct verdict {
+struct write_check {
     bool is_harmful;
     bool is_corrected;
     char reason[VXC_GUARD_REASON_SIZE];
@@ -205,9 +206,9 @@ static uint64_t removed_ttl_ms(struct vxc_typed *t, const struct vxc_request *wr
     return replaces && write->ttl_ms == 0 && vxc_typed_ttl(t, write, &ttl_ms) ? ttl_ms : 0;
 }
 
-static struct verdict judge(struct vxc_typed *t, const struct vxc_request *write)
+static struct write_check check_write(struct vxc_typed *t, const struct vxc_request *write)
 {
-    struct verdict v = {.corrected = *write};
+    struct write_check v = {.corrected = *write};
 
     if (t->encodes || !vxc_typed_sample(t, write, NULL, 0)->is_tagged) {
         return v;
@@ -215,8 +216,8 @@ static struct verdict judge(struct vxc_typed *t, const struct vxc_request *write
     v.is_corrected = vxc_typed_resolve(t, &v.corrected);
     v.is_harmful =
         vxc_guard_is_unreadable(write, v.reason) ||
-        (v.is_corrected && (is_misplaced("key", write->key, v.corrected.key, v.reason) ||
-                            is_misplaced("value", write->value, v.corrected.value, v.reason)));
+        (v.is_corrected && (is_mismatched("key", write->key, v.corrected.key, v.reason) ||
+                            is_mismatched("value", write->value, v.corrected.value, v.reason)));
     v.ttl_ms = v.is_harmful && v.is_corrected ? removed_ttl_ms(t, &v.corrected) : 0;
     return v;
 }
@@ -239,17 +240,18 @@ int vxc_guard_command(struct vxc_typed *t, struct vxc_request *request, uint64_t
         }
         return 0;
     }
-    const struct verdict v = judge(t, request);
+    const struct write_check v = check_write(t, request);
 
     if (v.is_harmful) {
         if (v.is_corrected) {
-            suggest(&command, t->cli, request, &v.corrected, v.ttl_ms != 0);
+            suggest_command(&command, t->cli, request, &v.corrected, v.ttl_ms != 0);
         }
-        rv = report(t, request, "", v.reason,
-                    command.size > 0 ? "use: "
-                    : v.is_corrected ? "pass the arguments without tags, and add --type auto"
-                                     : t->problem,
-                    &command);
+        rv =
+            refuse_or_warn(t, request, "", v.reason,
+                           command.size > 0 ? "use: "
+                           : v.is_corrected ? "pass the arguments without tags, and add --type auto"
+                                            : t->problem,
+                           &command);
         vxc_buffer_free(&command);
     }
     *lost_ttl_ms = rv == 0 ? removed_ttl_ms(t, request) : 0;
@@ -264,7 +266,7 @@ static void put_field(struct vxc_buffer *out, const char *name, struct vxc_bytes
     }
 }
 
-int vxc_guard_operation(struct vxc_typed *t, const struct vxc_request *call, const char *place,
+int vxc_guard_operation(struct vxc_typed *t, const struct vxc_request *call, const char *location,
                         uint64_t *lost_ttl_ms)
 {
     struct vxc_buffer fields = {0};
@@ -273,7 +275,7 @@ int vxc_guard_operation(struct vxc_typed *t, const struct vxc_request *call, con
     if (!vxc_typed_stores(call->operation) || !vxc_guard_is_interactive(t->cli)) {
         return 0;
     }
-    const struct verdict v = judge(t, call);
+    const struct write_check v = check_write(t, call);
 
     *lost_ttl_ms = removed_ttl_ms(t, call);
     if (!v.is_harmful) {
@@ -285,8 +287,9 @@ int vxc_guard_operation(struct vxc_typed *t, const struct vxc_request *call, con
         put_field(&fields, "value", v.corrected.value);
         vxc_buffer_format(&fields, "%s%c", v.ttl_ms != 0 ? ",\"keep_ttl\":true" : "", 0);
     }
-    const int rv = report(t, call, place, v.reason,
-                          v.is_corrected ? "add --type auto, or use: " : t->problem, &fields);
+    const int rv =
+        refuse_or_warn(t, call, location, v.reason,
+                       v.is_corrected ? "add --type auto, or use: " : t->problem, &fields);
 
     vxc_buffer_free(&fields);
     return rv;
@@ -297,18 +300,19 @@ int vxc_guard_line(struct vxc_typed *t, const struct vxc_request *write, uint64_
 {
     struct vxc_buffer command = {0};
     struct vxc_cli copy = *t->cli;
-    char place[32];
+    char location[32];
     int rv;
 
     if (t->encodes || !vxc_typed_sample(t, write, NULL, 0)->is_tagged) {
         return t->status;
     }
-    (void)snprintf(place, sizeof place, "line %" PRIu64, line);
+    (void)snprintf(location, sizeof location, "line %" PRIu64, line);
     if (vxc_command_accepts(copy.command, VXC_OPTION_TYPE)) {
         put_command(&command, &copy, "auto");
     }
-    rv = report(t, write, place, reason,
-                command.size > 0 ? "to encode input that has no tags, use: " : "", &command);
+    rv =
+        refuse_or_warn(t, write, location, reason,
+                       command.size > 0 ? "to encode input that has no tags, use: " : "", &command);
     vxc_buffer_free(&command);
     return rv;
 }
@@ -320,10 +324,10 @@ static bool is_checked(const struct vxc_cli *cli, const struct vxc_request *writ
 {
     const uint32_t scan = (uint32_t)vxc_typed_scan_of(write->operation);
 
-    if (cli->place == NULL) {
+    if (cli->slot == NULL) {
         return false;
     }
-    struct vxc_buffer *checked = &cli->place->checked;
+    struct vxc_buffer *checked = &cli->slot->checked;
 
     for (struct vxc_reader r = vxc_reader(vxc_buffer_slice(checked)); vxc_reader_left(&r) > 0;) {
         const uint32_t known = vxc_reader_u32(&r);
@@ -362,9 +366,9 @@ void vxc_guard_written(struct vxc_typed *t, const struct vxc_request *requests, 
             (void)is_checked(t->cli, write, true);
         }
         if (is_tagged) {
-            (void)report(t, write, "", reason,
-                         "correct or remove the entry, and write with --type auto",
-                         &(struct vxc_buffer){0});
+            (void)refuse_or_warn(t, write, "", reason,
+                                 "correct or remove the entry, and write with --type auto",
+                                 &(struct vxc_buffer){0});
             return;
         }
     }
@@ -401,7 +405,7 @@ void vxc_guard_explain_miss(struct vxc_typed *t, const struct vxc_request *reque
         !vxc_bytes_equal(request->expected, corrected.expected) ||
         (!vxc_typed_stores(request->operation) &&
          !vxc_bytes_equal(request->value, corrected.value))) {
-        suggest(&command, t->cli, request, &corrected, false);
+        suggest_command(&command, t->cli, request, &corrected, false);
     }
     if (command.size > 0) {
         vxc_cli_print_message(t->cli, "this %s has a match with Vert.x type tags; use: %s",

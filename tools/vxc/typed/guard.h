@@ -24,8 +24,8 @@ bool vxc_guard_is_unreadable(const struct vxc_request *write, char reason[VXC_GU
  * that the write removes, or 0. */
 int vxc_guard_command(struct vxc_typed *typed, struct vxc_request *request, uint64_t *lost_ttl_ms);
 /* Call before a transaction, for each operation. `location` names it, such as "then[0]". */
-int vxc_guard_operation(struct vxc_typed *typed, const struct vxc_request *call, const char *place,
-                        uint64_t *lost_ttl_ms);
+int vxc_guard_operation(struct vxc_typed *typed, const struct vxc_request *call,
+                        const char *location, uint64_t *lost_ttl_ms);
 /* Call before an import writes a line for which vxc_guard_is_unreadable() gave `reason`. Uses only
  * the operation and name of `write`. Even in a script, this check precedes the write. */
 int vxc_guard_line(struct vxc_typed *typed, const struct vxc_request *write, uint64_t line,

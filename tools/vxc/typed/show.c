@@ -147,12 +147,12 @@ void vxc_show_members(struct vxc_buffer *out, const char *name, struct vxc_slice
 {
     const struct vxc_value value = vxc_value_parse(stored);
     struct vxc_buffer text = {0};
-    struct vxc_buffer again = {0};
+    struct vxc_buffer reencoded = {0};
 
     (void)vxc_typed_check_memory(vxc_value_text(&value, SIZE_MAX, &text));
     const bool is_reversible = vxc_typed_check_memory(vxc_value_encode(
-                                   value.tag, vxc_buffer_slice(&text), false, &again)) &&
-                               vxc_slice_equal(vxc_buffer_slice(&again), stored);
+                                   value.tag, vxc_buffer_slice(&text), false, &reencoded)) &&
+                               vxc_slice_equal(vxc_buffer_slice(&reencoded), stored);
 
     if (is_reversible) {
         put_name(out, name, "");
@@ -165,7 +165,7 @@ void vxc_show_members(struct vxc_buffer *out, const char *name, struct vxc_slice
         put_display(out, name, &value);
     }
     vxc_buffer_free(&text);
-    vxc_buffer_free(&again);
+    vxc_buffer_free(&reencoded);
 }
 
 bool vxc_show_is_object(struct vxc_slice stored)
@@ -213,7 +213,8 @@ void vxc_show_column(struct vxc_out *out, struct vxc_slice stored)
     } else {
         const struct vxc_value value = vxc_value_parse(stored);
 
-        put_text(&text, stored, out->terminal && out->cuts_text ? CELL_SIZE_MAX : SIZE_MAX);
+        put_text(&text, stored,
+                 out->terminal && out->truncates_last_column ? CELL_SIZE_MAX : SIZE_MAX);
         (vxc_value_is_json(&value) ? vxc_out_json : vxc_out_bytes)(out, vxc_buffer_slice(&text));
     }
     vxc_buffer_free(&text);

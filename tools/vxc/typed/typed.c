@@ -104,7 +104,7 @@ int vxc_typed_scan_of(int operation)
 bool vxc_typed_stores(int operation)
 {
     return vxc_typed_scan_of(operation) != 0 &&
-           vxc_op_does(vxc_message_op((uint16_t)operation), VXC_EFFECTS_STORE);
+           vxc_op_has_effect(vxc_message_op((uint16_t)operation), VXC_EFFECTS_STORE);
 }
 
 /* Sends a request and leaves the response in t->reply. Reports a failure only if `is_required`. */
@@ -203,9 +203,9 @@ const struct vxc_sample *vxc_typed_sample(struct vxc_typed *t, const struct vxc_
     return s;
 }
 
-char vxc_sample_tag(const struct vxc_sample *sample, bool of_keys)
+char vxc_sample_tag(const struct vxc_sample *sample, bool for_keys)
 {
-    const char tag = (char)(of_keys ? sample->key_tag : sample->value_tag);
+    const char tag = (char)(for_keys ? sample->key_tag : sample->value_tag);
 
     return (char)(!sample->is_tagged ? 0 : tag == 'u' ? 's' : tag);
 }
@@ -278,10 +278,10 @@ struct argument {
     bool is_key;
 };
 
-static bool fail(struct vxc_typed *t, const char *format, ...)
+static bool set_problem(struct vxc_typed *t, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
-static bool fail(struct vxc_typed *t, const char *format, ...)
+static bool set_problem(struct vxc_typed *t, const char *format, ...)
 {
     va_list args;
 
@@ -293,7 +293,8 @@ static bool fail(struct vxc_typed *t, const char *format, ...)
 
 /* Sets the argument to `text`, encoded as type `tag`. Returns false if the text does not fit the
  * type. */
-static bool set(struct vxc_typed *t, const struct argument *a, char tag, struct vxc_slice text)
+static bool encode_as(struct vxc_typed *t, const struct argument *a, char tag,
+                      struct vxc_slice text)
 {
     struct vxc_buffer encoded = {0};
 
@@ -306,10 +307,10 @@ static bool set(struct vxc_typed *t, const struct argument *a, char tag, struct 
     return true;
 }
 
-static bool set_requested(struct vxc_typed *t, const struct argument *a)
+static bool encode_as_requested(struct vxc_typed *t, const struct argument *a)
 {
-    return set(t, a, a->tag, vxc_slice_of(*a->bytes)) ||
-           fail(t, "the %s is not a valid %s", a->noun, vxc_value_tag_name(a->tag));
+    return encode_as(t, a, a->tag, vxc_slice_of(*a->bytes)) ||
+           set_problem(t, "the %s is not a valid %s", a->noun, vxc_value_tag_name(a->tag));
 }
 
 static bool is_written_by_java_only(char tag)
@@ -319,8 +320,8 @@ static bool is_written_by_java_only(char tag)
 
 /* Encodes an argument that has no existing counterpart. An application usually declares one key
  * type and one value type, so a write never introduces another implicitly. */
-static bool set_new(struct vxc_typed *t, const struct vxc_request *request,
-                    const struct argument *a)
+static bool encode_new(struct vxc_typed *t, const struct vxc_request *request,
+                       const struct argument *a)
 {
     const struct vxc_slice text = vxc_slice_of(*a->bytes);
     const struct vxc_value given = vxc_value_parse(text);
@@ -331,21 +332,22 @@ static bool set_new(struct vxc_typed *t, const struct vxc_request *request,
     const char shared = vxc_sample_tag(sample, a->is_key);
 
     if (!t->encodes && given.tag != 0 && shared != 's') {
-        return fail(t, "%s", ""); /* a tagged but invalid payload: nothing to suggest */
+        return set_problem(t, "%s", ""); /* a tagged but invalid payload: nothing to suggest */
     }
-    if (set(t, a, (char)(shared != 0 ? shared : json), text)) {
+    if (encode_as(t, a, (char)(shared != 0 ? shared : json), text)) {
         return true;
     }
     if (is_stored && is_written_by_java_only(shared)) {
-        return fail(t, "the other %ss are objects that only Java can write" OTHER_TYPE, a->noun);
+        return set_problem(t, "the other %ss are objects that only Java can write" OTHER_TYPE,
+                           a->noun);
     }
     if (is_stored && (shared != 0 || json != 0)) {
-        return fail(t, "the %s is not a valid %s%s" OTHER_TYPE, a->noun,
-                    vxc_value_tag_name((char)(shared != 0 ? shared : json)),
-                    shared != 0 ? ", unlike the existing ones" : "");
+        return set_problem(t, "the %s is not a valid %s%s" OTHER_TYPE, a->noun,
+                           vxc_value_tag_name((char)(shared != 0 ? shared : json)),
+                           shared != 0 ? ", unlike the existing ones" : "");
     }
-    return set(t, a, 'j', text) || set(t, a, 'a', text) || set(t, a, 's', text) ||
-           fail(t, "the %s is not UTF-8, so it needs the type byte[] or Buffer", a->noun);
+    return encode_as(t, a, 'j', text) || encode_as(t, a, 'a', text) || encode_as(t, a, 's', text) ||
+           set_problem(t, "the %s is not UTF-8, so it needs the type byte[] or Buffer", a->noun);
 }
 
 /* Whether the collection has `bytes` as this argument. The key is resolved before the value. */
@@ -393,7 +395,7 @@ static bool resolve_identity(struct vxc_typed *t, const struct vxc_request *requ
     char tags[2] = {0};
 
     if (a->tag != 0) {
-        return set_requested(t, a);
+        return encode_as_requested(t, a);
     }
     if ((given.problem == NULL || t->accepts_untagged) && exists(t, request, a, bytes)) {
         return true;
@@ -403,18 +405,18 @@ static bool resolve_identity(struct vxc_typed *t, const struct vxc_request *requ
     }
     t->other_tag = (char)(a->is_key ? tags[1] : t->other_tag);
     if (tags[1] != 0 && t->encodes) {
-        return fail(t, "the %s exists both as %s and as %s; name its type with --type", a->noun,
-                    vxc_value_tag_name(tags[0]), vxc_value_tag_name(tags[1]));
+        return set_problem(t, "the %s exists both as %s and as %s; name its type with --type",
+                           a->noun, vxc_value_tag_name(tags[0]), vxc_value_tag_name(tags[1]));
     }
     if (tags[0] != 0) {
-        return set(t, a, tags[0], text);
+        return encode_as(t, a, tags[0], text);
     }
     t->is_found = false;
     if (is_stored_form) { /* Java's text of a Double or Float depends on its version */
-        (void)(strchr("lihyja", given.tag) != NULL && set(t, a, given.tag, text));
+        (void)(strchr("lihyja", given.tag) != NULL && encode_as(t, a, given.tag, text));
         return true;
     }
-    return set_new(t, request, a);
+    return encode_new(t, request, a);
 }
 
 /* Resolves the new or expected value of a map entry. `current` has NULL data if the entry is
@@ -427,25 +429,26 @@ static bool resolve_value(struct vxc_typed *t, const struct vxc_request *request
     char type[VXC_VALUE_TYPE_SIZE];
 
     if (a->tag != 0) {
-        return set_requested(t, a);
+        return encode_as_requested(t, a);
     }
     if (!t->encodes && vxc_value_parse(text).problem == NULL) {
         return true;
     }
     if (old.problem != NULL) {
-        return set_new(t, request, a);
+        return encode_new(t, request, a);
     }
-    if (set(t, a, (char)(old.tag == 'u' ? 's' : old.tag), text)) {
+    if (encode_as(t, a, (char)(old.tag == 'u' ? 's' : old.tag), text)) {
         return true;
     }
     if (a->bytes == &request->expected) {
-        return set_new(t, request, a); /* the comparison fails, as it should */
+        return encode_new(t, request, a); /* the comparison fails, as it should */
     }
-    return fail(t,
-                is_written_by_java_only(old.tag)
-                    ? "the current value has the type %s, which only Java can write" OTHER_TYPE
-                    : "the value is not a valid %s, unlike the current one" OTHER_TYPE,
-                vxc_value_type(&old, type));
+    return set_problem(
+        t,
+        is_written_by_java_only(old.tag)
+            ? "the current value has the type %s, which only Java can write" OTHER_TYPE
+            : "the value is not a valid %s, unlike the current one" OTHER_TYPE,
+        vxc_value_type(&old, type));
 }
 
 static bool resolve_values(struct vxc_typed *t, struct vxc_request *request)
@@ -493,12 +496,12 @@ bool vxc_typed_resolve(struct vxc_typed *t, struct vxc_request *request)
     return is_resolved && !t->has_failed;
 }
 
-int vxc_typed_encode(struct vxc_typed *t, struct vxc_request *request, const char *place)
+int vxc_typed_encode(struct vxc_typed *t, struct vxc_request *request, const char *location)
 {
     if (!t->encodes || vxc_typed_resolve(t, request)) {
         return 0;
     }
     return t->status != 0 ? t->status
-                          : vxc_cli_fail(t->cli, VXC_EXIT_USAGE, "%s%s%s", place,
-                                         place[0] != '\0' ? ": " : "", t->problem);
+                          : vxc_cli_fail(t->cli, VXC_EXIT_USAGE, "%s%s%s", location,
+                                         location[0] != '\0' ? ": " : "", t->problem);
 }

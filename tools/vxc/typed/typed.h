@@ -26,7 +26,7 @@ struct vxc_sample {
 };
 
 /* The type that the keys, or the values, of a tagged collection share; 0 if there is none. */
-char vxc_sample_tag(const struct vxc_sample *sample, bool of_keys);
+char vxc_sample_tag(const struct vxc_sample *sample, bool for_keys);
 
 struct vxc_typed {
     struct vxc_cli *cli;
@@ -71,7 +71,7 @@ const struct vxc_sample *vxc_typed_sample(struct vxc_typed *typed,
 bool vxc_typed_resolve(struct vxc_typed *typed, struct vxc_request *request);
 /* Calls vxc_typed_resolve() if --type is given. Returns 0, or an exit status after a message.
  * `location` is the position in a transaction, such as "then[0]", or "". */
-int vxc_typed_encode(struct vxc_typed *typed, struct vxc_request *request, const char *place);
+int vxc_typed_encode(struct vxc_typed *typed, struct vxc_request *request, const char *location);
 
 /* Reads a map entry's remaining TTL (0 = none). Returns false if the entry is absent, the lookup
  * fails or the server is too old. Prints nothing. */

@@ -11,7 +11,7 @@ static const char *const levels[] = {
 };
 
 /* Copies the namespace up to the first unescaped slash, removing the escapes. */
-static int take_namespace(const char **text, struct vxc_buffer *out)
+static int parse_namespace(const char **text, struct vxc_buffer *out)
 {
     int rv = 0;
 
@@ -27,7 +27,7 @@ int vxc_grant_parse(const char *text, struct vxc_buffer *out)
     const size_t word = strcspn(text, ":");
     const size_t before = out->size;
     struct vxc_grant grant = {.level = VXC_LEVEL_READ};
-    struct vxc_buffer space = {0};
+    struct vxc_buffer namespace_name = {0};
     int rv;
 
     for (enum vxc_level level = VXC_LEVEL_OPERATOR; level <= VXC_LEVEL_MONITOR; level++) {
@@ -44,15 +44,15 @@ int vxc_grant_parse(const char *text, struct vxc_buffer *out)
         return VXC_EINVAL;
     }
     text += word + 1;
-    rv = take_namespace(&text, &space);
-    grant.namespace_name = vxc_buffer_slice(&space);
+    rv = parse_namespace(&text, &namespace_name);
+    grant.namespace_name = vxc_buffer_slice(&namespace_name);
     grant.prefix = vxc_slice_of_string(text[0] == '/' ? text + 1 : "");
     if (rv == 0 && text[0] == '/' && (text[1] == '\0' || grant.level == VXC_LEVEL_ADMIN)) {
         rv = VXC_EINVAL; /* an empty prefix, or a prefix with admin, which covers sessions */
     }
     rv = rv != 0 ? rv : vxc_grant_encode(&grant, out);
     out->size = rv != 0 ? before : out->size;
-    vxc_buffer_free(&space);
+    vxc_buffer_free(&namespace_name);
     return rv;
 }
 
@@ -86,7 +86,7 @@ bool vxc_grant_covers(struct vxc_slice wide_item, struct vxc_slice narrow_item)
 
     return vxc_grant_decode(wide_item, &wide) == 0 && vxc_grant_decode(narrow_item, &narrow) == 0 &&
            (vxc_level_bits(wide.level) & VXC_LEVEL_BIT(narrow.level)) != 0 &&
-           (vxc_grant_is_of_all(&wide) ||
+           (vxc_grant_covers_all_namespaces(&wide) ||
             vxc_slice_equal(wide.namespace_name, narrow.namespace_name)) &&
            vxc_slice_has_prefix(narrow.prefix, wide.prefix);
 }

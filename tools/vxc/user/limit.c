@@ -25,7 +25,7 @@ static int require_format(struct vxc_cli *cli)
 }
 
 /* The argument NAME selects the subject. Connecting to the namespace of -n could create it. */
-static void leave_namespace(struct vxc_cli *cli)
+static void ignore_namespace_option(struct vxc_cli *cli)
 {
     if (vxc_cli_explicit(cli, VXC_OPTION_NAMESPACE) != NULL) {
         vxc_cli_print_message(cli,
@@ -51,7 +51,7 @@ static int read_subject(struct vxc_cli *cli, struct vxc_request *request)
     *request = vxc_request(VXC_CALL_LIMIT_SET);
     request->id = resource;
     request->name = vxc_text(cli->argv[1]);
-    leave_namespace(cli);
+    ignore_namespace_option(cli);
     return 0;
 }
 
@@ -143,13 +143,13 @@ static int run_list(struct vxc_cli *cli)
 {
     static const char *const columns[] = {"resource", "name", "limit", "used", NULL};
     struct vxc_request request = vxc_request(VXC_CALL_LIMIT_LIST);
-    bool nowhere;
+    bool namespace_missing;
     int rv;
 
     cli->value[VXC_OPTION_NAMESPACE] = vxc_namespace_filter(cli);
-    rv = vxc_namespace_require(cli, &nowhere);
-    rv = rv != 0 || nowhere ? rv : require_format(cli);
-    if (rv != 0 || nowhere) {
+    rv = vxc_namespace_require(cli, &namespace_missing);
+    rv = rv != 0 || namespace_missing ? rv : require_format(cli);
+    if (rv != 0 || namespace_missing) {
         return rv != 0 ? rv : VXC_EXIT_FALSE;
     }
     vxc_out_begin(&cli->out, columns);

@@ -91,7 +91,7 @@ static const char *grants_text(const struct vxc_buffer *grants, struct vxc_buffe
     return rv != 0 ? "(cannot be shown)" : grants->size == 0 ? "none" : (const char *)out->data;
 }
 
-static int out_of_memory_if(const struct change *c, int code)
+static int fail_on_error(const struct change *c, int code)
 {
     return code == 0 ? 0 : vxc_cli_fail_code(c->cli, code, "");
 }
@@ -116,8 +116,8 @@ static void warn_of_likely_mistake(const char *grant)
     }
 }
 
-static int read_grant(struct change *c, const struct vxc_given *option, struct vxc_buffer *to,
-                      const struct vxc_buffer *opposite)
+static int read_grant(struct change *c, const struct vxc_given_option *option,
+                      struct vxc_buffer *to, const struct vxc_buffer *opposite)
 {
     struct vxc_buffer item = {0};
     int rv = vxc_grant_parse(option->value, &item);
@@ -135,7 +135,7 @@ static int read_grant(struct change *c, const struct vxc_given *option, struct v
         if (option->id != VXC_OPTION_REMOVE_GRANT) {
             warn_of_likely_mistake(option->value);
         }
-        rv = out_of_memory_if(c, rv != 0 ? rv : put_once(to, vxc_buffer_slice(&item)));
+        rv = fail_on_error(c, rv != 0 ? rv : put_once(to, vxc_buffer_slice(&item)));
     }
     vxc_buffer_free(&item);
     return rv;
@@ -149,7 +149,7 @@ static int read_certificate(struct change *c, const char *name)
                             "letters, digits and -_.@:/, with an optional *. in front",
                             name);
     }
-    return out_of_memory_if(c, put_once(&c->certificates, vxc_slice_of_string(name)));
+    return fail_on_error(c, put_once(&c->certificates, vxc_slice_of_string(name)));
 }
 
 static int read_output(struct change *c, const char *path)
@@ -196,7 +196,8 @@ static int read_options(struct change *c)
             cli, VXC_EXIT_USAGE,
             "invalid user name \"%s\": expected 1 to 253 letters, digits and -_.@:/", cli->argv[0]);
     }
-    for (const struct vxc_given *o = cli->all; rv == 0 && o < cli->all + cli->all_count; o++) {
+    for (const struct vxc_given_option *o = cli->given_options;
+         rv == 0 && o < cli->given_options + cli->given_count; o++) {
         if (o->id == VXC_OPTION_GRANT) {
             rv = read_grant(c, o, &c->grants, NULL);
         } else if (o->id == VXC_OPTION_ADD_GRANT) {
@@ -230,14 +231,14 @@ static int find_user(struct vxc_cli *cli, struct vxc_msg_user_info *info)
     struct vxc_message m;
 
     do {
-        struct vxc_reply previous = cli->kept; /* holds the cursor */
-        const int rv = vxc_client_call(cli->client, &request, &cli->kept);
+        struct vxc_reply previous = cli->last_reply; /* holds the cursor */
+        const int rv = vxc_client_call(cli->client, &request, &cli->last_reply);
 
         vxc_reply_free(&previous);
         if (rv != 0) {
             return rv;
         }
-        while (vxc_rows_next(&cli->kept.rows, &name, &record)) {
+        while (vxc_rows_next(&cli->last_reply.rows, &name, &record)) {
             if (!vxc_slice_equal(vxc_slice_of(name), vxc_slice_of_string(cli->argv[0]))) {
                 continue;
             }
@@ -247,7 +248,7 @@ static int find_user(struct vxc_cli *cli, struct vxc_msg_user_info *info)
             *info = m.user_info;
             return 0;
         }
-        request.cursor = cli->kept.next;
+        request.cursor = cli->last_reply.next;
     } while (request.cursor.data != NULL);
     return VXC_ENOTFOUND;
 }
@@ -284,8 +285,8 @@ static int send_change(struct change *c)
     request.value = vxc_bytes(tokens, c->has_token ? sizeof tokens : 0);
     request.expected = vxc_bytes(certificates.data, certificates.size);
     request.expected_number = is_edit(c) ? (int64_t)c->index : 0;
-    vxc_reply_free(&c->cli->kept);
-    rv = rv != 0 ? rv : vxc_client_call(c->cli->client, &request, &c->cli->kept);
+    vxc_reply_free(&c->cli->last_reply);
+    rv = rv != 0 ? rv : vxc_client_call(c->cli->client, &request, &c->cli->last_reply);
     vxc_buffer_free(&grants);
     vxc_buffer_free(&certificates);
     return rv;
@@ -322,7 +323,7 @@ static int send_edit(struct change *c)
 
 static int fail_request(const struct change *c, int code)
 {
-    const char *text = c->cli->kept.code == code ? c->cli->kept.message : NULL;
+    const char *text = c->cli->last_reply.code == code ? c->cli->last_reply.message : NULL;
 
     if (code == VXC_ENOTFOUND) {
         text = "no such user (see vxc user list)";
@@ -342,7 +343,7 @@ static int check_edit(struct change *c)
             "--add-grant and --remove-grant need state format 3" VXC_TEXT_FORMAT_REMEDY
             "; until then, list all grants with --grant");
     }
-    rv = rv != 0 ? rv : out_of_memory_if(c, put_difference(&missing, &c->removed, &c->before));
+    rv = rv != 0 ? rv : fail_on_error(c, put_difference(&missing, &c->removed, &c->before));
     if (rv == 0 && missing.size > 0) {
         rv = vxc_cli_fail(c->cli, VXC_EXIT_FALSE,
                           "the user does not have %s; nothing was changed; its grants: %s",
@@ -363,7 +364,7 @@ static int connect_and_check(struct change *c)
     if (rv != 0) {
         return rv;
     }
-    if ((c->flags & (VXC_USER_NEW | VXC_USER_KEEP_GRANTS)) != 0) {
+    if ((c->flags & (VXC_USER_MUST_BE_NEW | VXC_USER_KEEP_GRANTS)) != 0) {
         rv = vxc_client_connect(cli->client, NULL);
         return rv == 0 ? 0 : vxc_cli_fail_code(cli, rv, vxc_client_message(cli->client));
     }
@@ -371,7 +372,7 @@ static int connect_and_check(struct change *c)
     if (is_edit(c)) {
         return rv != 0 ? fail_request(c, rv) : check_edit(c);
     }
-    if (rv == VXC_ENOTFOUND && (c->flags & VXC_USER_KNOWN) == 0) {
+    if (rv == VXC_ENOTFOUND && (c->flags & VXC_USER_MUST_EXIST) == 0) {
         return 0;
     }
     /* If denied, send the change anyway, so that the audit log names the affected user. */
@@ -408,7 +409,7 @@ static int report_grants(const struct change *c)
     }
     vxc_buffer_free(&grants);
     vxc_buffer_free(&text);
-    return out_of_memory_if(c, rv);
+    return fail_on_error(c, rv);
 }
 
 /* --token-file has two meanings here, so this reports which one applied. */
@@ -422,7 +423,7 @@ static void report_token(const struct change *c)
         vxc_cli_print_message(cli,
                               "--token-file authenticated the caller; no token was issued (see "
                               "--token-out)");
-    } else if (is_ambiguous && (c->flags & VXC_USER_NEW) == 0) {
+    } else if (is_ambiguous && (c->flags & VXC_USER_MUST_BE_NEW) == 0) {
         vxc_cli_print_message(cli, "wrote a new token to %s", cli->value[VXC_OPTION_TOKEN_OUT]);
     }
 }
@@ -449,8 +450,8 @@ static int apply(struct change *c)
     int rv;
 
     if (c->has_token && vxc_token_write(&c->token, &err) != 0) {
-        return vxc_cli_fail(c->cli, vxc_cli_exit_of(c->cli, err.code), "%s; nothing was changed",
-                            err.text);
+        return vxc_cli_fail(c->cli, vxc_cli_exit_status(c->cli, err.code),
+                            "%s; nothing was changed", err.text);
     }
     rv = is_edit(c) ? send_edit(c) : send_change(c);
     if (rv != 0) {
@@ -480,7 +481,7 @@ static int run(struct vxc_cli *cli, uint32_t flags)
 
 int vxc_run_user_add(struct vxc_cli *cli)
 {
-    return run(cli, VXC_USER_NEW);
+    return run(cli, VXC_USER_MUST_BE_NEW);
 }
 
 int vxc_run_user_set(struct vxc_cli *cli)
@@ -488,7 +489,7 @@ int vxc_run_user_set(struct vxc_cli *cli)
     const bool changes_grants = vxc_cli_has(cli, VXC_OPTION_GRANT) ||
                                 vxc_cli_has(cli, VXC_OPTION_ADD_GRANT) ||
                                 vxc_cli_has(cli, VXC_OPTION_REMOVE_GRANT);
-    uint32_t flags = vxc_cli_has(cli, VXC_OPTION_CREATE) ? 0 : VXC_USER_KNOWN;
+    uint32_t flags = vxc_cli_has(cli, VXC_OPTION_CREATE) ? 0 : VXC_USER_MUST_EXIST;
 
     flags |= changes_grants ? 0 : VXC_USER_KEEP_GRANTS;
     flags |= vxc_cli_has(cli, VXC_OPTION_CERTIFICATE) ? 0 : VXC_USER_KEEP_CERTIFICATES;

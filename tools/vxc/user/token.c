@@ -72,7 +72,7 @@ int vxc_token_init(struct vxc_token *token, const char *user, const char *path,
                    struct vxc_error *err)
 {
     struct vxc_destination destination;
-    const int rv = vxc_destination_find(path, &destination, err);
+    const int rv = vxc_destination_resolve(path, &destination, err);
 
     if (rv != 0) {
         return rv;
@@ -132,7 +132,7 @@ static int sync_directory(const struct vxc_token *token)
 }
 
 /* Copies the old file's owner and group access, so that its application can read the new token. */
-static void keep_access(const struct vxc_token *token, int fd)
+static void preserve_access(const struct vxc_token *token, int fd)
 {
     struct stat old;
 
@@ -149,7 +149,7 @@ static int fill_part(const struct vxc_token *token, int fd, struct vxc_slice sec
                               (const char *)secret.data);
     int errnum;
 
-    keep_access(token, fd);
+    preserve_access(token, fd);
     errnum = vxc_disk_write(fd, 0, line, (size_t)size) == 0 && fsync(fd) == 0 ? 0 : errno;
     OPENSSL_cleanse(line, sizeof line);
     if (close(fd) != 0 && errnum == 0) {

@@ -18,11 +18,11 @@
 #include "tools/vxc/user/token.h"
 
 /* The position of the last --token-file before `end` in cli->given_options; -1 = none. */
-static int find_before(const struct vxc_cli *cli, int end)
+static int find_token_file_before(const struct vxc_cli *cli, int end)
 {
     int at = end - 1;
 
-    while (at >= 0 && cli->all[at].id != VXC_OPTION_TOKEN_FILE) {
+    while (at >= 0 && cli->given_options[at].id != VXC_OPTION_TOKEN_FILE) {
         at--;
     }
     return at;
@@ -34,7 +34,7 @@ static bool needs_no_token(const struct vxc_cli *cli)
            (vxc_cli_has(cli, VXC_OPTION_GRANT) || vxc_cli_has(cli, VXC_OPTION_CERTIFICATE));
 }
 
-static bool is_output(const struct vxc_cli *cli, const struct vxc_given *option)
+static bool is_output(const struct vxc_cli *cli, const struct vxc_given_option *option)
 {
     const bool newer = vxc_cli_has(cli, VXC_OPTION_TOKEN_OUT) ||
                        vxc_cli_has(cli, VXC_OPTION_ADD_GRANT) ||
@@ -56,19 +56,19 @@ static bool is_output(const struct vxc_cli *cli, const struct vxc_given *option)
 
 void vxc_user_prepare_tokens(struct vxc_cli *cli)
 {
-    const int last = find_before(cli, cli->all_count);
+    const int last = find_token_file_before(cli, cli->given_count);
 
-    if (last >= 0 && is_output(cli, &cli->all[last])) {
-        const int earlier = find_before(cli, last);
+    if (last >= 0 && is_output(cli, &cli->given_options[last])) {
+        const int earlier = find_token_file_before(cli, last);
 
-        cli->value[VXC_OPTION_TOKEN_OUT] = cli->all[last].value;
-        cli->value[VXC_OPTION_TOKEN_FILE] = earlier >= 0 ? cli->all[earlier].value : NULL;
+        cli->value[VXC_OPTION_TOKEN_OUT] = cli->given_options[last].value;
+        cli->value[VXC_OPTION_TOKEN_FILE] = earlier >= 0 ? cli->given_options[earlier].value : NULL;
     }
 }
 
 /* Whether the output file must also authenticate the command, so that an operator can rotate their
  * only token by naming it once. */
-static bool is_caller_too(struct vxc_cli *cli)
+static bool output_is_also_credential(struct vxc_cli *cli)
 {
     const char *output = cli->value[VXC_OPTION_TOKEN_OUT];
     struct vxc_request request = vxc_request(VXC_CALL_USER_LIST);
@@ -84,10 +84,10 @@ int vxc_user_client(struct vxc_cli *cli)
 {
     int rv = vxc_cli_client(cli);
 
-    if (rv != 0 || !is_caller_too(cli)) {
+    if (rv != 0 || !output_is_also_credential(cli)) {
         return rv;
     }
-    vxc_cli_hang_up(cli);
+    vxc_cli_release_client(cli);
     cli->value[VXC_OPTION_TOKEN_FILE] = cli->value[VXC_OPTION_TOKEN_OUT];
     rv = vxc_credentials_export(cli);
     return rv != 0 ? rv : vxc_cli_client(cli);

@@ -145,7 +145,7 @@ const struct vxc_cli_command vxc_user_commands[] = {
      .args_max = 1,
      .operation = VXC_CALL_USER_REMOVE,
      .fields = "n",
-     .show = VXC_SHOW_DONE,
+     .show = VXC_SHOW_CHANGED,
      .destructive = true,
      .run = run_remove},
     {0},

@@ -66,7 +66,7 @@ static int put_address(struct vxc_view *view, struct vxc_slice address, struct v
     struct vxc_list pairs = {count, vxc_reader_raw(&reader, vxc_reader_left(&reader))};
     size_t seen_count = 0;
 
-    if (!vxc_view_is_listed(view->cli, address)) {
+    if (!vxc_view_matches_prefix(view->cli, address)) {
         return 0;
     }
     while (seen_count < LISTED_CONSUMERS_MAX &&

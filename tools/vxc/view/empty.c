@@ -12,8 +12,8 @@
 #include <stdlib.h>
 
 enum {
-    NAMED_MAX = 5,    /* namespaces in a hint; more do not fit on a line */
-    SEARCH_MS = 1000, /* a hint is not worth a longer wait */
+    HINT_NAMESPACES_MAX = 5, /* namespaces in a hint; more do not fit on a line */
+    SEARCH_MS = 1000,        /* a hint is not worth a longer wait */
 };
 
 static const struct subject {
@@ -74,7 +74,8 @@ static int visit(struct vxc_view *view)
     if (vxc_slice_equal(name, s->own)) {
         return 0;
     }
-    if (s->count == NAMED_MAX || vxc_clock_now_ms() >= s->deadline_ms || probe(view) != 0) {
+    if (s->count == HINT_NAMESPACES_MAX || vxc_clock_now_ms() >= s->deadline_ms ||
+        probe(view) != 0) {
         return VXC_VIEW_STOP;
     }
     char *word =
@@ -117,7 +118,7 @@ static void report(const struct vxc_cli *cli, const struct search *s, bool is_co
                                       : "it");
     }
     vxc_cli_print_message(
-        cli, "%s: %s in %s%s%.*s%s", cli->doing, what, where, advice, (int)s->options.size,
+        cli, "%s: %s in %s%s%.*s%s", cli->label, what, where, advice, (int)s->options.size,
         s->count > 0 ? (const char *)s->options.data : "",
         is_complete ? "" : " (not all namespaces were searched; see vxc namespace list)");
 }
@@ -135,7 +136,7 @@ static bool has_found_nothing(const struct vxc_cli *cli, int status)
     }
     /* A missing object has size 0, and a missing counter has value 0. */
     return (command->show == VXC_SHOW_NUMBER || command->show == VXC_SHOW_COUNTER) &&
-           !cli->kept.found && cli->kept.number == 0;
+           !cli->last_reply.found && cli->last_reply.number == 0;
 }
 
 static void explain(struct vxc_cli *cli, bool is_new)
@@ -154,7 +155,7 @@ static void explain(struct vxc_cli *cli, bool is_new)
     }
     if (cli->spans_namespaces) {
         vxc_cli_print_message(cli, "%s: no %s%s in any namespace that this user may read",
-                              cli->doing, vxc_cli_has(cli, VXC_OPTION_PREFIX) ? "matching " : "",
+                              cli->label, vxc_cli_has(cli, VXC_OPTION_PREFIX) ? "matching " : "",
                               s.subject->plural);
         return;
     }

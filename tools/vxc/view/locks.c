@@ -65,7 +65,7 @@ static int put_lock(struct vxc_view *view, struct vxc_slice name, struct vxc_sli
     struct vxc_buffer waiters = {0};
     struct vxc_reply reply = {0};
     struct vxc_message m, waiter;
-    int rv = vxc_view_is_listed(view->cli, name) &&
+    int rv = vxc_view_matches_prefix(view->cli, name) &&
                      vxc_message_decode(VXC_KIND_LOCK_INFO, record, &m) == 0
                  ? 0
                  : VXC_VIEW_STOP;

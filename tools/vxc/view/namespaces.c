@@ -16,7 +16,7 @@ struct total {
     uint64_t largest_bytes;
 };
 
-static void must(int rv)
+static void check_memory(int rv)
 {
     if (rv != 0) {
         vxc_fatal("out of memory while formatting the output");
@@ -51,8 +51,8 @@ static int add_namespace(struct vxc_view *view, struct vxc_slice name, struct vx
     struct total total = {.is_measured = false};
 
     (void)id;
-    must(vxc_buffer_append(&total.name, name.data, name.size));
-    must(vxc_buffer_append(view->data, &total, sizeof total));
+    check_memory(vxc_buffer_append(&total.name, name.data, name.size));
+    check_memory(vxc_buffer_append(view->data, &total, sizeof total));
     return 0;
 }
 
@@ -72,8 +72,8 @@ static int add_usage(struct vxc_view *view, struct vxc_slice name, struct vxc_sl
 
         total->largest_bytes = usage->largest_bytes;
         vxc_buffer_clear(&total->largest);
-        must(vxc_buffer_append(&total->largest, kind, strlen(kind)));
-        must(vxc_buffer_append(&total->largest, usage->largest.data, usage->largest.size));
+        check_memory(vxc_buffer_append(&total->largest, kind, strlen(kind)));
+        check_memory(vxc_buffer_append(&total->largest, usage->largest.data, usage->largest.size));
     }
     total->objects += usage->objects;
     total->entries += usage->entries;
@@ -143,7 +143,7 @@ int vxc_view_namespaces(struct vxc_view *view)
         qsort(totals, count, sizeof *totals, by_size);
     }
     vxc_out_begin(out, columns);
-    out->cuts_text = true;
+    out->truncates_last_column = true;
     for (size_t i = 0; i < count; i++) {
         if (rv >= 0 && i < view->rows_max) {
             put_total(out, &totals[i]);

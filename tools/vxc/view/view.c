@@ -65,7 +65,7 @@ struct vxc_request vxc_view_list_request(const struct vxc_cli *cli, int operatio
     return request;
 }
 
-bool vxc_view_is_listed(const struct vxc_cli *cli, struct vxc_slice name)
+bool vxc_view_matches_prefix(const struct vxc_cli *cli, struct vxc_slice name)
 {
     return vxc_slice_has_prefix(name, vxc_slice_of(vxc_text(cli->value[VXC_OPTION_PREFIX])));
 }
@@ -80,7 +80,7 @@ static int compare_nodes(const void *left, const void *right)
     return order != 0 ? order : vxc_slice_compare(a->node_id, b->node_id);
 }
 
-static int keep_record(struct vxc_view *view, struct vxc_slice id, struct vxc_slice record)
+static int save_record(struct vxc_view *view, struct vxc_slice id, struct vxc_slice record)
 {
     (void)id;
     append_item(&view->records, record);
@@ -97,7 +97,7 @@ int vxc_view_load_nodes(struct vxc_view *view)
     }
     vxc_buffer_clear(&view->records);
     vxc_buffer_clear(&view->sessions);
-    const int rv = vxc_view_rows(view, vxc_request(VXC_CALL_SESSION_LIST), keep_record);
+    const int rv = vxc_view_rows(view, vxc_request(VXC_CALL_SESSION_LIST), save_record);
 
     for (struct vxc_reader r = vxc_reader(vxc_buffer_slice(&view->records));
          vxc_reader_left(&r) > 0;) {
@@ -306,7 +306,7 @@ int vxc_view_show(struct vxc_view *view, int kind, const char *const *columns,
 
     view->cli->spans_namespaces = view->spans_namespaces;
     vxc_out_begin(out, view->spans_namespaces ? columns : columns + 1);
-    out->cuts_text = true;
+    out->truncates_last_column = true;
     const int rv = view->rows_max > 0 ? vxc_view_visit(view, kind, visit) : 0;
 
     vxc_out_end(out);

@@ -55,7 +55,7 @@ int vxc_view_rows(struct vxc_view *view, struct vxc_request request, vxc_view_ro
 /* Builds a list request limited to --prefix. Older servers ignore the prefix, so also check each
  * name with vxc_view_matches_prefix(). */
 struct vxc_request vxc_view_list_request(const struct vxc_cli *cli, int operation);
-bool vxc_view_is_listed(const struct vxc_cli *cli, struct vxc_slice name);
+bool vxc_view_matches_prefix(const struct vxc_cli *cli, struct vxc_slice name);
 
 /* Reads the sessions of the visited namespace, for vxc_view_find_node(). */
 int vxc_view_load_nodes(struct vxc_view *view);

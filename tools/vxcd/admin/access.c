@@ -12,7 +12,7 @@
  * but the browser then sends that name as Host. The attack gains nothing where credentials are
  * needed, because they stay with their origin. Probes are exempt: they are open on every address,
  * and a proxy sends its own name. */
-static bool names_loopback(const char *host)
+static bool is_loopback_host(const char *host)
 {
     struct vxc_endpoint endpoint;
     char text[VXC_ENDPOINT_HOST_MAX + 16];
@@ -39,7 +39,7 @@ static enum access_status refuse(const struct access *a, const struct access_req
 
 /* Returns 0 if the node's event loop responds. Otherwise, queue nothing for it, or the queue would
  * grow. */
-static int probe(const struct access *a, bool *has_state, struct vxc_error *why)
+static int probe_node(const struct access *a, bool *has_state, struct vxc_error *why)
 {
     struct vxc_buffer status = {0};
     double delay_s;
@@ -60,8 +60,8 @@ static enum access_status authorize(const struct access *a, const struct access_
                                     bool has_state, struct access_decision *d)
 {
     const struct vxc_visitor visitor = {
-        .address = request->address, .shown = request->shown, .token = d->token};
-    const bool needs_operator = request->need >= ACCESS_OPERATOR;
+        .address = request->address, .certificate = request->certificate, .token = d->token};
+    const bool needs_operator = request->required_level >= ACCESS_OPERATOR;
     const unsigned bit = VXC_LEVEL_BIT(needs_operator ? VXC_LEVEL_OPERATOR : VXC_LEVEL_MONITOR);
     struct vxc_visitor_identity identity;
     const int rv = vxc_visitor_authenticate(a->node, &visitor, &identity, &d->why);
@@ -85,7 +85,7 @@ static enum access_status authorize(const struct access *a, const struct access_
 static bool is_anonymous(const struct access_request *request, enum credentials_kind kind)
 {
     return request->authorization_count == 0 || kind == CREDENTIALS_PASSWORD ||
-           kind == CREDENTIALS_FOREIGN;
+           kind == CREDENTIALS_UNSUPPORTED;
 }
 
 /* Why the request may come from a foreign web page, or NULL. A browser does not let that page read
@@ -94,11 +94,12 @@ static const char *foreign_origin(const struct access *a, const struct access_re
 {
     const char *site = request->fetch_site;
 
-    if (request->need != ACCESS_OPEN && a->is_implicit && !names_loopback(request->host)) {
+    if (request->required_level != ACCESS_OPEN && a->allows_anonymous &&
+        !is_loopback_host(request->host)) {
         return "the Host header must be a loopback address, such as 127.0.0.1";
     }
-    if (request->need == ACCESS_DATA && site != NULL && strcmp(site, "same-origin") != 0 &&
-        strcmp(site, "none") != 0) {
+    if (request->required_level == ACCESS_DATA && site != NULL &&
+        strcmp(site, "same-origin") != 0 && strcmp(site, "none") != 0) {
         return "another web origin sent this request; open the web UI itself";
     }
     return NULL;
@@ -110,32 +111,34 @@ static enum access_status decide(const struct access *a, const struct access_req
     const enum credentials_kind kind = request->authorization_count == 1
                                            ? credentials_parse(request->authorization, d->token)
                                            : CREDENTIALS_MALFORMED;
-    const bool is_implicit = a->is_implicit && !(request->need == ACCESS_DATA && a->protects_data);
+    const bool allows_anonymous =
+        a->allows_anonymous && !(request->required_level == ACCESS_DATA && a->protects_data);
     const char *foreign = foreign_origin(a, request);
     bool has_state = false;
 
     if (foreign != NULL) {
         (void)vxc_error_set(&d->why, VXC_EDENIED, "%s", foreign);
-        return probe(a, &has_state, &(struct vxc_error){0}) == 0
+        return probe_node(a, &has_state, &(struct vxc_error){0}) == 0
                    ? refuse(a, request, ACCESS_FORBIDDEN, NULL, &d->why)
                    : ACCESS_FORBIDDEN;
     }
-    if (request->need == ACCESS_OPEN || (is_implicit && is_anonymous(request, kind))) {
+    if (request->required_level == ACCESS_OPEN ||
+        (allows_anonymous && is_anonymous(request, kind))) {
         d->token[0] = '\0';
         d->may_read_data = !a->protects_data;
         return ACCESS_GRANTED;
     }
-    if (probe(a, &has_state, &d->why) != 0) {
+    if (probe_node(a, &has_state, &d->why) != 0) {
         return ACCESS_UNDECIDED;
     }
     if (request->authorization_count > 0 &&
-        (kind == CREDENTIALS_MALFORMED || kind == CREDENTIALS_FOREIGN)) {
+        (kind == CREDENTIALS_MALFORMED || kind == CREDENTIALS_UNSUPPORTED)) {
         (void)vxc_error_set(&d->why, VXC_EDENIED,
                             "the Authorization header is empty or malformed: send a token as a "
                             "bearer token or basic authentication password");
         return refuse(a, request, ACCESS_UNAUTHENTICATED, NULL, &d->why);
     }
-    if (request->authorization_count == 0 && request->shown == NULL) {
+    if (request->authorization_count == 0 && request->certificate == NULL) {
         (void)vxc_error_set(&d->why, VXC_EDENIED,
                             "authentication required: send a client certificate, or a token as a "
                             "bearer token or basic authentication password");

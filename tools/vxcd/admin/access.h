@@ -13,7 +13,7 @@
 #include "gateway/gateway.h"
 #include "vxc/node.h"
 
-enum access_need {
+enum access_level {
     ACCESS_OPEN,
     ACCESS_MONITOR,
     ACCESS_OPERATOR,
@@ -30,20 +30,20 @@ enum access_status {
 
 struct access {
     struct vxc_node *node; /* borrowed */
-    bool is_implicit;      /* anonymous requests have operator permission */
+    bool allows_anonymous; /* anonymous requests have operator permission */
     bool protects_data;    /* ACCESS_DATA needs credentials even if allows_anonymous */
 };
 
 /* All borrowed. */
 struct access_request {
-    enum access_need need;
+    enum access_level required_level;
     const char *path;
     const char *address;       /* of the peer, "HOST:PORT" */
     const char *host;          /* Host header, or NULL */
     const char *fetch_site;    /* Sec-Fetch-Site header, or NULL */
     const char *authorization; /* Authorization header, or NULL */
     unsigned authorization_count;
-    const struct vxc_certificate_shown *shown; /* NULL = no certificate */
+    const struct vxc_client_certificate *certificate; /* NULL = no certificate */
 };
 
 struct access_decision {

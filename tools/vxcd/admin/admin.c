@@ -36,42 +36,42 @@ struct admin {
     struct vxc_error why;            /* why the last node query failed */
     bool has_started;                /* the node has caught up at least once since it started */
     struct vxc_buffer out;
-    const char *type; /* content type of `out` */
+    const char *content_type; /* content type of `out` */
 };
 
-static const char plain[] = "text/plain; charset=utf-8";
-static const char json[] = "application/json";
+static const char text_content_type[] = "text/plain; charset=utf-8";
+static const char json_content_type[] = "application/json";
 
 /* ---- handlers ---- */
 
-struct page {
+struct route {
     const char *path;
-    enum access_need need;
+    enum access_level need;
     const char *type;
     /* returns the HTTP status */
     unsigned (*write)(struct admin *admin, const struct request *request);
 };
 
-static void say(struct admin *a, const char *text)
+static void append_text(struct admin *a, const char *text)
 {
     /* out of memory only shortens the response */
     (void)vxc_buffer_append(&a->out, text, strlen(text));
 }
 
 /* Reads the node's status into a->status. Returns false if the node does not respond. */
-static bool ask(struct admin *a)
+static bool query_status(struct admin *a)
 {
     double delay_s;
 
     return vxc_node_probe(a->node, &a->status, &delay_s, &a->why) == 0;
 }
 
-static unsigned say_silent(struct admin *a)
+static unsigned write_unavailable(struct admin *a)
 {
-    a->type = plain;
-    say(a, a->why.code == VXC_EINVAL ? "" : "the node is not responding: ");
-    say(a, a->why.text);
-    say(a, "\n");
+    a->content_type = text_content_type;
+    append_text(a, a->why.code == VXC_EINVAL ? "" : "the node is not responding: ");
+    append_text(a, a->why.text);
+    append_text(a, "\n");
     return STATUS_SERVICE_UNAVAILABLE;
 }
 
@@ -81,9 +81,9 @@ static unsigned write_metrics(struct admin *a, const struct request *request)
 
     (void)request;
     if (vxc_node_metrics(a->node, &text, &a->why) != 0) {
-        return say_silent(a);
+        return write_unavailable(a);
     }
-    say(a, text);
+    append_text(a, text);
     vxc_node_free_text(text);
     return STATUS_OK;
 }
@@ -92,10 +92,10 @@ static unsigned write_metrics(struct admin *a, const struct request *request)
 static unsigned write_live(struct admin *a, const struct request *request)
 {
     (void)request;
-    if (!ask(a) && a->why.code != VXC_EINVAL) {
-        return say_silent(a);
+    if (!query_status(a) && a->why.code != VXC_EINVAL) {
+        return write_unavailable(a);
     }
-    say(a, "alive\n");
+    append_text(a, "alive\n");
     return STATUS_OK;
 }
 
@@ -105,8 +105,8 @@ static void list_excluded(const struct request *request, char *list, size_t size
     size_t used = 0;
 
     list[0] = '\0';
-    for (const struct check *c = vxc_checks; c->name != NULL && used < size; c++) {
-        if (c->is_of_readiness && request_has_argument(request, "exclude", c->name)) {
+    for (const struct health_check *c = vxc_checks; c->name != NULL && used < size; c++) {
+        if (c->has_readiness_rules && request_has_argument(request, "exclude", c->name)) {
             used += (size_t)snprintf(list + used, size - used, "%s,", c->name);
         }
     }
@@ -129,7 +129,7 @@ static unsigned write_ready(struct admin *a, const struct request *request)
     char excluded[256];
 
     list_excluded(request, excluded, sizeof excluded);
-    a->type = format == VXC_READINESS_JSON ? json : plain;
+    a->content_type = format == VXC_READINESS_JSON ? json_content_type : text_content_type;
     return vxc_node_report_readiness(a->node, format, excluded, needs_sync, &a->out, &a->why) == 0
                ? STATUS_OK
                : STATUS_SERVICE_UNAVAILABLE;
@@ -142,14 +142,14 @@ static unsigned write_started(struct admin *a, const struct request *request)
     struct vxc_status status;
 
     (void)request;
-    if (!ask(a)) {
-        return say_silent(a);
+    if (!query_status(a)) {
+        return write_unavailable(a);
     }
     vxc_status_parse(vxc_buffer_slice(&a->status), &status);
     a->has_started = a->has_started || vxc_checks_in_sync(&status, why);
-    say(a, a->has_started ? "started" : "starting: ");
-    say(a, why);
-    say(a, "\n");
+    append_text(a, a->has_started ? "started" : "starting: ");
+    append_text(a, why);
+    append_text(a, "\n");
     return a->has_started ? STATUS_OK : STATUS_SERVICE_UNAVAILABLE;
 }
 
@@ -157,30 +157,30 @@ static unsigned write_started(struct admin *a, const struct request *request)
 static unsigned write_primary(struct admin *a, const struct request *request)
 {
     (void)request;
-    if (!ask(a)) {
-        return say_silent(a);
+    if (!query_status(a)) {
+        return write_unavailable(a);
     }
     const bool is_primary = vxc_json_member_is(vxc_buffer_slice(&a->status), "role", "\"primary\"");
 
-    say(a, is_primary ? "primary\n" : "not the primary\n");
+    append_text(a, is_primary ? "primary\n" : "not the primary\n");
     return is_primary ? STATUS_OK : STATUS_SERVICE_UNAVAILABLE;
 }
 
 static unsigned write_status(struct admin *a, const struct request *request)
 {
     (void)request;
-    if (!ask(a)) {
-        return say_silent(a);
+    if (!query_status(a)) {
+        return write_unavailable(a);
     }
     (void)vxc_buffer_append(&a->out, a->status.data, a->status.size); /* see append_text() */
-    say(a, "\n");
+    append_text(a, "\n");
     return STATUS_OK;
 }
 
 static unsigned write_page(struct admin *a, const struct request *request)
 {
     (void)request;
-    page_write(&a->out);
+    page_write_html(&a->out);
     return STATUS_OK;
 }
 
@@ -202,14 +202,14 @@ static unsigned write_page_script(struct admin *a, const struct request *request
 static unsigned write_page_data(struct admin *a, const struct request *request)
 {
     (void)request;
-    if (!ask(a)) {
-        return say_silent(a);
+    if (!query_status(a)) {
+        return write_unavailable(a);
     }
     const struct page_viewer viewer = {a->decision.token, a->decision.may_read_data};
 
     if (!page_write_data(a->node, vxc_buffer_slice(&a->status), &viewer, &a->out)) {
         (void)vxc_error_set(&a->why, VXC_ENOMEM, "out of memory");
-        return say_silent(a);
+        return write_unavailable(a);
     }
     return STATUS_OK;
 }
@@ -232,50 +232,51 @@ static unsigned write_view(struct admin *a, const struct request *request)
                                              .prefix = argument(request, "prefix"),
                                              .cursor = argument(request, "cursor")};
 
-    if (!ask(a)) {
-        return say_silent(a);
+    if (!query_status(a)) {
+        return write_unavailable(a);
     }
     const int rv = page_write_view(a->node, &arguments, &a->out, &a->why);
 
     if (rv == 0) {
         return STATUS_OK;
     }
-    a->type = plain;
-    say(a, a->why.text);
-    say(a, "\n");
+    a->content_type = text_content_type;
+    append_text(a, a->why.text);
+    append_text(a, "\n");
     return rv == VXC_EINVAL      ? STATUS_BAD_REQUEST
            : rv == VXC_ENOTFOUND ? STATUS_NOT_FOUND
                                  : STATUS_SERVICE_UNAVAILABLE;
 }
 
-static unsigned write_nothing(struct admin *a, const struct request *request)
+static unsigned write_not_found(struct admin *a, const struct request *request)
 {
     (void)request;
-    say(a, "not found; available: /metrics, /livez, /readyz?verbose, /startupz, /primaryz and "
-           "/v1/status\n");
+    append_text(a,
+                "not found; available: /metrics, /livez, /readyz?verbose, /startupz, /primaryz and "
+                "/v1/status\n");
     return STATUS_NOT_FOUND;
 }
 
 /* Container runtimes send probes with neither certificate nor token. */
-static const struct page pages[] = {
+static const struct route routes[] = {
     {"/page.css", ACCESS_OPERATOR, "text/css; charset=utf-8", write_page_style},
     {"/page.js", ACCESS_OPERATOR, "text/javascript; charset=utf-8", write_page_script},
     {"/metrics", ACCESS_MONITOR, "text/plain; version=0.0.4; charset=utf-8", write_metrics},
-    {"/livez", ACCESS_OPEN, plain, write_live},
-    {"/readyz", ACCESS_OPEN, plain, write_ready},
-    {"/startupz", ACCESS_OPEN, plain, write_started},
-    {"/primaryz", ACCESS_OPEN, plain, write_primary},
-    {"/v1/status", ACCESS_MONITOR, json, write_status},
+    {"/livez", ACCESS_OPEN, text_content_type, write_live},
+    {"/readyz", ACCESS_OPEN, text_content_type, write_ready},
+    {"/startupz", ACCESS_OPEN, text_content_type, write_started},
+    {"/primaryz", ACCESS_OPEN, text_content_type, write_primary},
+    {"/v1/status", ACCESS_MONITOR, json_content_type, write_status},
     {"/", ACCESS_OPERATOR, "text/html; charset=utf-8", write_page},
-    {"/v1/page", ACCESS_OPERATOR, json, write_page_data},
-    {"/v1/view", ACCESS_DATA, json, write_view},
-    {NULL, ACCESS_MONITOR, plain, write_nothing},
+    {"/v1/page", ACCESS_OPERATOR, json_content_type, write_page_data},
+    {"/v1/view", ACCESS_DATA, json_content_type, write_view},
+    {NULL, ACCESS_MONITOR, text_content_type, write_not_found},
 };
 
 /* ---- requests ---- */
 
 /* A basic challenge opens the browser's login dialog, which the web UI's polling must not do. */
-static void challenge(const struct request *request)
+static void add_auth_challenge(const struct request *request)
 {
     if (request_header(request, "X-Requested-With") == NULL) {
         reply_add_header(request, "WWW-Authenticate",
@@ -284,12 +285,12 @@ static void challenge(const struct request *request)
     reply_add_header(request, "WWW-Authenticate", "Bearer realm=\"vertx-cluster\"");
 }
 
-static void answer(struct admin *a, const struct request *request, unsigned status)
+static void send_response(struct admin *a, const struct request *request, unsigned status)
 {
     /* Neither the rest of a rejected request nor a pipelined guess at a token is read. */
     const bool closes = request->refusal != NULL || status == STATUS_UNAUTHORIZED;
 
-    reply_add_header(request, "Content-Type", a->type);
+    reply_add_header(request, "Content-Type", a->content_type);
     reply_add_header(request, "Cache-Control", "no-store");
     reply_add_header(request, "Content-Security-Policy", PAGE_POLICY);
     reply_add_header(request, "Cross-Origin-Resource-Policy", "same-origin");
@@ -299,65 +300,65 @@ static void answer(struct admin *a, const struct request *request, unsigned stat
         reply_add_header(request, "Allow", "GET, HEAD");
     }
     if (status == STATUS_UNAUTHORIZED) {
-        challenge(request);
+        add_auth_challenge(request);
     }
     reply_send(request, status, vxc_buffer_slice(&a->out), closes);
 }
 
 /* Returns 0 if access is granted; otherwise the HTTP status, with the reason in a->out. */
 static unsigned check_access(struct admin *a, const struct request *request,
-                             const struct page *page)
+                             const struct route *route)
 {
     struct visitor *visitor = connection_visitor(request->connection);
-    struct access_request asked = {.need = page->need,
-                                   .path = request->path,
-                                   .address = visitor_address(visitor),
-                                   .host = request_header(request, "Host"),
-                                   .fetch_site = request_header(request, "Sec-Fetch-Site"),
-                                   .authorization = request_header(request, "Authorization"),
-                                   .authorization_count =
-                                       request_header_count(request, "Authorization")};
+    struct access_request auth_request = {.required_level = route->need,
+                                          .path = request->path,
+                                          .address = visitor_address(visitor),
+                                          .host = request_header(request, "Host"),
+                                          .fetch_site = request_header(request, "Sec-Fetch-Site"),
+                                          .authorization = request_header(request, "Authorization"),
+                                          .authorization_count =
+                                              request_header_count(request, "Authorization")};
     struct https_peer peer;
 
-    if (page->need != ACCESS_OPEN && a->https != NULL &&
+    if (route->need != ACCESS_OPEN && a->https != NULL &&
         https_peer(a->https, connection_tls(request->connection), &peer)) {
-        asked.shown = &peer.certificate;
+        auth_request.certificate = &peer.certificate;
     }
-    access_decide(&a->access, &asked, &a->decision);
+    access_decide(&a->access, &auth_request, &a->decision);
     if (a->decision.is_authenticated) {
         visitor_set_authenticated(visitor);
     }
     if (a->decision.status == ACCESS_GRANTED) {
         return 0;
     }
-    say(a, a->decision.why.text);
-    say(a, "\n");
+    append_text(a, a->decision.why.text);
+    append_text(a, "\n");
     return a->decision.status;
 }
 
 static void on_request(void *data, const struct request *request)
 {
-    const struct page *page = pages;
+    const struct route *route = routes;
     struct admin *a = data;
     unsigned status;
 
     vxc_buffer_clear(&a->out);
-    a->type = plain;
+    a->content_type = text_content_type;
     if (request->refusal != NULL) {
-        say(a, request->refusal->text);
-        answer(a, request, request->refusal->status);
+        append_text(a, request->refusal->text);
+        send_response(a, request, request->refusal->status);
         return;
     }
-    while (page->path != NULL && strcmp(page->path, request->path) != 0) {
-        page++;
+    while (route->path != NULL && strcmp(route->path, request->path) != 0) {
+        route++;
     }
-    status = check_access(a, request, page);
+    status = check_access(a, request, route);
     if (status == 0) {
-        a->type = page->type;
-        status = page->write(a, request);
+        a->content_type = route->type;
+        status = route->write(a, request);
     }
     explicit_bzero(a->decision.token, sizeof a->decision.token);
-    answer(a, request, status);
+    send_response(a, request, status);
 }
 
 /* ---- start and stop ---- */
@@ -378,7 +379,7 @@ int admin_start(struct vxc_node *node, const struct vxc_config *config, struct a
         a->node = node;
         a->access =
             (struct access){.node = node,
-                            .is_implicit = listen_is_local(address) && !config->require_auth,
+                            .allows_anonymous = listen_is_local(address) && !config->require_auth,
                             .protects_data = vxc_node_refuses_anonymous(node)};
     }
     if (a != NULL && !listen_is_local(address)) {

@@ -19,7 +19,7 @@ enum {
     /* bytes of a request and of what was read ahead; libevent does not limit chunk size lines */
     INPUT_SIZE_MAX = 4 * REQUEST_SIZE_MAX,
     /* parser reads per request, two per line: even an empty header takes 100 bytes of memory */
-    INPUT_PIECES_MAX = 1024,
+    INPUT_READS_MAX = 1024,
     ACCEPT_RETRY_MS = 100 /* after accept() has failed, usually for lack of descriptors */
 };
 
@@ -29,10 +29,10 @@ struct connection {
     struct bufferevent *stream;     /* borrowed from `http` */
     struct visitor *visitor;
     struct event *deadline;
-    struct evbuffer_cb_entry *meter;
-    size_t request_size;     /* bytes parsed since the last reply */
-    unsigned request_pieces; /* parser reads since the last reply */
-    bool closes;             /* close after the reply */
+    struct evbuffer_cb_entry *input_callback;
+    size_t request_size;    /* bytes parsed since the last reply */
+    unsigned request_reads; /* parser reads since the last reply */
+    bool closes;            /* close after the reply */
 };
 
 struct connections {
@@ -70,8 +70,8 @@ static void on_close(struct evhttp_connection *http, void *data)
     if (connection_tls(c) != NULL) {
         vxc_tls_external_shutdown(connection_tls(c));
     }
-    if (c->meter != NULL) {
-        (void)evbuffer_remove_cb_entry(bufferevent_get_input(c->stream), c->meter);
+    if (c->input_callback != NULL) {
+        (void)evbuffer_remove_cb_entry(bufferevent_get_input(c->stream), c->input_callback);
     }
     if (c->deadline != NULL) {
         event_free(c->deadline);
@@ -104,11 +104,11 @@ static void skip_empty_lines(struct connection *c)
     struct evbuffer *input = bufferevent_get_input(c->stream);
     char first;
 
-    (void)evbuffer_cb_clear_flags(input, c->meter, EVBUFFER_CB_ENABLED);
+    (void)evbuffer_cb_clear_flags(input, c->input_callback, EVBUFFER_CB_ENABLED);
     while (evbuffer_copyout(input, &first, 1) == 1 && (first == '\r' || first == '\n')) {
         (void)evbuffer_drain(input, 1);
     }
-    (void)evbuffer_cb_set_flags(input, c->meter, EVBUFFER_CB_ENABLED);
+    (void)evbuffer_cb_set_flags(input, c->input_callback, EVBUFFER_CB_ENABLED);
 }
 
 /* Enforces the input limits. With a read watermark instead, libevent spins when its parser waits at
@@ -118,12 +118,12 @@ static void on_input(struct evbuffer *input, const struct evbuffer_cb_info *chan
     struct connection *c = data;
 
     c->request_size += change->n_deleted;
-    c->request_pieces += change->n_deleted > 0;
+    c->request_reads += change->n_deleted > 0;
     if (c->request_size == 0) {
         skip_empty_lines(c);
     }
     if (c->request_size + evbuffer_get_length(input) > INPUT_SIZE_MAX ||
-        c->request_pieces > INPUT_PIECES_MAX) {
+        c->request_reads > INPUT_READS_MAX) {
         close_soon(c);
     }
 }
@@ -134,7 +134,7 @@ static void await_request(struct connection *c)
     const struct timeval limit = timeval_of(c->all->options.request_ms);
 
     c->request_size = 0;
-    c->request_pieces = 0;
+    c->request_reads = 0;
     skip_empty_lines(c);
     if (evtimer_add(c->deadline, &limit) != 0) {
         close_soon(c);
@@ -169,7 +169,7 @@ static void add_connection(struct connections *all, struct evhttp_connection *ht
 {
     struct bufferevent *stream = evhttp_connection_get_bufferevent(http);
     struct connection *c = find_slot(all, NULL);
-    const struct connection *surplus;
+    const struct connection *victim;
     struct sockaddr_storage peer;
     socklen_t peer_size = sizeof peer;
     const int fd = bufferevent_getfd(stream);
@@ -184,17 +184,17 @@ static void add_connection(struct connections *all, struct evhttp_connection *ht
         c->visitor = visitors_add(&all->visitors, c, (struct sockaddr *)&peer);
     }
     c->deadline = evtimer_new(bufferevent_get_base(stream), on_deadline, c);
-    c->meter = evbuffer_add_cb(bufferevent_get_input(stream), on_input, c);
-    if (c->visitor == NULL || c->deadline == NULL || c->meter == NULL) {
+    c->input_callback = evbuffer_add_cb(bufferevent_get_input(stream), on_input, c);
+    if (c->visitor == NULL || c->deadline == NULL || c->input_callback == NULL) {
         evhttp_connection_free(http);
         return;
     }
     /* A reply takes several writes. A failure costs only latency. */
     (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof yes);
     await_request(c);
-    surplus = visitors_surplus(&all->visitors);
-    if (surplus != NULL) {
-        evhttp_connection_free(surplus->http);
+    victim = visitors_find_victim(&all->visitors);
+    if (victim != NULL) {
+        evhttp_connection_free(victim->http);
     }
 }
 

@@ -73,9 +73,9 @@ enum credentials_kind credentials_parse(const char *header, char token[CREDENTIA
         return CREDENTIALS_MALFORMED;
     }
     if (is_scheme(scheme, size, "Bearer")) {
-        return rest.size >= CREDENTIALS_SIZE ? CREDENTIALS_FOREIGN
+        return rest.size >= CREDENTIALS_SIZE ? CREDENTIALS_UNSUPPORTED
                : copy_token(rest, token)     ? kind_of(token)
                                              : CREDENTIALS_MALFORMED;
     }
-    return is_scheme(scheme, size, "Basic") ? parse_basic(rest, token) : CREDENTIALS_FOREIGN;
+    return is_scheme(scheme, size, "Basic") ? parse_basic(rest, token) : CREDENTIALS_UNSUPPORTED;
 }

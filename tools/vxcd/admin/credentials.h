@@ -7,10 +7,10 @@
 enum { CREDENTIALS_SIZE = 1024 }; /* bytes: a token has at most 297, and a login name precedes it */
 
 enum credentials_kind {
-    CREDENTIALS_TOKEN,    /* a bearer token or password that has the form of our tokens */
-    CREDENTIALS_PASSWORD, /* any other bearer token or password */
-    CREDENTIALS_FOREIGN,  /* another scheme, or a bearer token that is too long */
-    CREDENTIALS_MALFORMED /* includes empty credentials */
+    CREDENTIALS_TOKEN,       /* a bearer token or password that has the form of our tokens */
+    CREDENTIALS_PASSWORD,    /* any other bearer token or password */
+    CREDENTIALS_UNSUPPORTED, /* another scheme, or a bearer token that is too long */
+    CREDENTIALS_MALFORMED    /* includes empty credentials */
 };
 
 /* Sets `token` for CREDENTIALS_TOKEN and CREDENTIALS_PASSWORD. Strips a byte order mark and

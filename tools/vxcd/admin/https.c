@@ -11,79 +11,79 @@ struct https {
 };
 
 /* Requires the lock. The node reads the same files and logs any error. */
-static void reload(struct https *g)
+static void reload(struct https *https)
 {
     struct vxc_tls_context *next;
     struct vxc_error err;
 
-    if (vxc_tls_context_reload(g->context, &next, &err) == 0 && next != NULL) {
-        vxc_tls_context_free(g->context);
-        g->context = next;
+    if (vxc_tls_context_reload(https->context, &next, &err) == 0 && next != NULL) {
+        vxc_tls_context_free(https->context);
+        https->context = next;
     }
 }
 
 void https_reload(void *data)
 {
-    struct https *g = data;
+    struct https *https = data;
 
-    (void)pthread_mutex_lock(&g->lock);
-    reload(g);
-    (void)pthread_mutex_unlock(&g->lock);
+    (void)pthread_mutex_lock(&https->lock);
+    reload(https);
+    (void)pthread_mutex_unlock(&https->lock);
 }
 
-struct ssl_st *https_accept(struct https *g)
+struct ssl_st *https_accept(struct https *https)
 {
     struct ssl_st *ssl;
 
-    (void)pthread_mutex_lock(&g->lock);
-    reload(g);
-    ssl = vxc_tls_external_create(g->context);
-    (void)pthread_mutex_unlock(&g->lock);
+    (void)pthread_mutex_lock(&https->lock);
+    reload(https);
+    ssl = vxc_tls_external_create(https->context);
+    (void)pthread_mutex_unlock(&https->lock);
     return ssl;
 }
 
-bool https_peer(struct https *g, const struct ssl_st *ssl, struct https_peer *peer)
+bool https_peer(struct https *https, const struct ssl_st *ssl, struct https_peer *peer)
 {
     bool has_certificate;
 
-    (void)pthread_mutex_lock(&g->lock);
-    reload(g);
-    has_certificate = vxc_tls_external_verify(g->context, ssl, &peer->shown);
-    (void)pthread_mutex_unlock(&g->lock);
+    (void)pthread_mutex_lock(&https->lock);
+    reload(https);
+    has_certificate = vxc_tls_external_verify(https->context, ssl, &peer->presented);
+    (void)pthread_mutex_unlock(&https->lock);
     if (!has_certificate) {
         return false;
     }
-    peer->certificate = (struct vxc_certificate_shown){.problem = peer->shown.problem};
-    memcpy(peer->certificate.names, peer->shown.names, sizeof peer->certificate.names);
-    memcpy(peer->certificate.fingerprint, peer->shown.fingerprint,
+    peer->certificate = (struct vxc_client_certificate){.problem = peer->presented.problem};
+    memcpy(peer->certificate.names, peer->presented.names, sizeof peer->certificate.names);
+    memcpy(peer->certificate.fingerprint, peer->presented.fingerprint,
            sizeof peer->certificate.fingerprint);
-    memcpy(peer->certificate.key, peer->shown.key, sizeof peer->certificate.key);
+    memcpy(peer->certificate.key, peer->presented.key, sizeof peer->certificate.key);
     return true;
 }
 
 int https_create(const char *dir, struct https **out, struct vxc_error *err)
 {
-    struct https *g = vxc_calloc(1, sizeof *g);
+    struct https *https = vxc_calloc(1, sizeof *https);
     int rv;
 
-    if (g == NULL) {
+    if (https == NULL) {
         return vxc_error_set(err, VXC_ENOMEM, "out of memory");
     }
-    (void)pthread_mutex_init(&g->lock, NULL); /* cannot fail on Linux */
-    rv = vxc_tls_context_create(dir, VXC_TLS_SERVER, &g->context, err);
+    (void)pthread_mutex_init(&https->lock, NULL); /* cannot fail on Linux */
+    rv = vxc_tls_context_create(dir, VXC_TLS_SERVER, &https->context, err);
     if (rv != 0) {
-        https_free(g);
+        https_free(https);
         return rv;
     }
-    *out = g;
+    *out = https;
     return 0;
 }
 
-void https_free(struct https *g)
+void https_free(struct https *https)
 {
-    if (g != NULL) {
-        vxc_tls_context_free(g->context);
-        (void)pthread_mutex_destroy(&g->lock);
-        vxc_free(g);
+    if (https != NULL) {
+        vxc_tls_context_free(https->context);
+        (void)pthread_mutex_destroy(&https->lock);
+        vxc_free(https);
     }
 }

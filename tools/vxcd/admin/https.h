@@ -11,8 +11,8 @@
 struct https;
 
 struct https_peer {
-    struct vxc_certificate_shown certificate; /* borrows from `presented` */
-    struct vxc_tls_shown shown;
+    struct vxc_client_certificate certificate; /* borrows from `presented` */
+    struct vxc_tls_peer_certificate presented;
 };
 
 /* Returns VXC_EINVAL if the directory is unusable, or VXC_ENOMEM. */

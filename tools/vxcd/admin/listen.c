@@ -19,8 +19,8 @@ bool listen_is_local(const char *address)
            vxc_host_is_loopback(endpoint.host);
 }
 
-static int read_address(const char *address, bool has_tls, struct sockaddr_storage *out,
-                        struct vxc_error *err)
+static int parse_address(const char *address, bool has_tls, struct sockaddr_storage *out,
+                         struct vxc_error *err)
 {
     struct sockaddr_in6 *v6 = (struct sockaddr_in6 *)out;
     struct sockaddr_in *v4 = (struct sockaddr_in *)out;
@@ -49,8 +49,8 @@ static int read_address(const char *address, bool has_tls, struct sockaddr_stora
 
 int listen_on(const char *address, bool has_tls, int backlog, int *out, struct vxc_error *err)
 {
-    struct sockaddr_storage place;
-    const int rv = read_address(address, has_tls, &place, err);
+    struct sockaddr_storage bind_address;
+    const int rv = parse_address(address, has_tls, &bind_address, err);
     const int yes = 1;
     int failure = 0;
     int fd;
@@ -58,14 +58,14 @@ int listen_on(const char *address, bool has_tls, int backlog, int *out, struct v
     if (rv != 0) {
         return rv;
     }
-    fd = socket(place.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    fd = socket(bind_address.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     /* The address may be assigned later; the node's startup waits for it, or fails. */
     /* on failure, bind() reports the error */
     (void)setsockopt(fd, IPPROTO_IP, IP_FREEBIND, &yes, sizeof yes);
     if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes) != 0 ||
-        bind(fd, (const struct sockaddr *)&place,
-             place.ss_family == AF_INET6 ? sizeof(struct sockaddr_in6)
-                                         : sizeof(struct sockaddr_in)) != 0 ||
+        bind(fd, (const struct sockaddr *)&bind_address,
+             bind_address.ss_family == AF_INET6 ? sizeof(struct sockaddr_in6)
+                                                : sizeof(struct sockaddr_in)) != 0 ||
         listen(fd, backlog) != 0) {
         failure = errno;
         if (fd >= 0) {

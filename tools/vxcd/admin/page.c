@@ -16,7 +16,7 @@
 enum { EVENTS_MAX = 50 }; /* recent log lines shown */
 
 /* Too large for a thread's stack. */
-struct survey {
+struct cluster_statuses {
     struct vxc_status own, others[VXC_MEMBERS_MAX];
     struct vxc_diagnosis diagnosis;
 };
@@ -29,7 +29,7 @@ static void put_file(struct vxc_buffer *out, const char *begin, const char *end)
     (void)vxc_buffer_append(out, begin, (size_t)(end - begin));
 }
 
-void page_write(struct vxc_buffer *out)
+void page_write_html(struct vxc_buffer *out)
 {
     put_file(out, page_html_begin, page_html_end);
 }
@@ -49,13 +49,13 @@ void page_write_script(struct vxc_buffer *out)
 /* Lists all members known to this node, each with its own statistics. Member i becomes node i of
  * the diagnosis. */
 static json_t *members_json(const json_t *status, const struct page_viewer *viewer,
-                            struct survey *s)
+                            struct cluster_statuses *s)
 {
     struct vxc_diagnosis *d = &s->diagnosis;
     json_t *members = json_deep_copy(json_object_get(status, "members"));
     size_t own = s->own.member_count; /* this node's index; past the end if it is not a member */
 
-    page_others_add(members, s->own.node_id, viewer, s->others, d->nodes);
+    page_poller_add_results(members, s->own.node_id, viewer, s->others, d->nodes);
     for (size_t i = 0; i < s->own.member_count; i++) {
         d->nodes[i].id = s->own.members[i].id;
         d->nodes[i].address =
@@ -69,7 +69,7 @@ static json_t *members_json(const json_t *status, const struct page_viewer *view
                                  .is_local = true};
     d->node_count = s->own.member_count + (own == s->own.member_count);
     (void)json_object_set_new(json_array_get(members, own), "figures",
-                              page_figures(status, &s->own));
+                              page_member_stats(status, &s->own));
     return members;
 }
 
@@ -155,7 +155,7 @@ bool page_write_data(struct vxc_node *node, struct vxc_slice text, const struct 
         {"epoch", "epoch"},       {"sites", "sites"},           {"last_failover", "last_failover"},
         {"topology", "topology"}, {"backup", "backup"}};
     json_t *status = json_loadb((const char *)text.data, text.size, 0, NULL);
-    struct survey *s = status != NULL ? calloc(1, sizeof *s) : NULL;
+    struct cluster_statuses *s = status != NULL ? calloc(1, sizeof *s) : NULL;
 
     if (s == NULL) {
         json_decref(status);
@@ -199,8 +199,8 @@ int page_write_view(struct vxc_node *node, const struct page_arguments *argument
     struct page_query query;
 
     for (size_t i = 0; i < sizeof views / sizeof views[0]; i++) {
-        if (page_is(arguments->what, views[i].name)) {
-            int rv = page_query_open(&query, node, PAGE_VIEW_MS, err);
+        if (page_argument_is(arguments->what, views[i].name)) {
+            int rv = page_query_open(&query, node, PAGE_VIEW_TIMEOUT_MS, err);
 
             rv = rv != 0 ? rv : views[i].run(&query, arguments);
             if (rv == 0) {
@@ -219,10 +219,10 @@ int page_write_view(struct vxc_node *node, const struct page_arguments *argument
 
 void page_begin(const char *tls)
 {
-    page_others_begin(tls);
+    page_poller_init(tls);
 }
 
 void page_end(void)
 {
-    page_others_end();
+    page_poller_deinit();
 }

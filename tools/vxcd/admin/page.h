@@ -28,7 +28,7 @@ struct page_arguments {
 void page_begin(const char *tls);
 void page_end(void);
 
-void page_write(struct vxc_buffer *out);
+void page_write_html(struct vxc_buffer *out);
 void page_write_style(struct vxc_buffer *out);
 void page_write_script(struct vxc_buffer *out);
 

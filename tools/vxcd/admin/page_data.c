@@ -30,7 +30,7 @@ static int type_of(const struct page_arguments *arguments)
 {
     int type = 0;
 
-    while (type < TYPES && !page_is(arguments->type, types[type].name)) {
+    while (type < TYPES && !page_argument_is(arguments->type, types[type].name)) {
         type++;
     }
     return type;
@@ -115,7 +115,7 @@ int page_list_objects(struct page_query *q, const struct page_arguments *argumen
 {
     static const struct page_list list = {TYPES, PAGE_REQUESTS_MAX, SORTED_ROWS_MAX,
                                           prepare_objects, convert_object};
-    const int rv = page_query_enter(q, arguments->namespace_name);
+    const int rv = page_query_select_namespace(q, arguments->namespace_name);
 
     return rv != 0 ? rv : page_query_list(q, &list, arguments);
 }
@@ -124,7 +124,7 @@ int page_list_objects(struct page_query *q, const struct page_arguments *argumen
 
 /* Returns an object with "type" and at most size_max bytes of "text". Untagged or malformed bytes
  * are shown as stored. */
-static json_t *decoded(struct vxc_bytes stored, size_t size_max)
+static json_t *decoded_json(struct vxc_bytes stored, size_t size_max)
 {
     const struct vxc_value value = vxc_value_parse(vxc_slice_of(stored));
     char type[VXC_VALUE_TYPE_SIZE];
@@ -166,7 +166,7 @@ static json_t *convert_key(struct page_query *q, const struct page_arguments *ar
     if (!page_has_prefix(key, vxc_bytes(q->scratch.data, q->scratch.size))) {
         return NULL;
     }
-    json_t *row = decoded(key, PAGE_TEXT_MAX);
+    json_t *row = decoded_json(key, PAGE_TEXT_MAX);
 
     page_add_ref(row, "ref", key);
     if (type_of(arguments) == MAP && timed.size >= EXPIRY_SIZE) {
@@ -185,7 +185,7 @@ int page_list_keys(struct page_query *q, const struct page_arguments *arguments)
         return vxc_error_set(q->err, VXC_EINVAL,
                              "a list of keys needs a name, and the type map, set or multimap");
     }
-    const int rv = page_query_enter(q, arguments->namespace_name);
+    const int rv = page_query_select_namespace(q, arguments->namespace_name);
 
     return rv != 0 ? rv : page_query_list(q, &list, arguments);
 }
@@ -200,11 +200,11 @@ static void add_values(struct page_query *q, int type, const struct vxc_reply *r
         const size_t size_max = VALUE_TEXT_MAX / (rows.count > 0 ? rows.count : 1);
 
         while (vxc_rows_next(&rows, &key, &value)) {
-            (void)json_array_append_new(q->rows, decoded(value, size_max));
+            (void)json_array_append_new(q->rows, decoded_json(value, size_max));
         }
         page_add_number(q->result, "more", reply->next.data != NULL);
     } else if (reply->found && type == MAP) {
-        (void)json_array_append_new(q->rows, decoded(reply->value, VALUE_TEXT_MAX));
+        (void)json_array_append_new(q->rows, decoded_json(reply->value, VALUE_TEXT_MAX));
     } else if (reply->found) {
         (void)snprintf(number, sizeof number, "%" PRId64, reply->number);
         (void)json_array_append_new(q->rows, json_pack("{s:s}", "text", number));
@@ -223,7 +223,7 @@ int page_list_value(struct page_query *q, const struct page_arguments *arguments
             "a value needs a name, and the type counter, or map or multimap and a key");
     }
     struct vxc_request request = vxc_request(types[type].get);
-    int rv = page_query_enter(q, arguments->namespace_name);
+    int rv = page_query_select_namespace(q, arguments->namespace_name);
 
     request.name = arguments->name;
     request.key = arguments->key;

@@ -178,7 +178,7 @@ int page_list_addresses(struct page_query *q, const struct page_arguments *argum
 {
     static const struct page_list list = {1, PAGE_REQUESTS_MAX, PAGE_ROWS_MAX, prepare_addresses,
                                           convert_address};
-    const int rv = page_query_enter(q, arguments->namespace_name);
+    const int rv = page_query_select_namespace(q, arguments->namespace_name);
 
     return rv != 0 ? rv : page_query_list(q, &list, arguments);
 }
@@ -193,7 +193,7 @@ void page_lists_add(struct vxc_node *node, json_t *data, json_t *member)
     struct page_query q;
     struct vxc_error err;
 
-    if (page_query_open(&q, node, PAGE_DATA_MS, &err) == 0) {
+    if (page_query_open(&q, node, PAGE_DATA_TIMEOUT_MS, &err) == 0) {
         const int first = vxc_local_client_request(q.client, &by_requests);
         const int second = vxc_local_client_request(q.client, &by_bytes);
         const struct vxc_reply *reply;

@@ -34,16 +34,16 @@ static struct {
     bool is_token_new;
     int token_fd; /* a file in memory, because a client reads its token from a file; -1 = none */
     struct vxc_status_poll *poller; /* exists while the thread runs */
-} others = {.lock = PTHREAD_MUTEX_INITIALIZER,
-            .polled = PTHREAD_COND_INITIALIZER,
-            .wake = -1,
-            .token_fd = -1};
+} state = {.lock = PTHREAD_MUTEX_INITIALIZER,
+           .polled = PTHREAD_COND_INITIALIZER,
+           .wake = -1,
+           .token_fd = -1};
 
 static struct vxc_status_poll_row *find_row(const json_t *member)
 {
-    for (size_t i = 0; others.poller != NULL && i < others.poller->count; i++) {
-        if (others.poller->rows[i].id == vxc_status_number(member, "id")) {
-            return &others.poller->rows[i];
+    for (size_t i = 0; state.poller != NULL && i < state.poller->count; i++) {
+        if (state.poller->rows[i].id == vxc_status_number(member, "id")) {
+            return &state.poller->rows[i];
         }
     }
     return NULL;
@@ -51,27 +51,27 @@ static struct vxc_status_poll_row *find_row(const json_t *member)
 
 /* ---- on the thread ---- */
 
-static int configure(struct vxc_client *client)
+static int configure_client(struct vxc_client *client)
 {
-    const int rv = vxc_client_use_tls(client, others.tls, getenv("VERTX_CLUSTER_TLS_NAME"));
+    const int rv = vxc_client_use_tls(client, state.tls, getenv("VERTX_CLUSTER_TLS_NAME"));
     char path[32];
 
-    (void)snprintf(path, sizeof path, "/proc/self/fd/%d", others.token_fd);
-    return rv != 0 || others.token_fd < 0 ? rv : vxc_client_use_token(client, path);
+    (void)snprintf(path, sizeof path, "/proc/self/fd/%d", state.token_fd);
+    return rv != 0 || state.token_fd < 0 ? rv : vxc_client_use_token(client, path);
 }
 
 /* Closes all connections, so that new ones authenticate with the current token. */
 static void apply_token(void)
 {
-    vxc_status_poll_free(others.poller);
-    if (others.token_fd >= 0) {
-        (void)close(others.token_fd);
+    vxc_status_poll_free(state.poller);
+    if (state.token_fd >= 0) {
+        (void)close(state.token_fd);
     }
-    others.token_fd = others.token[0] != '\0' ? memfd_create("token", MFD_CLOEXEC) : -1;
-    if (others.token_fd >= 0) { /* after a failure, the rows report that access is denied */
-        (void)!write(others.token_fd, others.token, strlen(others.token));
+    state.token_fd = state.token[0] != '\0' ? memfd_create("token", MFD_CLOEXEC) : -1;
+    if (state.token_fd >= 0) { /* after a failure, the rows report that access is denied */
+        (void)!write(state.token_fd, state.token, strlen(state.token));
     }
-    others.is_token_new = false;
+    state.is_token_new = false;
 }
 
 static void on_sessions(struct vxc_status_poll_row *row, const struct vxc_reply *reply)
@@ -98,7 +98,7 @@ static void on_clients_by_bytes(struct vxc_status_poll_row *row, const struct vx
  * was refused is not requested again on that connection, because each denial is audited. */
 static void poll_member(struct vxc_status_poll_row *row, bool is_primary)
 {
-    struct vxc_status_poll *poller = others.poller;
+    struct vxc_status_poll *poller = state.poller;
 
     if (row->data == NULL || row->status == NULL) {
         json_decref(row->data);
@@ -122,7 +122,7 @@ static bool is_listed(const struct vxc_status_poll_row *row)
     const json_t *member;
     size_t i;
 
-    json_array_foreach(others.members, i, member)
+    json_array_foreach(state.members, i, member)
     {
         if (vxc_status_number(member, "id") == row->id) {
             return strcmp(page_string(member, "address"), row->address) == 0;
@@ -133,7 +133,7 @@ static bool is_listed(const struct vxc_status_poll_row *row)
 
 static void poll_members(void)
 {
-    struct vxc_status_poll *poller = others.poller;
+    struct vxc_status_poll *poller = state.poller;
     const json_t *member;
     size_t i;
 
@@ -142,34 +142,34 @@ static void poll_members(void)
             vxc_status_poll_remove(poller, i - 1);
         }
     }
-    json_array_foreach(others.members, i, member)
+    json_array_foreach(state.members, i, member)
     {
         const uint64_t id = vxc_status_number(member, "id");
         struct vxc_status_poll_row *row = find_row(member);
 
-        if (row == NULL && id != others.own_id) {
+        if (row == NULL && id != state.own_id) {
             row = vxc_status_poll_add(poller, id, page_string(member, "address"));
         }
-        if (row != NULL && others.viewed_ms >= row->requested_ms + PAGE_OTHERS_PACE_MS) {
+        if (row != NULL && state.viewed_ms >= row->requested_ms + PAGE_POLLER_INTERVAL_MS) {
             poll_member(row, strcmp(page_string(member, "role"), "primary") == 0);
         }
     }
-    json_decref(others.members);
-    others.members = NULL;
+    json_decref(state.members);
+    state.members = NULL;
 }
 
 static void wait_for_io(void)
 {
-    struct pollfd fds[VXC_STATUS_POLL_MAX + 1] = {{.fd = others.wake, .events = POLLIN}};
-    int64_t timeout_ms = PAGE_OTHERS_IDLE_MS;
-    const nfds_t count = vxc_status_poll_fds(others.poller, fds + 1, &timeout_ms);
+    struct pollfd fds[VXC_STATUS_POLL_MAX + 1] = {{.fd = state.wake, .events = POLLIN}};
+    int64_t timeout_ms = PAGE_POLLER_IDLE_MS;
+    const nfds_t count = vxc_status_poll_fds(state.poller, fds + 1, &timeout_ms);
     uint64_t wakes;
 
-    (void)pthread_mutex_unlock(&others.lock);
+    (void)pthread_mutex_unlock(&state.lock);
     if (poll(fds, count + 1, (int)timeout_ms) > 0 && fds[0].revents != 0) {
-        (void)!read(others.wake, &wakes, sizeof wakes); /* cannot fail: it is readable */
+        (void)!read(state.wake, &wakes, sizeof wakes); /* cannot fail: it is readable */
     }
-    (void)pthread_mutex_lock(&others.lock);
+    (void)pthread_mutex_lock(&state.lock);
 }
 
 static void free_lists(void *lists)
@@ -177,34 +177,34 @@ static void free_lists(void *lists)
     json_decref(lists);
 }
 
-static void *run(void *unused)
+static void *poller_thread(void *unused)
 {
     struct vxc_status_poll poller = {.endpoints = "",
                                      /* this name is accepted above the connection limit */
                                      .client_name = "vxc status",
-                                     .timeout_ms = PAGE_OTHERS_TIMEOUT_MS,
+                                     .timeout_ms = PAGE_POLLER_TIMEOUT_MS,
                                      .is_continuous = true,
                                      .free_data = free_lists,
-                                     .configure = configure};
+                                     .configure = configure_client};
 
-    (void)pthread_mutex_lock(&others.lock);
-    others.poller = &poller;
-    while (!others.must_stop && vxc_clock_now_ms() - others.viewed_ms < PAGE_OTHERS_IDLE_MS) {
-        if (others.is_token_new) {
+    (void)pthread_mutex_lock(&state.lock);
+    state.poller = &poller;
+    while (!state.must_stop && vxc_clock_now_ms() - state.viewed_ms < PAGE_POLLER_IDLE_MS) {
+        if (state.is_token_new) {
             apply_token();
         }
-        if (others.members != NULL) {
+        if (state.members != NULL) {
             poll_members();
         }
         vxc_status_poll_dispatch(&poller);
-        (void)pthread_cond_broadcast(&others.polled);
+        (void)pthread_cond_broadcast(&state.polled);
         wait_for_io();
     }
-    explicit_bzero(others.token, sizeof others.token);
+    explicit_bzero(state.token, sizeof state.token);
     apply_token();
-    others.poller = NULL;
-    others.is_running = false;
-    (void)pthread_mutex_unlock(&others.lock);
+    state.poller = NULL;
+    state.is_running = false;
+    (void)pthread_mutex_unlock(&state.lock);
     return unused;
 }
 
@@ -214,45 +214,46 @@ static void wake(void)
 {
     const uint64_t one = 1;
 
-    (void)!write(others.wake, &one, sizeof one); /* fails only if a wakeup is pending */
+    (void)!write(state.wake, &one, sizeof one); /* fails only if a wakeup is pending */
 }
 
 /* A token stays in use while a viewer presents it, so that several viewers cause no reconnects. */
 static void offer_token(const char *token)
 {
     const bool is_vacant =
-        others.token[0] == '\0' || others.viewed_ms - others.token_ms >= PAGE_OTHERS_IDLE_MS;
+        state.token[0] == '\0' || state.viewed_ms - state.token_ms >= PAGE_POLLER_IDLE_MS;
 
-    if (is_vacant && strcmp(others.token, token) != 0) {
-        explicit_bzero(others.token, sizeof others.token);
-        (void)snprintf(others.token, sizeof others.token, "%s", token);
-        others.is_token_new = true;
+    if (is_vacant && strcmp(state.token, token) != 0) {
+        explicit_bzero(state.token, sizeof state.token);
+        (void)snprintf(state.token, sizeof state.token, "%s", token);
+        state.is_token_new = true;
     }
-    if (strcmp(others.token, token) == 0) {
-        others.token_ms = others.viewed_ms;
+    if (strcmp(state.token, token) == 0) {
+        state.token_ms = state.viewed_ms;
     }
 }
 
 /* After a failure, the next viewer retries. */
 static void start_thread(void)
 {
-    if (others.has_thread) {
-        (void)pthread_join(others.thread, NULL); /* safe: the old thread is done with the lock */
+    if (state.has_thread) {
+        (void)pthread_join(state.thread, NULL); /* safe: the old thread is done with the lock */
     }
-    others.has_thread = others.is_running = vxc_thread_create(&others.thread, run, NULL) == 0;
+    state.has_thread = state.is_running =
+        vxc_thread_create(&state.thread, poller_thread, NULL) == 0;
 }
 
 /* Members whose last request failed are not awaited. */
 static bool expects_response(void)
 {
-    for (size_t i = 0; others.poller != NULL && i < others.poller->count; i++) {
-        const struct vxc_status_poll_row *row = &others.poller->rows[i];
+    for (size_t i = 0; state.poller != NULL && i < state.poller->count; i++) {
+        const struct vxc_status_poll_row *row = &state.poller->rows[i];
 
         if (row->err.code == 0 && row->sampled_ms != row->requested_ms) {
             return true;
         }
     }
-    return others.members != NULL;
+    return state.members != NULL;
 }
 
 static void add_member(json_t *member, const struct page_viewer *viewer, struct vxc_status *status,
@@ -261,7 +262,7 @@ static void add_member(json_t *member, const struct page_viewer *viewer, struct 
     const struct vxc_status_poll_row *row = find_row(member);
     const uint64_t age_ms = row != NULL ? vxc_clock_now_ms() - row->sampled_ms : 0;
 
-    if (row == NULL || row->status == NULL || age_ms >= PAGE_OTHERS_FRESH_MS) {
+    if (row == NULL || row->status == NULL || age_ms >= PAGE_POLLER_AGE_MS_MAX) {
         page_put(member, "why",
                  page_line(row != NULL && row->err.code != 0 ? row->err.text : "no response yet"));
         return;
@@ -269,22 +270,22 @@ static void add_member(json_t *member, const struct page_viewer *viewer, struct 
     *status = *row->parsed;
     node->status = status;
     node->age_ms = age_ms;
-    json_t *figures = page_figures(row->status, status), *lists = json_deep_copy(row->data);
+    json_t *figures = page_member_stats(row->status, status), *lists = json_deep_copy(row->data);
 
     /* Copies, because the thread changes reference counts and lists after the lock is released. */
     page_put(member, "figures", json_deep_copy(figures));
     json_decref(figures);
     /* A viewer without access must not benefit from another viewer's token. */
     if (json_is_null(json_object_get(lists, "sessions")) ||
-        (!viewer->may_read_data && others.token_fd >= 0)) {
+        (!viewer->may_read_data && state.token_fd >= 0)) {
         (void)json_object_del(lists, "sessions");
     }
     (void)json_object_update(member, lists);
     json_decref(lists);
 }
 
-void page_others_add(json_t *members, uint64_t own, const struct page_viewer *viewer,
-                     struct vxc_status *statuses, struct vxc_observation *nodes)
+void page_poller_add_results(json_t *members, uint64_t own_id, const struct page_viewer *viewer,
+                             struct vxc_status *statuses, struct vxc_observation *nodes)
 {
     json_t *member;
     size_t i;
@@ -292,45 +293,45 @@ void page_others_add(json_t *members, uint64_t own, const struct page_viewer *vi
     if (json_array_size(members) < 2) {
         return;
     }
-    (void)pthread_mutex_lock(&others.lock);
-    json_decref(others.members);
-    others.members = json_deep_copy(members);
-    others.own_id = own;
-    others.viewed_ms = vxc_clock_now_ms();
+    (void)pthread_mutex_lock(&state.lock);
+    json_decref(state.members);
+    state.members = json_deep_copy(members);
+    state.own_id = own_id;
+    state.viewed_ms = vxc_clock_now_ms();
     offer_token(viewer->token);
-    if (!others.is_running) {
+    if (!state.is_running) {
         start_thread();
     }
     wake();
     while (expects_response() &&
-           vxc_thread_wait(&others.polled, &others.lock, others.viewed_ms + PAGE_OTHERS_WAIT_MS)) {
+           vxc_thread_wait(&state.polled, &state.lock, state.viewed_ms + PAGE_POLLER_WAIT_MS)) {
     }
     json_array_foreach(members, i, member)
     {
-        if (vxc_status_number(member, "id") != own) {
+        if (vxc_status_number(member, "id") != own_id) {
             add_member(member, viewer, &statuses[i], &nodes[i]);
         }
     }
-    (void)pthread_mutex_unlock(&others.lock);
+    (void)pthread_mutex_unlock(&state.lock);
 }
 
 /* ---- setup and teardown ---- */
 
-void page_others_begin(const char *tls)
+void page_poller_init(const char *tls)
 {
-    (void)snprintf(others.tls, sizeof others.tls, "%s", tls);
-    others.wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+    (void)snprintf(state.tls, sizeof state.tls, "%s", tls);
+    state.wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 }
 
-void page_others_end(void)
+void page_poller_deinit(void)
 {
-    (void)pthread_mutex_lock(&others.lock);
-    others.must_stop = true;
+    (void)pthread_mutex_lock(&state.lock);
+    state.must_stop = true;
     wake();
-    (void)pthread_mutex_unlock(&others.lock);
-    if (others.has_thread) {
-        (void)pthread_join(others.thread, NULL);
+    (void)pthread_mutex_unlock(&state.lock);
+    if (state.has_thread) {
+        (void)pthread_join(state.thread, NULL);
     }
-    json_decref(others.members);
-    (void)close(others.wake);
+    json_decref(state.members);
+    (void)close(state.wake);
 }

@@ -13,22 +13,22 @@
 #include <jansson.h>
 
 enum {
-    PAGE_OTHERS_PACE_MS = 500,     /* minimum interval between two polls of a member */
-    PAGE_OTHERS_WAIT_MS = 60,      /* how long a viewer waits for members that responded before */
-    PAGE_OTHERS_TIMEOUT_MS = 1500, /* per request */
-    PAGE_OTHERS_FRESH_MS = 3000,   /* older responses are not shown */
-    PAGE_OTHERS_IDLE_MS = 5000     /* the thread exits after this time without viewers */
+    PAGE_POLLER_INTERVAL_MS = 500, /* minimum interval between two polls of a member */
+    PAGE_POLLER_WAIT_MS = 60,      /* how long a viewer waits for members that responded before */
+    PAGE_POLLER_TIMEOUT_MS = 1500, /* per request */
+    PAGE_POLLER_AGE_MS_MAX = 3000, /* older responses are not shown */
+    PAGE_POLLER_IDLE_MS = 5000     /* the thread exits after this time without viewers */
 };
 
 /* `tls` is the directory of the node's certificate, or "" for plaintext; it is copied. As for any
  * client, VERTX_CLUSTER_TLS_NAME overrides the name that the members' certificates must have. */
-void page_others_begin(const char *tls);
-void page_others_end(void); /* joins the thread */
+void page_poller_init(const char *tls);
+void page_poller_deinit(void); /* joins the thread */
 
 /* Adds "figures" (page_stats.h) and "clients" (page_records.h) to each of `members` except
  * `own_id`, or "why" if it has no status. The primary also gets "sessions". Member i's current
  * status is copied to statuses[i] and set in nodes[i]. Call from one thread at a time. */
-void page_others_add(json_t *members, uint64_t own, const struct page_viewer *viewer,
-                     struct vxc_status *statuses, struct vxc_observation *nodes);
+void page_poller_add_results(json_t *members, uint64_t own_id, const struct page_viewer *viewer,
+                             struct vxc_status *statuses, struct vxc_observation *nodes);
 
 #endif

@@ -8,10 +8,11 @@ int page_query_open(struct page_query *q, struct vxc_node *node, uint64_t timeou
                     struct vxc_error *err)
 {
     /* Exempt from the connection limit, because the web UI is needed most when that is reached. */
-    const struct vxc_connection_who who = {.source = VXC_SOURCE_ADMIN_PORT, .takes_no_place = true};
+    const struct vxc_connection_principal origin = {.source = VXC_SOURCE_ADMIN_PORT,
+                                                    .is_exempt_from_limit = true};
 
     *q = (struct page_query){.result = json_pack("{s:[]}", "rows"),
-                             .client = vxc_local_client_open(node, &who, NULL),
+                             .client = vxc_local_client_open(node, &origin, NULL),
                              .deadline_ms = vxc_clock_now_ms() + timeout_ms,
                              .err = err};
     q->rows = json_object_get(q->result, "rows");
@@ -48,7 +49,7 @@ bool page_has_prefix(struct vxc_bytes name, struct vxc_bytes prefix)
     return vxc_slice_has_prefix(vxc_slice_of(name), vxc_slice_of(prefix));
 }
 
-bool page_is(struct vxc_bytes argument, const char *text)
+bool page_argument_is(struct vxc_bytes argument, const char *text)
 {
     return vxc_bytes_equal(argument, vxc_text(text));
 }
@@ -90,8 +91,8 @@ int page_query_list(struct page_query *q, const struct page_list *list,
                  ? set_cursor(q, &cursor, part, vxc_bytes(bytes + 1, from.size - 1))
                  : vxc_error_set(q->err, VXC_EINVAL, "invalid cursor: open the first page");
 
-    while (rv == 0 && part < list->parts && requests < list->requests_max && size < PAGE_READ_MAX &&
-           json_array_size(q->rows) < list->rows_max) {
+    while (rv == 0 && part < list->parts && requests < list->requests_max &&
+           size < PAGE_READ_BYTES_MAX && json_array_size(q->rows) < list->rows_max) {
         struct vxc_request request = vxc_request(0);
         struct vxc_bytes next = {0};
         const struct vxc_reply *reply;
@@ -136,7 +137,7 @@ static json_t *match_name(struct page_query *q, const struct page_arguments *arg
 }
 
 /* A hello from the admin port succeeds even if the namespace is missing, so search for it first. */
-int page_query_enter(struct page_query *q, struct vxc_bytes name)
+int page_query_select_namespace(struct page_query *q, struct vxc_bytes name)
 {
     static const struct page_list names = {1, PAGE_REQUESTS_MAX, 1, prepare_names, match_name};
 

@@ -11,11 +11,12 @@
 #include <jansson.h>
 
 enum {
-    PAGE_DATA_MS = 250,      /* timeout for the lists of /v1/page, which is polled every second */
-    PAGE_VIEW_MS = 1000,     /* timeout for a view; health probes wait for the same thread */
-    PAGE_REQUESTS_MAX = 16,  /* the usual requests_max of a list; allows one request per key type */
-    PAGE_READ_MAX = 1 << 20, /* bytes after which a list reads no further page */
-    PAGE_ROWS_MAX = 100      /* rows per page of the web UI */
+    PAGE_DATA_TIMEOUT_MS =
+        250, /* timeout for the lists of /v1/page, which is polled every second */
+    PAGE_VIEW_TIMEOUT_MS = 1000, /* timeout for a view; health probes wait for the same thread */
+    PAGE_REQUESTS_MAX = 16, /* the usual requests_max of a list; allows one request per key type */
+    PAGE_READ_BYTES_MAX = 1 << 20, /* bytes after which a list reads no further page */
+    PAGE_ROWS_MAX = 100            /* rows per page of the web UI */
 };
 
 struct page_query {
@@ -52,13 +53,13 @@ int page_query_call(struct page_query *query, const struct vxc_request *request,
                     const struct vxc_reply **reply);
 
 /* Selects the namespace of later requests. VXC_ENOTFOUND if it does not exist. */
-int page_query_enter(struct page_query *query, struct vxc_bytes namespace_name);
+int page_query_select_namespace(struct page_query *query, struct vxc_bytes namespace_name);
 
 /* Appends the list to query->rows, from arguments->cursor. Sets "next" unless it is complete. */
 int page_query_list(struct page_query *query, const struct page_list *list,
                     const struct page_arguments *arguments);
 
 bool page_has_prefix(struct vxc_bytes name, struct vxc_bytes prefix);
-bool page_is(struct vxc_bytes argument, const char *text);
+bool page_argument_is(struct vxc_bytes argument, const char *text);
 
 #endif

@@ -3,29 +3,29 @@
 #include "page_text.h"
 
 /* Status fields that are copied unchanged. */
-static const char *const names[] = {"version",
-                                    "role",
-                                    "term",
-                                    "epoch",
-                                    "lag_ms",
-                                    "failover_incomplete",
-                                    "primary_id",
-                                    "last_index",
-                                    "applied_index",
-                                    "uptime_ms",
-                                    "no_space",
-                                    "disk_free_bytes",
-                                    "flush_us_recent",
-                                    "flush_slow_ms",
-                                    "trouble",
-                                    "connections",
-                                    "requests_total",
-                                    "certificate_until",
-                                    "cluster_id",
-                                    "cluster_time_ms",
-                                    "backup"};
+static const char *const copied_fields[] = {"version",
+                                            "role",
+                                            "term",
+                                            "epoch",
+                                            "lag_ms",
+                                            "failover_incomplete",
+                                            "primary_id",
+                                            "last_index",
+                                            "applied_index",
+                                            "uptime_ms",
+                                            "no_space",
+                                            "disk_free_bytes",
+                                            "flush_us_recent",
+                                            "flush_slow_ms",
+                                            "trouble",
+                                            "connections",
+                                            "requests_total",
+                                            "certificate_until",
+                                            "cluster_id",
+                                            "cluster_time_ms",
+                                            "backup"};
 
-static void take(json_t *out, const char *name, json_t *value)
+static void copy_field(json_t *out, const char *name, json_t *value)
 {
     if (value != NULL) {
         (void)json_object_set(out, name, value); /* out of memory omits the field */
@@ -33,7 +33,7 @@ static void take(json_t *out, const char *name, json_t *value)
 }
 
 /* Adds "full" if a limit is nearly reached. */
-static void take_bound(json_t *out, const struct vxc_status *status)
+static void add_nearly_reached_limit(json_t *out, const struct vxc_status *status)
 {
     for (const struct vxc_status_usage *b = status->bounds; b < status->bounds + VXC_STATUS_BOUNDS;
          b++) {
@@ -45,28 +45,29 @@ static void take_bound(json_t *out, const struct vxc_status *status)
     }
 }
 
-json_t *page_figures(const json_t *status, const struct vxc_status *parsed)
+json_t *page_member_stats(const json_t *status, const struct vxc_status *parsed)
 {
     const json_t *latency = json_object_get(status, "latency");
     json_t *out = json_object();
 
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-        take(out, names[i], json_object_get(status, names[i]));
+    for (size_t i = 0; i < sizeof copied_fields / sizeof copied_fields[0]; i++) {
+        copy_field(out, copied_fields[i], json_object_get(status, copied_fields[i]));
     }
-    take(out, "flush_us_last", json_object_get(json_object_get(status, "log"), "flush_us_last"));
-    take(out, "state_bytes", json_object_get(json_object_get(status, "store"), "file_bytes"));
-    take(out, "writes", json_object_get(json_object_get(latency, "write"), "counts"));
-    take_bound(out, parsed);
+    copy_field(out, "flush_us_last",
+               json_object_get(json_object_get(status, "log"), "flush_us_last"));
+    copy_field(out, "state_bytes", json_object_get(json_object_get(status, "store"), "file_bytes"));
+    copy_field(out, "writes", json_object_get(json_object_get(latency, "write"), "counts"));
+    add_nearly_reached_limit(out, parsed);
     if (parsed->is_primary) {
         /* the primary knows each member's progress */
-        take(out, "members", json_object_get(status, "members"));
+        copy_field(out, "members", json_object_get(status, "members"));
     }
     return out;
 }
 
 /* ---- the diagnosis ---- */
 
-static json_t *optional(int64_t number)
+static json_t *integer_or_null(int64_t number)
 {
     return number < 0 ? json_null() : json_integer(number);
 }
@@ -86,12 +87,13 @@ void page_add_diagnosis(json_t *data, const struct vxc_diagnosis *d)
     json_array_foreach(json_object_get(data, "members"), i, member)
     {
         page_put(member, "lost", json_boolean(vxc_diagnosis_is_lost(d, d->nodes[i].id)));
-        page_put(member, "behind", optional(vxc_status_behind(d->topology.source, d->nodes[i].id)));
+        page_put(member, "behind",
+                 integer_or_null(vxc_status_entries_behind(d->topology.source, d->nodes[i].id)));
     }
     for (const struct vxc_site *s = d->topology.sites; s < d->topology.sites + d->topology.count;
          s++) {
         page_put(lags, s->name,
-                 json_pack("{s:o,s:b}", "lag_ms", optional((int64_t)s->lag_ms), "lagging",
+                 json_pack("{s:o,s:b}", "lag_ms", integer_or_null((int64_t)s->lag_ms), "lagging",
                            vxc_site_is_lagging(s)));
     }
     page_put(data, "findings", findings);

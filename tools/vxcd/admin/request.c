@@ -127,7 +127,7 @@ struct vxc_slice request_argument(const struct request *r, const char *key)
 
 /* ---- life cycle ---- */
 
-static const struct request_refusal *check_form(const struct request *r)
+static const struct request_refusal *validate_request(const struct request *r)
 {
     const enum evhttp_cmd_type method = evhttp_request_get_command(r->http);
     const char *size = request_header(r, "Content-Length");
@@ -154,7 +154,7 @@ void request_init(struct request *r, struct evhttp_request *http, struct connect
     size_t count;
 
     *r = (struct request){.connection = connection, .http = http};
-    r->refusal = check_form(r);
+    r->refusal = validate_request(r);
     if (r->refusal != NULL) {
         return;
     }

@@ -48,7 +48,7 @@ static void on_stop(evutil_socket_t fd, short what, void *base)
 }
 
 /* The thread blocks all signals, SIGPIPE included. */
-static void *run(void *data)
+static void *server_thread(void *data)
 {
     const struct server *s = data;
 
@@ -119,7 +119,7 @@ struct server *server_start(int fd, const struct connection_options *options, vo
         return NULL;
     }
     *s = (struct server){.fd = fd, .data = data, .on_request = on_request};
-    if (!set_up(s, options) || vxc_thread_create(&s->thread, run, s) != 0) {
+    if (!set_up(s, options) || vxc_thread_create(&s->thread, server_thread, s) != 0) {
         free_server(s);
         return NULL;
     }

@@ -8,24 +8,24 @@
 #include <string.h>
 
 struct visitor {
-    struct visitor *before, *after;
+    struct visitor *prev, *next;
     void *connection; /* borrowed */
     char host[INET6_ADDRSTRLEN];
     char address[VXC_CONNECTION_ADDRESS_SIZE];
     bool is_authenticated;
 };
 
-static void strike(struct visitors *all, struct visitor *v)
+static void unlink_visitor(struct visitors *all, struct visitor *v)
 {
-    *(v->before == NULL ? &all->oldest : &v->before->after) = v->after;
-    *(v->after == NULL ? &all->newest : &v->after->before) = v->before;
+    *(v->prev == NULL ? &all->oldest : &v->prev->next) = v->next;
+    *(v->next == NULL ? &all->newest : &v->next->prev) = v->prev;
     all->count--;
 }
 
-static void enlist(struct visitors *all, struct visitor *v)
+static void append_visitor(struct visitors *all, struct visitor *v)
 {
-    v->before = all->newest;
-    *(v->before == NULL ? &all->oldest : &v->before->after) = v;
+    v->prev = all->newest;
+    *(v->prev == NULL ? &all->oldest : &v->prev->next) = v;
     all->newest = v;
     all->count++;
 }
@@ -34,7 +34,7 @@ static unsigned count_unauthenticated(const struct visitor *first)
 {
     unsigned count = 0;
 
-    for (const struct visitor *v = first; v != NULL; v = v->after) {
+    for (const struct visitor *v = first; v != NULL; v = v->next) {
         count += !v->is_authenticated && strcmp(v->host, first->host) == 0;
     }
     return count;
@@ -43,12 +43,12 @@ static unsigned count_unauthenticated(const struct visitor *first)
 static struct visitor *choose_victim(const struct visitors *all)
 {
     struct visitor *victim = NULL, *oldest_authenticated = NULL;
-    unsigned most = 0, authenticated = 0, unseen = all->count;
+    unsigned most = 0, authenticated = 0, remaining = all->count;
 
-    for (struct visitor *v = all->oldest; v != NULL; v = v->after, unseen--) {
+    for (struct visitor *v = all->oldest; v != NULL; v = v->next, remaining--) {
         if (v->is_authenticated) {
             oldest_authenticated = authenticated++ == 0 ? v : oldest_authenticated;
-        } else if (unseen > most) { /* otherwise too few remain for its host to exceed `most` */
+        } else if (remaining > most) { /* otherwise too few remain for its host to exceed `most` */
             const unsigned count = count_unauthenticated(v);
 
             victim = count > most ? v : victim;
@@ -58,7 +58,7 @@ static struct visitor *choose_victim(const struct visitors *all)
     return authenticated > VISITORS_MAX / 2 ? oldest_authenticated : victim;
 }
 
-static void name_peer(struct visitor *v, const struct sockaddr *peer)
+static void format_peer_address(struct visitor *v, const struct sockaddr *peer)
 {
     struct sockaddr_in6 v6;
     struct sockaddr_in v4;
@@ -82,12 +82,12 @@ struct visitor *visitors_add(struct visitors *all, void *connection, const struc
         return NULL;
     }
     v->connection = connection;
-    name_peer(v, peer);
-    enlist(all, v);
+    format_peer_address(v, peer);
+    append_visitor(all, v);
     return v;
 }
 
-void *visitors_surplus(const struct visitors *all)
+void *visitors_find_victim(const struct visitors *all)
 {
     return all->count > VISITORS_MAX ? choose_victim(all)->connection : NULL;
 }
@@ -95,7 +95,7 @@ void *visitors_surplus(const struct visitors *all)
 void visitors_remove(struct visitors *all, struct visitor *v)
 {
     if (v != NULL) {
-        strike(all, v);
+        unlink_visitor(all, v);
         vxc_free(v);
     }
 }

@@ -21,7 +21,7 @@ struct visitors {
 /* Registers a new connection. NULL: out of memory. */
 struct visitor *visitors_add(struct visitors *all, void *connection, const struct sockaddr *peer);
 /* The connection to evict if there are too many; otherwise NULL. */
-void *visitors_surplus(const struct visitors *all);
+void *visitors_find_victim(const struct visitors *all);
 /* Call when the connection closes. Accepts NULL. */
 void visitors_remove(struct visitors *all, struct visitor *visitor);
 

@@ -9,12 +9,12 @@
 
 #include <inttypes.h>
 
-#define CONFLICTS "it conflicts with this node's log"
-#define NO_SPACE  "this node cannot write to its disk"
+#define REASON_CONFLICT "it conflicts with this node's log"
+#define REASON_NO_SPACE "this node cannot write to its disk"
 
 /* ---- the source ---- */
 
-void vxc_replica_fill_log(struct vxc_replica *replica, struct vxc_peer_message *message)
+void vxc_replica_fill_log_message(struct vxc_replica *replica, struct vxc_peer_message *message)
 {
     const struct vxc_log *log = replica->options.log;
     struct vxc_engine_message *m = &message->engine;
@@ -38,7 +38,7 @@ void vxc_replica_fill_log(struct vxc_replica *replica, struct vxc_peer_message *
 /* Entries up to this index must not be truncated. */
 static uint64_t committed_index(const struct vxc_replica *replica)
 {
-    const uint64_t applied = vxc_replica_begun_index(replica);
+    const uint64_t applied = vxc_replica_applied_or_paused_index(replica);
 
     return vxc_engine_installing(replica->engine)
                ? applied
@@ -73,14 +73,14 @@ static const char *check_entries(const struct vxc_replica *replica,
 
     if (!may_enter_epoch(replica, m->term) || (index <= vxc_log_last_index(replica->options.log) &&
                                                !may_truncate(replica, index, m->term))) {
-        return CONFLICTS;
+        return REASON_CONFLICT;
     }
     for (uint32_t i = first; i < m->append.count; i++) {
         const struct vxc_engine_entry *entry = &m->append.entries[i];
         struct vxc_configuration configuration;
 
         if (entry->term < term || entry->term > m->term || !may_enter_epoch(replica, entry->term)) {
-            return CONFLICTS;
+            return REASON_CONFLICT;
         }
         if (entry->type == VXC_LOG_CHANGE &&
             (vxc_configuration_decode(entry->payload, &configuration) != 0 ||
@@ -89,7 +89,8 @@ static const char *check_entries(const struct vxc_replica *replica,
         }
         term = entry->term;
     }
-    return vxc_replica_can_store(replica) && !vxc_replica_is_sole_voter(replica) ? NULL : NO_SPACE;
+    return vxc_replica_can_store(replica) && !vxc_replica_is_sole_voter(replica) ? NULL
+                                                                                 : REASON_NO_SPACE;
 }
 
 /* The vote must never be older than the log. */
@@ -117,19 +118,19 @@ static int store_entries(struct vxc_replica *replica, const struct vxc_engine_me
         const struct vxc_engine_entry *entry = &m->append.entries[i];
 
         if (entry->type == VXC_LOG_COMMAND) {
-            vxc_replica_follow_time(replica, index, entry->term, entry->payload);
+            vxc_replica_set_time_from_entry(replica, index, entry->term, entry->payload);
         }
         rv = vxc_log_append(log, index, entry->term, entry->type, entry->payload);
         replica->unflushed_bytes += rv == 0 ? entry->payload.size + 1 : 0;
     }
     vxc_replica_restart_engine(replica);
-    vxc_replica_observe(replica);
+    vxc_replica_update_role(replica);
     return rv;
 }
 
 /* The command that starts an epoch is adopted only together with its configuration, which may
  * exclude this node. */
-static void hold_back_epoch(struct vxc_engine_message *m)
+static void omit_trailing_epoch_command(struct vxc_engine_message *m)
 {
     const uint32_t count = m->append.count;
     const uint64_t before = count > 1 ? m->append.entries[count - 2].term : m->append.prev_term;
@@ -138,14 +139,14 @@ static void hold_back_epoch(struct vxc_engine_message *m)
 }
 
 /* Returns why the adoption has failed, or NULL. */
-static const char *take_entries(struct vxc_replica *replica, struct vxc_engine_message m)
+static const char *adopt_entries(struct vxc_replica *replica, struct vxc_engine_message m)
 {
     const struct vxc_log *log = replica->options.log;
     struct vxc_adoption *a = &replica->failover.adoption;
     const char *failure;
     uint32_t first = 0;
 
-    hold_back_epoch(&m);
+    omit_trailing_epoch_command(&m);
     while (first < m.append.count &&
            vxc_log_term(log, a->index + 1 + first) == m.append.entries[first].term) {
         first++;
@@ -153,14 +154,14 @@ static const char *take_entries(struct vxc_replica *replica, struct vxc_engine_m
     a->index += m.append.count;
     if (first == m.append.count) {
         a->is_done = m.append.count == 0; /* only the command of an incomplete failover is left */
-        return a->is_done && a->goal.last_index > a->index + 1 ? CONFLICTS : NULL;
+        return a->is_done && a->goal.last_index > a->index + 1 ? REASON_CONFLICT : NULL;
     }
     failure = check_entries(replica, &m, first);
     if (failure != NULL || (replica->failover.flags & VXC_FAILOVER_DRY_RUN) != 0) {
         a->is_done = failure == NULL;
         return failure;
     }
-    return store_entries(replica, &m, first) == 0 ? NULL : NO_SPACE;
+    return store_entries(replica, &m, first) == 0 ? NULL : REASON_NO_SPACE;
 }
 
 void vxc_replica_on_log_entries(struct vxc_replica *replica, uint64_t id,
@@ -178,15 +179,16 @@ void vxc_replica_on_log_entries(struct vxc_replica *replica, uint64_t id,
     if (m->append.count == 0) {
         a->failure = "the entries that this node lacks were compacted";
     } else if (m->append.prev_term == vxc_log_term(replica->options.log, a->index)) {
-        a->failure = take_entries(replica, *m);
+        a->failure = adopt_entries(replica, *m);
     } else if (a->index > committed_index(replica)) {
         a->index = committed_index(replica); /* this node's last entries were superseded */
     } else {
-        a->failure = CONFLICTS;
+        a->failure = REASON_CONFLICT;
     }
 }
 
-void vxc_replica_begin_adoption(struct vxc_replica *replica, const struct vxc_survey_answer *source)
+void vxc_replica_begin_adoption(struct vxc_replica *replica,
+                                const struct vxc_survey_response *source)
 {
     struct vxc_adoption *a = &replica->failover.adoption;
     const struct vxc_peer_survey_result *r = &source->result;
@@ -200,7 +202,7 @@ void vxc_replica_begin_adoption(struct vxc_replica *replica, const struct vxc_su
     };
     if (source->id == replica->options.node_id) {
         /* otherwise this node would be a participant, and its log would be kept */
-        a->failure = NO_SPACE;
+        a->failure = REASON_NO_SPACE;
     } else if ((r->flags & VXC_SURVEY_SENDS_LOG) == 0) {
         a->failure = "that member runs an earlier release";
     } else if ((replica->failover.flags & VXC_FAILOVER_DRY_RUN) == 0) {
@@ -210,7 +212,7 @@ void vxc_replica_begin_adoption(struct vxc_replica *replica, const struct vxc_su
     }
 }
 
-int vxc_replica_adopt(struct vxc_replica *replica, uint64_t now_ms)
+int vxc_replica_continue_adoption(struct vxc_replica *replica, uint64_t now_ms)
 {
     struct vxc_adoption *a = &replica->failover.adoption;
     const uint64_t timeout_ms = replica->options.election_timeout_ms;
@@ -224,15 +226,15 @@ int vxc_replica_adopt(struct vxc_replica *replica, uint64_t now_ms)
     if (a->is_done || !vxc_survey_is_more_recent(&a->goal, &own)) {
         return 0;
     }
-    if (now_ms - a->progress_ms >= VXC_FAILOVER_COPY_TIMES * timeout_ms) {
+    if (now_ms - a->progress_ms >= VXC_FAILOVER_COPY_STALL_FACTOR * timeout_ms) {
         a->failure = "the transfer has stalled";
         return VXC_ECONFLICT;
     }
     if (now_ms >= a->due_ms) {
         a->due_ms = now_ms + timeout_ms;
-        vxc_replica_push(replica, a->source,
-                         (struct vxc_peer_message){.type = VXC_PEER_LOG_WANT,
-                                                   .log_want = {.prev_index = a->index}});
+        vxc_replica_push_message(replica, a->source,
+                                 (struct vxc_peer_message){.type = VXC_PEER_LOG_WANT,
+                                                           .log_want = {.prev_index = a->index}});
     }
     return VXC_EBUSY;
 }

@@ -14,7 +14,7 @@ bool vxc_replica_share_site(const struct vxc_replica *replica, uint64_t a, uint6
     return strcmp(vxc_replica_site(replica, a), vxc_replica_site(replica, b)) == 0;
 }
 
-bool vxc_replica_other_site_votes(const struct vxc_replica *replica, uint64_t member)
+bool vxc_replica_has_voter_in_other_site(const struct vxc_replica *replica, uint64_t member)
 {
     struct vxc_configuration newest;
 
@@ -100,7 +100,7 @@ int vxc_replica_truncate(struct vxc_replica *replica, uint64_t index, uint64_t t
         return VXC_ENOSPC;
     }
     rv = vxc_log_truncate(options->log, index, &err);
-    if (rv != 0 && !vxc_is_lack(rv)) {
+    if (rv != 0 && !vxc_is_resource_error(rv)) {
         vxc_fatal("cannot truncate the Raft log at entry %" PRIu64 ": %s", index, err.text);
     }
     if (rv == 0) {
@@ -130,7 +130,7 @@ static bool diverges(const struct vxc_replica *replica, const struct vxc_engine_
         return false;
     }
     if (m->type == VXC_ENGINE_SNAPSHOT) {
-        return contradicts(replica, m->image.index, m->image.term);
+        return contradicts(replica, m->snapshot.index, m->snapshot.term);
     }
     differs = contradicts(replica, m->append.prev_index, m->append.prev_term);
     for (uint32_t i = 0; !differs && m->append.entries != NULL && i < m->append.count; i++) {
@@ -143,7 +143,7 @@ static bool diverges(const struct vxc_replica *replica, const struct vxc_engine_
 static void replace_state(struct vxc_replica *replica, const struct vxc_engine_message *m)
 {
     const struct vxc_log_base wanted = {.index = m->type == VXC_ENGINE_SNAPSHOT
-                                                     ? m->image.index
+                                                     ? m->snapshot.index
                                                      : vxc_max_u64(m->append.commit_index, 1)};
 
     replica->diverged = true;
@@ -179,8 +179,8 @@ int vxc_replica_check_epoch(struct vxc_replica *replica, const struct vxc_engine
         return 0;
     }
     vxc_replica_discard_older_lag(replica, m->term);
-    replica->failover.has_heard_primary = true;
-    replica->failover.primary_heard_ms = vxc_replica_now_ms(replica);
+    replica->failover.has_primary_contact = true;
+    replica->failover.primary_contact_ms = vxc_replica_now_ms(replica);
     if (!replica->diverged && diverges(replica, m) && !VXC_PLANTED(sites_diverged_state_kept)) {
         replace_state(replica, m);
     }

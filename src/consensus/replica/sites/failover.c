@@ -15,7 +15,7 @@
 
 #include <inttypes.h>
 
-#define UNFINISHED                                                                                 \
+#define INCOMPLETE_FORMAT                                                                          \
     "the failover has started but is not complete: %s; check vxc site status, and repeat the "     \
     "failover unless the site is active"
 
@@ -27,7 +27,7 @@ struct tally {
     uint32_t count;                              /* participating members of the site */
     uint32_t ids[VXC_CONFIGURATION_MEMBERS_MAX]; /* the participants */
     /* the participant with the most recent log; NULL = none */
-    const struct vxc_survey_answer *best;
+    const struct vxc_survey_response *best;
     uint64_t silent_ms;        /* the lowest reported */
     uint64_t term;             /* the highest of any member */
     uint64_t configured_epoch; /* the highest of any member */
@@ -35,9 +35,9 @@ struct tally {
     uint64_t rival;            /* another coordinator; 0 = none */
 };
 
-static uint64_t window_ms(const struct vxc_replica *replica)
+static uint64_t survey_window_ms(const struct vxc_replica *replica)
 {
-    return (uint64_t)VXC_FAILOVER_SILENCE_TIMES * replica->options.election_timeout_ms;
+    return (uint64_t)VXC_FAILOVER_SILENCE_FACTOR * replica->options.election_timeout_ms;
 }
 
 static const char *own_site(const struct vxc_replica *replica)
@@ -45,8 +45,8 @@ static const char *own_site(const struct vxc_replica *replica)
     return vxc_replica_site(replica, replica->options.node_id);
 }
 
-static void finish(struct vxc_replica *replica, const struct vxc_error *err,
-                   const struct vxc_failover *failover)
+static void finish_failover(struct vxc_replica *replica, const struct vxc_error *err,
+                            const struct vxc_failover *failover)
 {
     replica->failover.phase = VXC_FAILOVER_IDLE;
     if (replica->options.on_failover != NULL) {
@@ -54,15 +54,15 @@ static void finish(struct vxc_replica *replica, const struct vxc_error *err,
     }
 }
 
-static void give_up(struct vxc_replica *replica, const char *why)
+static void fail_incomplete(struct vxc_replica *replica, const char *why)
 {
     struct vxc_error err;
 
-    (void)vxc_error_set(&err, VXC_EUNKNOWN, UNFINISHED, why);
-    finish(replica, &err, NULL);
+    (void)vxc_error_set(&err, VXC_EUNKNOWN, INCOMPLETE_FORMAT, why);
+    finish_failover(replica, &err, NULL);
 }
 
-static void enter(struct vxc_replica *replica, enum vxc_failover_phase phase)
+static void enter_phase(struct vxc_replica *replica, enum vxc_failover_phase phase)
 {
     replica->failover.phase = phase;
     replica->failover.phase_ms = vxc_replica_now_ms(replica);
@@ -79,7 +79,7 @@ static bool follows_newer_epoch(const struct vxc_replica *replica,
     const uint64_t known =
         VXC_PLANTED(failover_knows_only_term) ? promised : vxc_replica_elected_epoch(replica);
 
-    return (r->flags & VXC_SURVEY_CONFIGURED) != 0 && r->silent_ms < window_ms(replica) &&
+    return (r->flags & VXC_SURVEY_CONFIGURED) != 0 && r->silent_ms < survey_window_ms(replica) &&
            epoch >= promised && epoch > known;
 }
 
@@ -90,16 +90,17 @@ void vxc_replica_on_survey_result(struct vxc_replica *replica, uint64_t id,
     const uint64_t sent_ms = result->attempt - f->nonce;
     uint32_t i = 0;
 
-    while (i < f->answer_count && f->answers[i].id != id) {
+    while (i < f->response_count && f->responses[i].id != id) {
         i++;
     }
     if (f->phase == VXC_FAILOVER_IDLE || sent_ms < f->phase_ms ||
         sent_ms > vxc_replica_now_ms(replica) || i == VXC_CONFIGURATION_MEMBERS_MAX) {
         return;
     }
-    if (i == f->answer_count) {
-        f->answers[f->answer_count++] = (struct vxc_survey_answer){.id = id, .first = *result};
-    } else if (vxc_term_epoch(result->term) > vxc_term_epoch(f->answers[i].result.term) &&
+    if (i == f->response_count) {
+        f->responses[f->response_count++] =
+            (struct vxc_survey_response){.id = id, .first = *result};
+    } else if (vxc_term_epoch(result->term) > vxc_term_epoch(f->responses[i].result.term) &&
                (id != replica->options.node_id || result->term != f->adoption.raised_term)) {
         f->overtaken = true; /* matters only during the survey */
     }
@@ -107,8 +108,8 @@ void vxc_replica_on_survey_result(struct vxc_replica *replica, uint64_t id,
         follows_newer_epoch(replica, result)) {
         f->overtaken = true;
     }
-    f->answers[i].sent_ms = sent_ms;
-    f->answers[i].result = *result;
+    f->responses[i].sent_ms = sent_ms;
+    f->responses[i].result = *result;
 }
 
 static void poll_members(struct vxc_replica *replica, uint64_t now_ms)
@@ -123,9 +124,9 @@ static void poll_members(struct vxc_replica *replica, uint64_t now_ms)
         /* A member that will not vote could write the first entries, but never be elected. */
         const bool promises =
             f->phase == VXC_FAILOVER_PROMISE && vxc_replica_share_site(replica, id, self) &&
-            (vxc_failover_has_voter(&f->order, id) || VXC_PLANTED(failover_standby_promises));
+            (vxc_failover_has_voter(&f->request, id) || VXC_PLANTED(failover_standby_promises));
         const struct vxc_peer_survey survey = {.attempt = f->nonce + now_ms,
-                                               .promise_term = promises ? f->order.term : 0,
+                                               .promise_term = promises ? f->request.term : 0,
                                                .dry_run = (f->flags & VXC_FAILOVER_DRY_RUN) != 0};
 
         if (id == self) {
@@ -133,8 +134,8 @@ static void poll_members(struct vxc_replica *replica, uint64_t now_ms)
 
             vxc_replica_on_survey_result(replica, id, &own);
         } else {
-            vxc_replica_push(replica, id,
-                             (struct vxc_peer_message){.type = VXC_PEER_SURVEY, .survey = survey});
+            vxc_replica_push_message(
+                replica, id, (struct vxc_peer_message){.type = VXC_PEER_SURVEY, .survey = survey});
         }
     }
 }
@@ -149,7 +150,7 @@ bool vxc_survey_is_more_recent(const struct vxc_peer_survey_result *a,
                                         : a->last_index > b->last_index;
 }
 
-static void count_participant(struct tally *t, const struct vxc_survey_answer *a)
+static void count_participant(struct tally *t, const struct vxc_survey_response *a)
 {
     t->ids[t->count++] = (uint32_t)a->id;
     t->site_epoch = vxc_max_u64(t->site_epoch, vxc_term_epoch(a->result.term));
@@ -158,21 +159,21 @@ static void count_participant(struct tally *t, const struct vxc_survey_answer *a
     }
 }
 
-static bool is_reachable(const struct vxc_replica *replica, const struct vxc_survey_answer *a,
+static bool is_reachable(const struct vxc_replica *replica, const struct vxc_survey_response *a,
                          uint64_t now_ms)
 {
     return now_ms - a->sent_ms <= replica->options.election_timeout_ms;
 }
 
-static struct tally count_answers(const struct vxc_replica *replica, uint64_t now_ms)
+static struct tally tally_responses(const struct vxc_replica *replica, uint64_t now_ms)
 {
     const struct vxc_replica_failover *f = &replica->failover;
     const uint64_t self = replica->options.node_id;
     struct tally t = {.silent_ms = UINT64_MAX};
 
     t.members = vxc_replica_site_members(replica, self, t.ids);
-    for (uint32_t i = 0; i < f->answer_count; i++) {
-        const struct vxc_survey_answer *a = &f->answers[i];
+    for (uint32_t i = 0; i < f->response_count; i++) {
+        const struct vxc_survey_response *a = &f->responses[i];
         const struct vxc_peer_survey_result *r = &a->result;
 
         t.term = vxc_max_u64(t.term, r->term);
@@ -230,7 +231,7 @@ static int check_not_active(const struct vxc_replica *replica, struct vxc_error 
 {
     /* After an incomplete failover, the configuration is outdated or may never elect a primary. */
     if (vxc_replica_failover_is_incomplete(replica) ||
-        vxc_replica_other_site_votes(replica, replica->options.node_id)) {
+        vxc_replica_has_voter_in_other_site(replica, replica->options.node_id)) {
         return 0;
     }
     return vxc_error_set(err, VXC_EEXISTS, "site %s is already the active site", own_site(replica));
@@ -238,11 +239,11 @@ static int check_not_active(const struct vxc_replica *replica, struct vxc_error 
 
 /* Returns VXC_EBUSY while the survey continues. If the active site has only just fallen silent, the
  * survey gets a second window. */
-static int judge_survey(const struct vxc_replica *replica, const struct tally *t, uint64_t now_ms,
-                        struct vxc_error *err)
+static int evaluate_survey(const struct vxc_replica *replica, const struct tally *t,
+                           uint64_t now_ms, struct vxc_error *err)
 {
     const struct vxc_replica_failover *f = &replica->failover;
-    const uint64_t window = window_ms(replica);
+    const uint64_t window = survey_window_ms(replica);
     const uint64_t elapsed_ms = now_ms - f->phase_ms;
 
     if (elapsed_ms < window) {
@@ -288,14 +289,14 @@ static int judge_survey(const struct vxc_replica *replica, const struct tally *t
 }
 
 /* The most recent log that would be kept. A dry run counts one that it could have adopted. */
-static const struct vxc_peer_survey_result *kept_log(const struct vxc_replica *replica,
-                                                     const struct tally *t)
+static const struct vxc_peer_survey_result *surviving_log(const struct vxc_replica *replica,
+                                                          const struct tally *t)
 {
     const struct vxc_replica_failover *f = &replica->failover;
     const struct vxc_peer_survey_result *kept = &t->best->result;
 
-    for (uint32_t i = 0; (f->flags & VXC_FAILOVER_DRY_RUN) != 0 && i < f->answer_count; i++) {
-        const struct vxc_survey_answer *a = &f->answers[i];
+    for (uint32_t i = 0; (f->flags & VXC_FAILOVER_DRY_RUN) != 0 && i < f->response_count; i++) {
+        const struct vxc_survey_response *a = &f->responses[i];
 
         if (a->was_source && a->failure == NULL && vxc_survey_is_more_recent(&a->result, kept)) {
             kept = &a->result;
@@ -305,14 +306,14 @@ static const struct vxc_peer_survey_result *kept_log(const struct vxc_replica *r
 }
 
 /* The reachable member with the most recent log that would be lost, and was not tried yet. */
-static struct vxc_survey_answer *choose_source(struct vxc_replica *replica,
-                                               const struct vxc_peer_survey_result *kept,
-                                               uint64_t now_ms)
+static struct vxc_survey_response *choose_source(struct vxc_replica *replica,
+                                                 const struct vxc_peer_survey_result *kept,
+                                                 uint64_t now_ms)
 {
     struct vxc_replica_failover *f = &replica->failover;
-    struct vxc_survey_answer *source = NULL;
+    struct vxc_survey_response *source = NULL;
 
-    for (struct vxc_survey_answer *a = f->answers; a < f->answers + f->answer_count; a++) {
+    for (struct vxc_survey_response *a = f->responses; a < f->responses + f->response_count; a++) {
         if (!a->was_source && is_reachable(replica, a, now_ms) &&
             vxc_survey_is_more_recent(&a->result, source != NULL ? &source->result : kept)) {
             source = a;
@@ -323,13 +324,14 @@ static struct vxc_survey_answer *choose_source(struct vxc_replica *replica,
 
 /* Fails if a more recent log could not be adopted and its member stays in the cluster, where it
  * would lose that log. A removed member keeps its log. */
-static int check_nothing_survives(const struct vxc_replica *replica,
-                                  const struct vxc_peer_survey_result *kept, uint64_t now_ms,
-                                  struct vxc_error *err)
+static int check_no_newer_log_is_lost(const struct vxc_replica *replica,
+                                      const struct vxc_peer_survey_result *kept, uint64_t now_ms,
+                                      struct vxc_error *err)
 {
     const struct vxc_replica_failover *f = &replica->failover;
 
-    for (const struct vxc_survey_answer *a = f->answers; a < f->answers + f->answer_count; a++) {
+    for (const struct vxc_survey_response *a = f->responses; a < f->responses + f->response_count;
+         a++) {
         if (a->failure != NULL && is_reachable(replica, a, now_ms) &&
             vxc_survey_is_more_recent(&a->first, kept) &&
             !vxc_replica_failover_removes(replica, a->id)) {
@@ -354,18 +356,18 @@ static int adopt_newer_logs(struct vxc_replica *replica, const struct tally *t, 
 {
     struct vxc_replica_failover *f = &replica->failover;
     struct vxc_adoption *adoption = &f->adoption;
-    struct vxc_survey_answer *source;
+    struct vxc_survey_response *source;
 
-    if (adoption->source != 0 && vxc_replica_adopt(replica, now_ms) == VXC_EBUSY) {
+    if (adoption->source != 0 && vxc_replica_continue_adoption(replica, now_ms) == VXC_EBUSY) {
         return VXC_EBUSY;
     }
-    for (source = f->answers; source < f->answers + f->answer_count; source++) {
+    for (source = f->responses; source < f->responses + f->response_count; source++) {
         source->failure = source->id == adoption->source ? adoption->failure : source->failure;
     }
     adoption->source = 0;
-    source = choose_source(replica, kept_log(replica, t), now_ms);
+    source = choose_source(replica, surviving_log(replica, t), now_ms);
     if (source == NULL) {
-        return check_nothing_survives(replica, kept_log(replica, t), now_ms, err);
+        return check_no_newer_log_is_lost(replica, surviving_log(replica, t), now_ms, err);
     }
     source->was_source = true;
     vxc_replica_begin_adoption(replica, source);
@@ -374,15 +376,15 @@ static int adopt_newer_logs(struct vxc_replica *replica, const struct tally *t, 
 
 /* Attempts with the same voters share an epoch until one has written its configuration. A member
  * that promised to the losing attempt can then still follow the winner. */
-static uint64_t choose_term(const struct vxc_peer_failover *order, const struct tally *t)
+static uint64_t choose_term(const struct vxc_peer_failover *request, const struct tally *t)
 {
     const uint64_t epoch = vxc_term_epoch(t->term);
     uint16_t tag = 0;
 
-    for (uint32_t i = 0; i < order->voter_count; i++) {
+    for (uint32_t i = 0; i < request->voter_count; i++) {
         uint8_t id[4];
 
-        vxc_store_u32(id, order->voters[i]);
+        vxc_store_u32(id, request->voters[i]);
         tag = (uint16_t)(tag + vxc_crc32(0, id, sizeof id) % 65521);
     }
     if (epoch > 1 && t->configured_epoch < epoch &&
@@ -393,83 +395,85 @@ static uint64_t choose_term(const struct vxc_peer_failover *order, const struct 
 }
 
 /* The lag of any member whose log is kept bounds the loss, unless it is of another epoch. */
-static void note_loss(struct vxc_replica *replica, const struct vxc_peer_survey_result *kept)
+static void record_loss_bound(struct vxc_replica *replica,
+                              const struct vxc_peer_survey_result *kept)
 {
     struct vxc_replica_failover *f = &replica->failover;
     const struct vxc_clock *clock = replica->options.clock;
     const uint64_t now_ms = vxc_replica_now_ms(replica);
 
-    f->order.unix_ms = clock->wall_us(clock->data) / 1000;
-    f->order.lag_ms = UINT64_MAX;
-    for (const struct vxc_survey_answer *a = f->answers; a < f->answers + f->answer_count; a++) {
+    f->request.unix_ms = clock->wall_us(clock->data) / 1000;
+    f->request.lag_ms = UINT64_MAX;
+    for (const struct vxc_survey_response *a = f->responses; a < f->responses + f->response_count;
+         a++) {
         if (a->result.lag_ms != UINT64_MAX && !vxc_survey_is_more_recent(&a->result, kept) &&
             (vxc_terms_share_epoch(a->result.last_term, kept->last_term) ||
              VXC_PLANTED(failover_lag_of_any_epoch))) {
-            f->order.lag_ms =
-                vxc_min_u64(f->order.lag_ms, a->result.lag_ms + (now_ms - a->sent_ms) + 1);
+            f->request.lag_ms =
+                vxc_min_u64(f->request.lag_ms, a->result.lag_ms + (now_ms - a->sent_ms) + 1);
         }
     }
 }
 
 static void report_dry_run(struct vxc_replica *replica, const struct tally *t)
 {
-    const struct vxc_peer_survey_result *kept = kept_log(replica, t);
+    const struct vxc_peer_survey_result *kept = surviving_log(replica, t);
     struct vxc_configuration next;
     struct vxc_failover failover;
 
-    note_loss(replica, kept);
-    vxc_replica_plan_epoch(replica, &replica->failover.order, &failover, &next);
-    failover.epoch = vxc_term_epoch(replica->failover.order.term);
+    record_loss_bound(replica, kept);
+    vxc_replica_plan_epoch(replica, &replica->failover.request, &failover, &next);
+    failover.epoch = vxc_term_epoch(replica->failover.request.term);
     failover.index = kept->last_index;
     failover.term = kept->last_term;
-    finish(replica, NULL, &failover);
+    finish_failover(replica, NULL, &failover);
 }
 
-static void turn_survey(struct vxc_replica *replica, uint64_t now_ms)
+static void run_survey_phase(struct vxc_replica *replica, uint64_t now_ms)
 {
     struct vxc_replica_failover *f = &replica->failover;
-    const struct tally t = count_answers(replica, now_ms);
+    const struct tally t = tally_responses(replica, now_ms);
     struct vxc_error err = {0};
-    int rv = judge_survey(replica, &t, now_ms, &err);
+    int rv = evaluate_survey(replica, &t, now_ms, &err);
 
     rv = rv != 0 ? rv : adopt_newer_logs(replica, &t, now_ms, &err);
     if (rv != 0) {
         if (rv != VXC_EBUSY) {
-            finish(replica, &err, NULL);
+            finish_failover(replica, &err, NULL);
         }
         return;
     }
-    f->order = (struct vxc_peer_failover){.silent_ms = t.silent_ms, .voter_count = t.count};
-    memcpy(f->order.voters, t.ids, sizeof t.ids);
+    f->request = (struct vxc_peer_failover){.silent_ms = t.silent_ms, .voter_count = t.count};
+    memcpy(f->request.voters, t.ids, sizeof t.ids);
     if (t.count > t.members / 2) {
-        f->order.voter_count =
-            vxc_replica_site_members(replica, replica->options.node_id, f->order.voters);
+        f->request.voter_count =
+            vxc_replica_site_members(replica, replica->options.node_id, f->request.voters);
     }
-    f->order.term = choose_term(&f->order, &t);
+    f->request.term = choose_term(&f->request, &t);
     if ((f->flags & VXC_FAILOVER_DRY_RUN) != 0) {
         report_dry_run(replica, &t);
         return;
     }
-    f->expected = t.count;
-    f->answer_count = 0;
-    enter(replica, VXC_FAILOVER_PROMISE);
+    f->expected_promises = t.count;
+    f->response_count = 0;
+    enter_phase(replica, VXC_FAILOVER_PROMISE);
 }
 
 /* Any member may have the most recent log, so a mere majority suffices only after an election
  * timeout. */
-static void turn_promise(struct vxc_replica *replica, uint64_t now_ms)
+static void run_promise_phase(struct vxc_replica *replica, uint64_t now_ms)
 {
     struct vxc_replica_failover *f = &replica->failover;
-    const struct tally t = count_answers(replica, now_ms);
+    const struct tally t = tally_responses(replica, now_ms);
     const uint64_t elapsed_ms = now_ms - f->phase_ms;
 
-    if (t.count > f->order.voter_count / 2 && has_majority(replica, &t) &&
-        (t.count >= f->expected || elapsed_ms >= replica->options.election_timeout_ms)) {
-        note_loss(replica, &t.best->result);
-        f->founder = t.best->id;
-        enter(replica, VXC_FAILOVER_START);
-    } else if (elapsed_ms >= window_ms(replica)) {
-        give_up(replica, "too few members of the site have accepted it");
+    if (t.count > f->request.voter_count / 2 && has_majority(replica, &t) &&
+        (t.count >= f->expected_promises || elapsed_ms >= replica->options.election_timeout_ms)) {
+        record_loss_bound(replica, &t.best->result);
+        f->first_writer = t.best->id;
+        enter_phase(replica, VXC_FAILOVER_START);
+    } else if (elapsed_ms >= survey_window_ms(replica)) {
+        fail_incomplete(replica, "too few members of the site have accepted it");
     }
 }
 
@@ -477,46 +481,46 @@ static void turn_promise(struct vxc_replica *replica, uint64_t now_ms)
 static bool knows_new_primary(const struct vxc_replica *replica)
 {
     return replica->leader != 0 &&
-           vxc_term_epoch(replica->vote.term) >= vxc_term_epoch(replica->failover.order.term);
+           vxc_term_epoch(replica->vote.term) >= vxc_term_epoch(replica->failover.request.term);
 }
 
-static void turn_start(struct vxc_replica *replica, uint64_t now_ms)
+static void run_start_phase(struct vxc_replica *replica, uint64_t now_ms)
 {
     const struct vxc_replica_failover *f = &replica->failover;
     const struct vxc_failover *last = vxc_fsm_last_failover(replica->options.fsm);
-    const uint64_t epoch = vxc_term_epoch(f->order.term);
+    const uint64_t epoch = vxc_term_epoch(f->request.term);
 
     if (last != NULL && last->epoch == epoch && vxc_fsm_epoch(replica->options.fsm) == epoch &&
         replica->leader != 0 && replica->role != VXC_ENGINE_CANDIDATE &&
         (replica->role != VXC_ENGINE_LEADER || replica->ready)) {
-        finish(replica, NULL, last);
+        finish_failover(replica, NULL, last);
     } else if (vxc_term_epoch(replica->vote.term) > epoch) {
-        give_up(replica, "another failover has overtaken it");
+        fail_incomplete(replica, "another failover has overtaken it");
     } else if (knows_new_primary(replica)) {
         if (now_ms - f->phase_ms >= VXC_FAILOVER_APPLY_MS_MAX) {
-            give_up(replica, "this node is still applying the Raft log");
+            fail_incomplete(replica, "this node is still applying the Raft log");
         }
-    } else if (now_ms - f->phase_ms >= 2 * window_ms(replica)) {
-        give_up(replica, vxc_term_epoch(replica->vote.term) < epoch
-                             ? "this node could not store the new term"
-                             : "the site has not elected a primary");
+    } else if (now_ms - f->phase_ms >= 2 * survey_window_ms(replica)) {
+        fail_incomplete(replica, vxc_term_epoch(replica->vote.term) < epoch
+                                     ? "this node could not store the new term"
+                                     : "the site has not elected a primary");
     }
 }
 
-static void send_order(struct vxc_replica *replica)
+static void send_failover_request(struct vxc_replica *replica)
 {
     const struct vxc_replica_failover *f = &replica->failover;
 
-    if (f->founder == replica->options.node_id) {
-        vxc_replica_on_failover(replica, f->founder, &f->order);
+    if (f->first_writer == replica->options.node_id) {
+        vxc_replica_on_failover(replica, f->first_writer, &f->request);
     } else if (!knows_new_primary(replica)) {
-        vxc_replica_push(
-            replica, f->founder,
-            (struct vxc_peer_message){.type = VXC_PEER_FAILOVER, .failover = f->order});
+        vxc_replica_push_message(
+            replica, f->first_writer,
+            (struct vxc_peer_message){.type = VXC_PEER_FAILOVER, .failover = f->request});
     }
 }
 
-uint64_t vxc_replica_coordinate(struct vxc_replica *replica)
+uint64_t vxc_replica_coordinate_failover(struct vxc_replica *replica)
 {
     struct vxc_replica_failover *f = &replica->failover;
     const enum vxc_failover_phase phase = f->phase;
@@ -532,18 +536,18 @@ uint64_t vxc_replica_coordinate(struct vxc_replica *replica)
     if (now_ms >= f->due_ms) {
         f->due_ms = now_ms + VXC_FAILOVER_POLL_MS;
         if (phase == VXC_FAILOVER_START) {
-            send_order(replica);
+            send_failover_request(replica);
         } else {
             poll_members(replica, now_ms);
         }
         return 0; /* the engine may have restarted */
     }
     if (phase == VXC_FAILOVER_SURVEY) {
-        turn_survey(replica, now_ms);
+        run_survey_phase(replica, now_ms);
     } else if (phase == VXC_FAILOVER_PROMISE) {
-        turn_promise(replica, now_ms);
+        run_promise_phase(replica, now_ms);
     } else {
-        turn_start(replica, now_ms);
+        run_start_phase(replica, now_ms);
     }
     return f->phase != phase ? 0 : f->due_ms - now_ms;
 }
@@ -581,10 +585,10 @@ int vxc_replica_failover(struct vxc_replica *replica, const char *site, uint32_t
     if (rv == 0) {
         clock->random(clock->data, &f->nonce, sizeof f->nonce);
         f->flags = flags;
-        f->answer_count = 0;
+        f->response_count = 0;
         f->overtaken = false;
         f->adoption = (struct vxc_adoption){0};
-        enter(replica, VXC_FAILOVER_SURVEY);
+        enter_phase(replica, VXC_FAILOVER_SURVEY);
     }
     return rv;
 }
@@ -596,8 +600,8 @@ void vxc_replica_abort_failover(struct vxc_replica *replica)
     if (replica->failover.phase == VXC_FAILOVER_SURVEY) {
         (void)vxc_error_set(&err, VXC_ELIMIT,
                             "this node is stopping or installing a snapshot; repeat the failover");
-        finish(replica, &err, NULL);
+        finish_failover(replica, &err, NULL);
     } else if (replica->failover.phase != VXC_FAILOVER_IDLE) {
-        give_up(replica, "this node is stopping or installing a snapshot");
+        fail_incomplete(replica, "this node is stopping or installing a snapshot");
     }
 }

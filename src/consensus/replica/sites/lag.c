@@ -11,7 +11,7 @@
 #include "base/minmax.h"
 #include "base/planted.h"
 
-static void advance(struct vxc_lag_bound *bound, uint64_t as_of_ms)
+static void advance_bound(struct vxc_lag_bound *bound, uint64_t as_of_ms)
 {
     bound->as_of_ms = bound->known ? vxc_max_u64(bound->as_of_ms, as_of_ms) : as_of_ms;
     bound->known = true;
@@ -25,7 +25,7 @@ static uint64_t lag_of(const struct vxc_replica *replica, const struct vxc_lag_b
 
 uint64_t vxc_replica_lag_ms(const struct vxc_replica *replica)
 {
-    return replica->ready && vxc_engine_is_alone(replica->engine)
+    return replica->ready && vxc_engine_is_sole_voter(replica->engine)
                ? 0
                : lag_of(replica, &replica->lag.bound);
 }
@@ -51,8 +51,8 @@ static void respond(struct vxc_replica *replica, struct vxc_replica_peer *peer)
     message.lag_result.held_ms =
         (uint32_t)(vxc_replica_now_ms(replica) - peer->lag_result.received_ms);
     message.lag_result.retain_index = vxc_replica_retain_index(replica);
-    advance(&replica->lag.bound, peer->lag_result.received_ms);
-    vxc_replica_push(replica, peer->id, message);
+    advance_bound(&replica->lag.bound, peer->lag_result.received_ms);
+    vxc_replica_push_message(replica, peer->id, message);
 }
 
 void vxc_replica_on_lag(struct vxc_replica *replica, struct vxc_replica_peer *peer,
@@ -64,7 +64,7 @@ void vxc_replica_on_lag(struct vxc_replica *replica, struct vxc_replica_peer *pe
         return;
     }
     if (request->confirmed_ms <= now_ms) {
-        advance(&peer->lag, request->confirmed_ms);
+        advance_bound(&peer->lag, request->confirmed_ms);
     }
     peer->round_trip_ms = request->round_trip_ms;
     /* A pending request is not replaced, or a slow round would never confirm any. */
@@ -84,7 +84,7 @@ void vxc_replica_on_lag(struct vxc_replica *replica, struct vxc_replica_peer *pe
     }
 }
 
-void vxc_replica_confirm_lags(struct vxc_replica *replica, uint64_t round)
+void vxc_replica_respond_to_lag_requests(struct vxc_replica *replica, uint64_t round)
 {
     for (uint32_t i = 0; i < replica->peers_count; i++) {
         struct vxc_replica_peer *peer = replica->peers[i];
@@ -142,13 +142,13 @@ static bool is_applied(const struct vxc_replica *replica, const struct vxc_peer_
            vxc_term_epoch(result->term) == vxc_fsm_epoch(replica->options.fsm);
 }
 
-static void take_applied(struct vxc_replica *replica)
+static void consume_applied_results(struct vxc_replica *replica)
 {
     struct vxc_replica_lag *lag = &replica->lag;
     uint32_t done = 0;
 
     while (done < lag->count && is_applied(replica, &lag->results[done])) {
-        advance(&lag->bound, lag->results[done].asked_ms);
+        advance_bound(&lag->bound, lag->results[done].asked_ms);
         lag->confirmed_ms = lag->results[done++].received_ms;
     }
     lag->count -= done;
@@ -162,7 +162,7 @@ uint64_t vxc_replica_measure_lag(struct vxc_replica *replica, uint64_t now_ms)
     struct vxc_replica_lag *lag = &replica->lag;
     const struct vxc_clock *clock = replica->options.clock;
 
-    take_applied(replica);
+    consume_applied_results(replica);
     if (!replica->options.sites || replica->leader == 0 || replica->role == VXC_ENGINE_LEADER) {
         return UINT64_MAX;
     }
@@ -178,13 +178,14 @@ uint64_t vxc_replica_measure_lag(struct vxc_replica *replica, uint64_t now_ms)
             !vxc_replica_share_site(replica, replica->options.node_id, replica->leader);
 
         lag->due_ms = now_ms + (is_remote ? VXC_LAG_INTERVAL_MS : replica->options.heartbeat_ms);
-        vxc_replica_push(replica, replica->leader,
-                         (struct vxc_peer_message){.type = VXC_PEER_LAG,
-                                                   .lag = {.term = lag->term,
-                                                           .nonce = lag->nonce,
-                                                           .asked_ms = now_ms,
-                                                           .confirmed_ms = lag->confirmed_ms,
-                                                           .round_trip_ms = lag->round_trip_ms}});
+        vxc_replica_push_message(
+            replica, replica->leader,
+            (struct vxc_peer_message){.type = VXC_PEER_LAG,
+                                      .lag = {.term = lag->term,
+                                              .nonce = lag->nonce,
+                                              .asked_ms = now_ms,
+                                              .confirmed_ms = lag->confirmed_ms,
+                                              .round_trip_ms = lag->round_trip_ms}});
     }
     return lag->due_ms - now_ms;
 }

@@ -19,15 +19,15 @@ static uint64_t silent_ms(const struct vxc_replica *replica, uint64_t coordinato
     if (replica->role == VXC_ENGINE_LEADER) {
         return 0;
     }
-    if (replica->failover.has_heard_primary) {
-        least = vxc_replica_now_ms(replica) - replica->failover.primary_heard_ms;
+    if (replica->failover.has_primary_contact) {
+        least = vxc_replica_now_ms(replica) - replica->failover.primary_contact_ms;
     }
     for (uint32_t i = 0; i < count; i++) {
         if (members[i].role == VXC_MEMBER_VOTER &&
             !vxc_replica_share_site(replica, members[i].id, coordinator)) {
             least = members[i].id == replica->options.node_id
                         ? 0
-                        : vxc_min_u64(least, members[i].heard_ms);
+                        : vxc_min_u64(least, members[i].since_contact_ms);
         }
     }
     return least;
@@ -61,7 +61,7 @@ static bool sync_log(struct vxc_log *log)
 
 /* Among concurrent coordinators, the lowest id wins. This only lets the others fail before they
  * change anything; safety comes from the promises. */
-static void reserve(struct vxc_replica *replica, uint64_t coordinator, bool dry_run)
+static void reserve_for_coordinator(struct vxc_replica *replica, uint64_t coordinator, bool dry_run)
 {
     struct vxc_replica_failover *f = &replica->failover;
     const uint64_t now_ms = vxc_replica_now_ms(replica);
@@ -77,7 +77,7 @@ static void reserve(struct vxc_replica *replica, uint64_t coordinator, bool dry_
 
 /* A promise is a vote in a term of the new epoch. From then on the log accepts no entries of the
  * previous epoch, so the last index that this node reports is final. */
-static void promise(struct vxc_replica *replica, uint64_t coordinator, uint64_t term)
+static void store_promise(struct vxc_replica *replica, uint64_t coordinator, uint64_t term)
 {
     const uint64_t ours = replica->vote.term;
 
@@ -98,7 +98,7 @@ static void promise(struct vxc_replica *replica, uint64_t coordinator, uint64_t 
                          vxc_log_last_index(replica->options.log));
     }
     vxc_replica_restart_engine(replica);
-    vxc_replica_observe(replica);
+    vxc_replica_update_role(replica);
 }
 
 struct vxc_peer_survey_result vxc_replica_on_survey(struct vxc_replica *replica,
@@ -110,8 +110,8 @@ struct vxc_peer_survey_result vxc_replica_on_survey(struct vxc_replica *replica,
                                             .flags = VXC_SURVEY_SENDS_LOG};
 
     (void)vxc_replica_scan_sites(replica, UINT64_MAX); /* scans to the end */
-    reserve(replica, coordinator, survey->dry_run);
-    promise(replica, coordinator, survey->promise_term);
+    reserve_for_coordinator(replica, coordinator, survey->dry_run);
+    store_promise(replica, coordinator, survey->promise_term);
     result.term = replica->vote.term;
     result.coordinator = replica->failover.reserved_for;
     result.last_index = vxc_log_last_index(replica->options.log);
@@ -129,7 +129,7 @@ struct vxc_peer_survey_result vxc_replica_on_survey(struct vxc_replica *replica,
     if (vxc_replica_configured_epoch(replica) == vxc_term_epoch(result.last_term)) {
         result.flags |= VXC_SURVEY_CONFIGURED;
     }
-    if (vxc_replica_other_site_votes(replica, coordinator)) {
+    if (vxc_replica_has_voter_in_other_site(replica, coordinator)) {
         result.flags |= VXC_SURVEY_OTHER_VOTERS;
     }
     return result;
@@ -149,10 +149,10 @@ bool vxc_replica_failover_removes(const struct vxc_replica *replica, uint64_t id
     return false;
 }
 
-bool vxc_failover_has_voter(const struct vxc_peer_failover *order, uint64_t id)
+bool vxc_failover_has_voter(const struct vxc_peer_failover *request, uint64_t id)
 {
-    for (uint32_t i = 0; i < order->voter_count; i++) {
-        if (order->voters[i] == id) {
+    for (uint32_t i = 0; i < request->voter_count; i++) {
+        if (request->voters[i] == id) {
             return true;
         }
     }
@@ -160,20 +160,20 @@ bool vxc_failover_has_voter(const struct vxc_peer_failover *order, uint64_t id)
 }
 
 void vxc_replica_plan_epoch(const struct vxc_replica *replica,
-                            const struct vxc_peer_failover *order, struct vxc_failover *failover,
+                            const struct vxc_peer_failover *request, struct vxc_failover *failover,
                             struct vxc_configuration *next)
 {
     const uint64_t self = replica->options.node_id;
     struct vxc_configuration newest;
 
     *failover = (struct vxc_failover){
-        .unix_ms = order->unix_ms, .lag_ms = order->lag_ms, .silent_ms = order->silent_ms};
+        .unix_ms = request->unix_ms, .lag_ms = request->lag_ms, .silent_ms = request->silent_ms};
     vxc_site_copy(failover->site, vxc_slice_of_string(vxc_replica_site(replica, self)));
     vxc_engine_configuration(replica->engine, &newest);
     next->count = 0;
     for (uint32_t i = 0; i < newest.count; i++) {
         const uint64_t id = newest.members[i].id;
-        const bool votes = vxc_failover_has_voter(order, id);
+        const bool votes = vxc_failover_has_voter(request, id);
 
         if (!votes && vxc_replica_failover_removes(replica, id)) {
             failover->removed[failover->removed_count++] = (uint32_t)id;
@@ -205,9 +205,9 @@ static int append_command(struct vxc_replica *replica, const struct vxc_failover
     rv = rv != 0 ? rv : vxc_entry_add(&entry, &command);
     if (rv == 0) {
         vxc_entry_finish(&entry, vxc_replica_take_stamp(replica), 1);
-        vxc_replica_follow_time(replica, vxc_log_last_index(replica->options.log) + 1,
-                                replica->vote.term, vxc_buffer_slice(&entry));
-        vxc_replica_store_time(replica);
+        vxc_replica_set_time_from_entry(replica, vxc_log_last_index(replica->options.log) + 1,
+                                        replica->vote.term, vxc_buffer_slice(&entry));
+        vxc_replica_store_time_record(replica);
         rv = append(replica, VXC_LOG_COMMAND, &entry);
     }
     vxc_buffer_free(&value);
@@ -231,7 +231,7 @@ static int append_epoch(struct vxc_replica *replica, const struct vxc_failover *
 }
 
 void vxc_replica_on_failover(struct vxc_replica *replica, uint64_t coordinator,
-                             const struct vxc_peer_failover *order)
+                             const struct vxc_peer_failover *request)
 {
     struct vxc_log *log = replica->options.log;
     const uint64_t last_index = vxc_log_last_index(log);
@@ -239,14 +239,14 @@ void vxc_replica_on_failover(struct vxc_replica *replica, uint64_t coordinator,
     struct vxc_failover failover;
     int rv;
 
-    if (replica->vote.term != order->term || replica->vote.voted_for != coordinator ||
+    if (replica->vote.term != request->term || replica->vote.voted_for != coordinator ||
         !vxc_replica_can_store(replica) ||
-        (vxc_replica_last_term(replica) == order->term &&
+        (vxc_replica_last_term(replica) == request->term &&
          vxc_log_type(log, last_index) == VXC_LOG_CHANGE)) {
         return;
     }
     (void)vxc_replica_scan_sites(replica, UINT64_MAX); /* scans to the end */
-    vxc_replica_plan_epoch(replica, order, &failover, &next);
+    vxc_replica_plan_epoch(replica, request, &failover, &next);
     if (failover.voters == 0) {
         return;
     }
@@ -257,11 +257,11 @@ void vxc_replica_on_failover(struct vxc_replica *replica, uint64_t coordinator,
         if (VXC_PLANTED(failover_full_disk)) {
             (void)vxc_log_truncate(log, last_index + 1, NULL);
         }
-        vxc_replica_back_off(replica, vxc_is_lack(rv) ? rv : VXC_ENOSPC);
+        vxc_replica_back_off(replica, vxc_is_resource_error(rv) ? rv : VXC_ENOSPC);
     }
     vxc_replica_restart_engine(replica);
     if (rv == 0) {
         vxc_engine_campaign(replica->engine, vxc_replica_now_ms(replica));
     }
-    vxc_replica_observe(replica);
+    vxc_replica_update_role(replica);
 }

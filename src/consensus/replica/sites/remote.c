@@ -11,7 +11,7 @@
 
 #include <string.h>
 
-enum { LOOK_MS = 100 }; /* between lookups of the members' sites */
+enum { REFRESH_MS = 100 }; /* between lookups of the members' sites */
 
 /* ---- which members are remote ---- */
 
@@ -23,7 +23,7 @@ static bool is_in_other_site(const struct vxc_replica *replica, uint64_t id)
                   vxc_fsm_member_site(fsm, id)) != 0;
 }
 
-void vxc_replica_find_remote(struct vxc_replica *replica, uint64_t now_ms)
+void vxc_replica_update_remote_standbys(struct vxc_replica *replica, uint64_t now_ms)
 {
     struct vxc_replica_remote *r = &replica->remote;
     const uint64_t configuration_index =
@@ -31,10 +31,10 @@ void vxc_replica_find_remote(struct vxc_replica *replica, uint64_t now_ms)
                     vxc_engine_pending_configuration(replica->engine));
     struct vxc_configuration newest;
 
-    if (now_ms < r->look_ms && configuration_index == r->configuration_index) {
+    if (now_ms < r->refresh_ms && configuration_index == r->configuration_index) {
         return;
     }
-    r->look_ms = now_ms + LOOK_MS;
+    r->refresh_ms = now_ms + REFRESH_MS;
     r->configuration_index = configuration_index;
     r->count = 0;
     vxc_engine_configuration(replica->engine, &newest);
@@ -76,7 +76,7 @@ static uint64_t batch_due_ms(const struct vxc_replica *replica, const struct vxc
                : 0;
 }
 
-bool vxc_replica_defers(const struct vxc_replica *replica, struct vxc_replica_peer *peer)
+bool vxc_replica_peer_awaits_batch(const struct vxc_replica *replica, struct vxc_replica_peer *peer)
 {
     if (batch_due_ms(replica, peer) > vxc_replica_now_ms(replica) &&
         vxc_outbox_can_wait(&peer->outbox)) {

@@ -17,7 +17,7 @@ struct plan {
     uint32_t members; /* members of the target site */
     uint32_t healthy; /* reachable members of the target site */
     uint32_t steps;
-    uint64_t promote, demote, heir; /* member ids; 0 = none */
+    uint64_t promote, demote, transferee; /* member ids; 0 = none */
 };
 
 int vxc_replica_find_site(const struct vxc_replica *replica, const char *site,
@@ -56,7 +56,7 @@ static int check_standby(const struct vxc_replica *replica, uint64_t id, const c
     const uint64_t behind = vxc_engine_last_index(replica->engine) - match_index;
     uint32_t round_trip_ms;
 
-    if (!vxc_replica_is_present(replica, id)) {
+    if (!vxc_replica_passes_roll_call(replica, id)) {
         return vxc_error_set(err, VXC_ELIMIT,
                              "member %" PRIu64 " of site %s is unreachable: start it or remove it",
                              id, site);
@@ -88,7 +88,7 @@ static int plan_member(const struct vxc_replica *replica, uint64_t id, bool is_v
                        const char *site, struct plan *plan, struct vxc_error *err)
 {
     const bool is_self = id == replica->options.node_id;
-    const bool is_up = is_self || vxc_replica_is_present(replica, id);
+    const bool is_up = is_self || vxc_replica_passes_roll_call(replica, id);
 
     if (strcmp(vxc_fsm_member_site(replica->options.fsm, id), site) != 0) {
         plan->steps += is_self ? 2 - VXC_PLANTED(sites_old_primary_keeps_vote) : is_voter;
@@ -105,9 +105,10 @@ static int plan_member(const struct vxc_replica *replica, uint64_t id, bool is_v
         plan->promote = plan->promote != 0 ? plan->promote : id;
         return check_standby(replica, id, site, err);
     }
-    if (is_up && (plan->heir == 0 || vxc_engine_match_index(replica->engine, id) >
-                                         vxc_engine_match_index(replica->engine, plan->heir))) {
-        plan->heir = id;
+    if (is_up &&
+        (plan->transferee == 0 || vxc_engine_match_index(replica->engine, id) >
+                                      vxc_engine_match_index(replica->engine, plan->transferee))) {
+        plan->transferee = id;
     }
     return 0;
 }
@@ -143,7 +144,7 @@ int vxc_replica_switchover(struct vxc_replica *replica, const char *site,
                            struct vxc_error *err)
 {
     struct plan plan = {0};
-    int rv = vxc_replica_need_quiet_members(replica, err);
+    int rv = vxc_replica_check_change_allowed(replica, err);
 
     *step = (struct vxc_switchover_step){0};
     rv = rv != 0 ? rv : plan_steps(replica, site, &plan, err);
@@ -153,8 +154,8 @@ int vxc_replica_switchover(struct vxc_replica *replica, const char *site,
     step->remaining = plan.steps - 1;
     if (plan.promote == 0 && plan.demote == 0) {
         step->kind = VXC_SWITCHOVER_TRANSFER;
-        step->member = plan.heir;
-        return vxc_replica_transfer(replica, plan.heir, err);
+        step->member = plan.transferee;
+        return vxc_replica_transfer(replica, plan.transferee, err);
     }
     step->kind = plan.promote != 0 ? VXC_SWITCHOVER_PROMOTE : VXC_SWITCHOVER_DEMOTE;
     step->member = plan.promote != 0 ? plan.promote : plan.demote;
@@ -165,19 +166,21 @@ int vxc_replica_switchover(struct vxc_replica *replica, const char *site,
 
 /* ---- writes during a transfer to another site ---- */
 
-static uint64_t remote_heir(const struct vxc_replica *replica)
+static uint64_t remote_transfer_target(const struct vxc_replica *replica)
 {
-    const uint64_t heir = vxc_engine_transferee(replica->engine);
+    const uint64_t transferee = vxc_engine_transferee(replica->engine);
 
-    return heir == 0 || vxc_replica_share_site(replica, heir, replica->options.node_id) ? 0 : heir;
+    return transferee == 0 || vxc_replica_share_site(replica, transferee, replica->options.node_id)
+               ? 0
+               : transferee;
 }
 
-bool vxc_replica_prepares_successor(const struct vxc_replica *replica)
+bool vxc_replica_prepares_remote_transfer(const struct vxc_replica *replica)
 {
-    return remote_heir(replica) != 0 && !vxc_engine_has_handed_over(replica->engine);
+    return remote_transfer_target(replica) != 0 && !vxc_engine_has_handed_over(replica->engine);
 }
 
-uint64_t vxc_replica_successor(const struct vxc_replica *replica)
+uint64_t vxc_replica_remote_transferee(const struct vxc_replica *replica)
 {
-    return vxc_engine_has_handed_over(replica->engine) ? remote_heir(replica) : 0;
+    return vxc_engine_has_handed_over(replica->engine) ? remote_transfer_target(replica) : 0;
 }

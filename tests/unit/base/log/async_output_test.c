@@ -124,7 +124,7 @@ static void say_too_much(void)
     struct vxc_logger logger;
 
     log_lines(100000);
-    assert_true(vxc_async_output_rest(STDERR_FILENO, TEST_HANG_MS));
+    assert_true(vxc_async_output_flush(STDERR_FILENO, TEST_HANG_MS));
     vxc_logger_init(&logger, VXC_LOG_INFO);
     vxc_logger_event(&logger, VXC_LOGGED_READY, "x=1");
 }
@@ -150,7 +150,7 @@ static void audit_behind_a_full_queue(void)
     }
     vxc_logger_audit(&logger, true, "what=user_set");
     (void)close(STDOUT_FILENO);
-    assert_true(vxc_async_output_rest(STDERR_FILENO, TEST_HANG_MS));
+    assert_true(vxc_async_output_flush(STDERR_FILENO, TEST_HANG_MS));
 }
 
 static char text[VXC_ASYNC_OUTPUT_AUDIT_SIZE + 1024 * 1024];
@@ -268,10 +268,10 @@ static void a_full_disk_is_told_of_when_there_is_room(void **state)
     assert_int_equal(dup2(full, STDERR_FILENO), STDERR_FILENO);
     vxc_logger_event(&logger, VXC_LOGGED_AUDIT, "lost=1");
     vxc_logger_event(&logger, VXC_LOGGED_AUDIT, "lost=2");
-    assert_true(vxc_async_output_rest(STDERR_FILENO, TEST_HANG_MS));
+    assert_true(vxc_async_output_flush(STDERR_FILENO, TEST_HANG_MS));
     assert_int_equal(dup2(file, STDERR_FILENO), STDERR_FILENO);
     vxc_logger_event(&logger, VXC_LOGGED_AUDIT, "kept=3");
-    assert_true(vxc_async_output_rest(STDERR_FILENO, TEST_HANG_MS));
+    assert_true(vxc_async_output_flush(STDERR_FILENO, TEST_HANG_MS));
     assert_int_equal(dup2(before, STDERR_FILENO), STDERR_FILENO);
     size = pread(file, text, sizeof text - 1, 0);
     assert_true(size > 0);

@@ -102,7 +102,7 @@ static void a_line_is_one_that_no_terminal_obeys(void **state)
                   "1m\xe2\x80\xae\xe2\x81\xa9 Zo\xc3\xab \xe2\x82\xac \xc2";
 
     (void)state;
-    vxc_async_output_tame(text);
+    vxc_async_output_sanitize(text);
     assert_string_equal(text, "a?[2J?b??1m?????? Zo\xc3\xab \xe2\x82\xac \xc2");
 }
 
@@ -132,18 +132,18 @@ static void events_by_the_thousand_are_told_once_a_second(void **state)
     (void)state;
     assert_true(vxc_logger_rate_limit_take(&pace, 5000, &left_out));
     assert_int_equal(left_out, 0);
-    assert_int_equal(vxc_logger_rate_limit_rest(&pace, 9000), 0);
+    assert_int_equal(vxc_logger_rate_limit_flush(&pace, 9000), 0);
     assert_true(vxc_logger_rate_limit_take(&pace, 9000, &left_out));
     for (uint64_t ms = 9001; ms < 9101; ms++) {
         assert_false(vxc_logger_rate_limit_take(&pace, ms, &left_out));
-        assert_int_equal(vxc_logger_rate_limit_rest(&pace, ms), 0);
+        assert_int_equal(vxc_logger_rate_limit_flush(&pace, ms), 0);
     }
     assert_true(vxc_logger_rate_limit_take(&pace, 10000, &left_out));
     assert_int_equal(left_out, 100);
     assert_false(vxc_logger_rate_limit_take(&pace, 10001, &left_out));
-    assert_int_equal(vxc_logger_rate_limit_rest(&pace, 10999), 0);
-    assert_int_equal(vxc_logger_rate_limit_rest(&pace, 11000), 1); /* no other one came */
-    assert_int_equal(vxc_logger_rate_limit_rest(&pace, 20000), 0);
+    assert_int_equal(vxc_logger_rate_limit_flush(&pace, 10999), 0);
+    assert_int_equal(vxc_logger_rate_limit_flush(&pace, 11000), 1); /* no other one came */
+    assert_int_equal(vxc_logger_rate_limit_flush(&pace, 20000), 0);
 }
 
 int main(void)

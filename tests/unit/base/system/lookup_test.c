@@ -35,7 +35,7 @@ static int finish(struct vxc_lookup *lookup, struct vxc_addresses *found)
     if (lookup->fd >= 0) {
         assert_int_equal(poll(&poller, 1, TEST_HANG_MS), 1);
     }
-    assert_true(vxc_lookup_is_over(lookup));
+    assert_true(vxc_lookup_is_done(lookup));
     rc = vxc_lookup_end(lookup, found, &err);
     assert_int_equal(err.text[0] != '\0', rc != 0);
     return rc;
@@ -61,8 +61,8 @@ static void numbers_need_no_thread(void **state)
     assert_int_equal(lookup.fd, -1);
     assert_int_equal(finish(&lookup, &found), 0);
     assert_int_equal(found.count, 1);
-    assert_int_equal(vxc_address_complete(&found.list[0], "7400"), sizeof found.list[0].four);
-    assert_int_equal(ntohs(found.list[0].four.sin_port), 7400);
+    assert_int_equal(vxc_address_set_port(&found.list[0], "7400"), sizeof found.list[0].ipv4);
+    assert_int_equal(ntohs(found.list[0].ipv4.sin_port), 7400);
     assert_int_equal(atomic_load(&names_asked), asked);
 }
 
@@ -76,8 +76,8 @@ static void all_addresses_of_a_name_are_given_in_their_order(void **state)
     begin(&lookup, "two.order");
     assert_int_equal(finish(&lookup, &found), 0);
     assert_int_equal(found.count, 2);
-    assert_int_equal(ntohl(found.list[0].four.sin_addr.s_addr), 0x7f000002);
-    assert_int_equal(ntohl(found.list[1].four.sin_addr.s_addr), 0x7f000001);
+    assert_int_equal(ntohl(found.list[0].ipv4.sin_addr.s_addr), 0x7f000002);
+    assert_int_equal(ntohl(found.list[1].ipv4.sin_addr.s_addr), 0x7f000001);
     begin(&lookup, "none.order");
     assert_int_equal(finish(&lookup, &found), VXC_EADDRESS);
 }
@@ -91,7 +91,7 @@ static void all_who_ask_for_a_name_share_one_question(void **state)
     atomic_store(&names_are_known, false);
     for (size_t i = 0; i < 8; i++) {
         begin(&lookups[i], "shared");
-        assert_false(vxc_lookup_is_over(&lookups[i]));
+        assert_false(vxc_lookup_is_done(&lookups[i]));
     }
     assert_int_equal(vxc_lookup_end(&lookups[3], NULL, NULL), VXC_EADDRESS); /* goes away */
     atomic_store(&names_are_known, true);
@@ -153,14 +153,14 @@ static int ask_in_child(struct vxc_lookup *lookup)
 {
     struct vxc_error err = {0};
 
-    if (!vxc_lookup_is_over(lookup) || vxc_lookup_end(lookup, NULL, &err) != VXC_EADDRESS) {
+    if (!vxc_lookup_is_done(lookup) || vxc_lookup_end(lookup, NULL, &err) != VXC_EADDRESS) {
         return 1;
     }
     atomic_store(&names_are_known, true); /* the child's own */
     if (vxc_lookup_begin(lookup, "forked", &err) != 0) {
         return 2;
     }
-    for (int i = 0; i < TEST_HANG_MS && !vxc_lookup_is_over(lookup); i++) {
+    for (int i = 0; i < TEST_HANG_MS && !vxc_lookup_is_done(lookup); i++) {
         (void)poll(NULL, 0, 1);
     }
     return vxc_lookup_end(lookup, NULL, &err) == 0 ? 0 : 3;
@@ -183,7 +183,7 @@ static void the_child_of_a_fork_looks_up_anew(void **state)
     assert_int_equal(waitpid(child, &status, 0), child);
     assert_true(WIFEXITED(status));
     assert_int_equal(WEXITSTATUS(status), 0);
-    assert_false(vxc_lookup_is_over(&lookup)); /* the parent's goes on */
+    assert_false(vxc_lookup_is_done(&lookup)); /* the parent's goes on */
     atomic_store(&names_are_known, true);
     assert_int_equal(finish(&lookup, NULL), 0);
 }

@@ -69,7 +69,7 @@ static struct vxc_client *client_of(const struct nodes *nodes, enum vxc_layout l
 /* Drives the client until the first node has timed out. */
 static void await_timeout(struct vxc_client *client)
 {
-    for (const time_t start_s = test_now_s(); client->router.places[0].failures == 0;
+    for (const time_t start_s = test_now_s(); client->router.endpoints[0].failures == 0;
          test_check_hang(start_s)) {
         assert_true(vxc_client_dispatch(client) >= 0);
         (void)poll(NULL, 0, 1);
@@ -85,7 +85,7 @@ static bool starts_scouts(enum vxc_layout layout, enum node first_node)
     await_timeout(client);
     assert_int_equal(client->reached, first_node == ACCEPTS);
 
-    const bool started = client->scouts.active;
+    const bool started = client->probes.active;
     vxc_client_free(client);
     close_nodes(&nodes);
     return started;
@@ -119,12 +119,12 @@ static void a_process_has_a_limited_number(void **state)
     }
     for (size_t i = 0; i <= VXC_CLIENT_PROBES_MAX; i++) {
         await_timeout(clients[i]);
-        assert_int_equal(clients[i]->scouts.count, i < VXC_CLIENT_PROBES_MAX);
+        assert_int_equal(clients[i]->probes.count, i < VXC_CLIENT_PROBES_MAX);
     }
 
     struct vxc_client *last = clients[VXC_CLIENT_PROBES_MAX];
     vxc_client_free(clients[0]);
-    for (const time_t start_s = test_now_s(); last->scouts.count == 0; test_check_hang(start_s)) {
+    for (const time_t start_s = test_now_s(); last->probes.count == 0; test_check_hang(start_s)) {
         assert_true(vxc_client_wait(last, 10) >= 0);
     }
     for (size_t i = 1; i <= VXC_CLIENT_PROBES_MAX; i++) {

@@ -20,7 +20,7 @@ static struct vxc_router make(const char *endpoints)
 
 static const char *port(const struct vxc_router *r)
 {
-    return vxc_router_place(r)->port;
+    return vxc_router_endpoint(r)->port;
 }
 
 static void learn(struct vxc_router *r, const char *const *texts)
@@ -49,7 +49,7 @@ static void what_can_be_tried_now_is_tried_now_and_then_the_first_one_due(void *
     assert_true(vxc_router_due_ms(&r) >= 1010); /* a pause at last … */
     assert_true(vxc_router_due_ms(&r) <= 1022); /* … and a short one */
     for (size_t i = 0; i < 3; i++) {
-        assert_true(r.places[i].due_ms >= vxc_router_due_ms(&r));
+        assert_true(r.endpoints[i].due_ms >= vxc_router_due_ms(&r));
     }
 }
 
@@ -85,7 +85,7 @@ static void a_named_primary_is_tried_at_once_also_one_that_was_not_known(void **
     assert_string_equal(port(&r), "3");
     assert_true(vxc_router_due_ms(&r) <= 1000);
     vxc_router_refused(&r, 1001, "[::1]:9");
-    assert_string_equal(vxc_router_place(&r)->host, "::1");
+    assert_string_equal(vxc_router_endpoint(&r)->host, "::1");
     assert_int_equal(r.count, 4);
     vxc_router_failed(&r, 1002, false); /* back to the list */
     assert_string_equal(port(&r), "2");
@@ -141,7 +141,7 @@ static void a_cluster_without_primary_is_asked_less_often_after_a_while(void **s
     for (int i = 0; i < 20; i++) {
         vxc_router_refused(&r, now_ms, "");
         const uint64_t delay_ms = vxc_router_due_ms(&r) - now_ms;
-        assert_true(delay_ms <= VXC_CLIENT_SEARCH_LAZY_TIMES * VXC_CLIENT_SEARCH_MS_MAX);
+        assert_true(delay_ms <= VXC_CLIENT_SEARCH_SLOWDOWN_FACTOR * VXC_CLIENT_SEARCH_MS_MAX);
         longest_ms = delay_ms > longest_ms ? delay_ms : longest_ms;
         now_ms += delay_ms;
     }
@@ -156,14 +156,14 @@ static void a_connection_is_given_up_soon_only_where_there_are_others(void **sta
     struct vxc_router alone = make("h:1"), r = make("h:1,h:2");
 
     (void)state;
-    assert_int_equal(vxc_router_connect_ms(&alone, true), VXC_CLIENT_CONNECT_MS_ALONE);
-    assert_int_equal(vxc_router_connect_ms(&r, true), VXC_CLIENT_CONNECT_MS);
+    assert_int_equal(vxc_router_connect_timeout_ms(&alone, true), VXC_CLIENT_CONNECT_MS_MAX);
+    assert_int_equal(vxc_router_connect_timeout_ms(&r, true), VXC_CLIENT_CONNECT_MS);
     for (int i = 0; i < 20; i++) { /* a place that is far away gets its time in the end */
         vxc_router_failed(&r, 1000, true);
-        assert_true(vxc_router_connect_ms(&r, true) <= VXC_CLIENT_CONNECT_MS_ALONE);
+        assert_true(vxc_router_connect_timeout_ms(&r, true) <= VXC_CLIENT_CONNECT_MS_MAX);
     }
-    assert_int_equal(vxc_router_connect_ms(&r, true), VXC_CLIENT_CONNECT_MS_ALONE);
-    assert_int_equal(vxc_router_hello_ms(&r, true), VXC_CLIENT_CONNECT_MS_ALONE);
+    assert_int_equal(vxc_router_connect_timeout_ms(&r, true), VXC_CLIENT_CONNECT_MS_MAX);
+    assert_int_equal(vxc_router_hello_timeout_ms(&r, true), VXC_CLIENT_CONNECT_MS_MAX);
 }
 
 static void a_place_with_several_addresses_has_others_to_go_to(void **state)
@@ -171,16 +171,16 @@ static void a_place_with_several_addresses_has_others_to_go_to(void **state)
     struct vxc_router alone = make("h:1");
 
     (void)state;
-    assert_int_equal(vxc_router_connect_ms(&alone, false), VXC_CLIENT_CONNECT_MS);
-    assert_int_equal(vxc_router_hello_ms(&alone, false), VXC_CLIENT_HELLO_MS);
-    assert_true(vxc_router_hello_ms(&alone, true) > VXC_CLIENT_SILENCE_MS_ALONE);
-    assert_int_equal(vxc_router_turn(&alone, 3), 0);
+    assert_int_equal(vxc_router_connect_timeout_ms(&alone, false), VXC_CLIENT_CONNECT_MS);
+    assert_int_equal(vxc_router_hello_timeout_ms(&alone, false), VXC_CLIENT_HELLO_MS);
+    assert_true(vxc_router_hello_timeout_ms(&alone, true) > VXC_CLIENT_SILENCE_MS_MAX);
+    assert_int_equal(vxc_router_first_address(&alone, 3), 0);
     vxc_router_failed(&alone, 1000, false);
-    assert_int_equal(vxc_router_turn(&alone, 3), 1);
+    assert_int_equal(vxc_router_first_address(&alone, 3), 1);
     vxc_router_refused(&alone, 2000, "");
-    assert_int_equal(vxc_router_turn(&alone, 3), 2);
+    assert_int_equal(vxc_router_first_address(&alone, 3), 2);
     vxc_router_found(&alone); /* it stays with the one that serves */
-    assert_int_equal(vxc_router_turn(&alone, 3), 2);
+    assert_int_equal(vxc_router_first_address(&alone, 3), 2);
 }
 
 static void names_are_given_less_time_while_no_name_is_answered(void **state)
@@ -188,9 +188,9 @@ static void names_are_given_less_time_while_no_name_is_answered(void **state)
     struct vxc_router alone = make("h:1"), r = make("h:1,h:2");
 
     (void)state;
-    assert_int_equal(vxc_router_lookup_ms(&r, false), VXC_CLIENT_LOOKUP_MS);
-    assert_int_equal(vxc_router_lookup_ms(&r, true), VXC_CLIENT_LOOKUP_MS_SILENT);
-    assert_int_equal(vxc_router_lookup_ms(&alone, true), VXC_CLIENT_CONNECT_MS_ALONE);
+    assert_int_equal(vxc_router_lookup_timeout_ms(&r, false), VXC_CLIENT_LOOKUP_MS);
+    assert_int_equal(vxc_router_lookup_timeout_ms(&r, true), VXC_CLIENT_LOOKUP_MS_SILENT);
+    assert_int_equal(vxc_router_lookup_timeout_ms(&alone, true), VXC_CLIENT_CONNECT_MS_MAX);
 }
 
 static void all_bar_when_each_did_at_its_last_attempt(void **state)
@@ -199,17 +199,17 @@ static void all_bar_when_each_did_at_its_last_attempt(void **state)
 
     (void)state;
     for (int i = 0; i < 3; i++) { /* again and again, while the other one was not asked */
-        vxc_router_begin(&r);
-        assert_false(vxc_router_barred(&r));
+        vxc_router_begin_attempt(&r);
+        assert_false(vxc_router_note_rejection(&r));
     }
     vxc_router_failed(&r, 1000, false);
-    vxc_router_begin(&r);
-    assert_true(vxc_router_barred(&r));
+    vxc_router_begin_attempt(&r);
+    assert_true(vxc_router_note_rejection(&r));
     vxc_router_failed(&r, 1001, false);
-    vxc_router_begin(&r);
+    vxc_router_begin_attempt(&r);
     vxc_router_failed(&r, 1020, false); /* that one has ended, and may be started anew */
-    vxc_router_begin(&r);
-    assert_false(vxc_router_barred(&r));
+    vxc_router_begin_attempt(&r);
+    assert_false(vxc_router_note_rejection(&r));
 }
 
 static void a_silent_place_comes_after_those_that_answer(void **state)
@@ -314,7 +314,7 @@ static void a_primary_is_unreachable_only_while_a_follower_names_it(void **state
     vxc_redirect_describe(&r.redirect, text, sizeof text);
     assert_string_equal(text, "");
     vxc_router_note_failure(&r, VXC_ECLOSED, "no route");
-    vxc_router_ended(&r, 2000, VXC_ECLOSED, "");
+    vxc_router_on_disconnect(&r, 2000, VXC_ECLOSED, "");
     vxc_redirect_describe(&r.redirect, text, sizeof text);
     assert_non_null(strstr(text, "the primary at h:2 is unreachable (no route), but h:1"));
     vxc_router_refused(&r, 2001, "");
@@ -341,7 +341,7 @@ static void a_load_balancer_is_retried_between_unreachable_members(void **state)
             vxc_router_refused(&r, now_ms, "");
             while (vxc_router_is_learned(&r)) {
                 tried |= 1u << (port(&r)[0] - '1');
-                now_ms += vxc_router_connect_ms(&r, true);
+                now_ms += vxc_router_connect_timeout_ms(&r, true);
                 vxc_router_failed(&r, now_ms, true);
             }
             now_ms = vxc_max_u64(now_ms, vxc_router_due_ms(&r));
@@ -358,10 +358,10 @@ static void an_unanswered_handshake_is_not_kept_at_a_load_balancer(void **state)
 
     (void)state;
     vxc_router_refused(&r, 1000, "");
-    assert_true(vxc_router_may_keep(&r, "", 4000, 6000));
-    assert_false(vxc_router_may_keep(&r, NULL, 4000, 6000));
+    assert_true(vxc_router_may_pool(&r, "", 4000, 6000));
+    assert_false(vxc_router_may_pool(&r, NULL, 4000, 6000));
     learn(&r, (const char *[]){"h:1", "h:2", NULL});
-    assert_true(vxc_router_may_keep(&r, NULL, 4000, 6000));
+    assert_true(vxc_router_may_pool(&r, NULL, 4000, 6000));
 }
 
 int main(void)

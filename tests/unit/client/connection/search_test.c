@@ -3,8 +3,8 @@
 
 static void want_session(struct world *w)
 {
-    assert_int_equal(vxc_core_want_session(w->client->core, 0, vxc_slice(NULL, 0), 1, 10000,
-                                           vxc_slice(NULL, 0), NULL, NULL),
+    assert_int_equal(vxc_core_establish_session(w->client->core, 0, vxc_slice(NULL, 0), 1, 10000,
+                                                vxc_slice(NULL, 0), NULL, NULL),
                      0);
 }
 
@@ -24,7 +24,7 @@ static void expect_served_by(struct world *w, uint64_t node_id, uint64_t within_
     world_pass(w, within_ms);
     assert_int_equal(vxc_core_state(w->client->core), VXC_CORE_READY);
     assert_int_equal(vxc_core_server(w->client->core)->node_id, node_id);
-    assert_int_equal(w->client->kept.count, 0);
+    assert_int_equal(w->client->search_pool.count, 0);
 }
 
 static void open_session(struct world *w)
@@ -75,7 +75,7 @@ static void a_kept_connection_is_replaced_when_it_is_closed_or_old(void **state)
     world_elect(w, NULL);
     world_pass(w, 2000);
     member_close_links(&w->members[1]);
-    world_pass(w, VXC_CLIENT_KEPT_MS_MAX - 2000);
+    world_pass(w, VXC_CLIENT_POOLED_MS_MAX - 2000);
     assert_int_equal(w->members[1].handshakes, 2);
     assert_int_equal(w->members[2].handshakes, 1);
     world_pass(w, 1500);
@@ -108,7 +108,7 @@ static void a_hung_member_does_not_hold_the_client(void **state)
     kill_first(w);
     world_elect(w, &w->members[2]);
     w->members[1].is_silent = true;
-    expect_served_by(w, 3, VXC_TLS_PATIENCE_MS_MIN + 300);
+    expect_served_by(w, 3, VXC_TLS_HANDSHAKE_MS_MIN + 300);
 }
 
 static void a_load_balancer_gets_new_connections_and_no_report(void **state)
@@ -117,7 +117,7 @@ static void a_load_balancer_gets_new_connections_and_no_report(void **state)
     struct member *balancer = &w->members[0];
 
     want_session(w);
-    world_pass(w, VXC_CLIENT_KEPT_MS_MIN);
+    world_pass(w, VXC_CLIENT_POOLED_MS_MIN);
     assert_int_equal(balancer->handshakes, 1);
     world_pass(w, 2500);
     assert_int_equal(balancer->handshakes, 2);

@@ -24,7 +24,8 @@ static void open_session(struct peer *p)
     struct vxc_message m;
 
     assert_int_equal(
-        vxc_core_want_session(p->core, 0, no_secret, 1, 9000, no_secret, &code, on_session), 0);
+        vxc_core_establish_session(p->core, 0, no_secret, 1, 9000, no_secret, &code, on_session),
+        0);
     assert_int_equal(peer_hello_of(p, 1, true, ""), 0);
     assert_true(peer_next(p, &frame, &m));
     assert_int_equal(frame.kind, VXC_KIND_SESSION_OPEN);
@@ -302,7 +303,7 @@ static void a_silent_node_is_left_soon_where_there_are_others(void **state)
 
     (void)state;
     peer_init(&p);
-    vxc_core_set_others(p.core, true);
+    vxc_core_set_has_other_servers(p.core, true);
     for (uint64_t patience_ms = 2000; patience_ms <= 8000; patience_ms *= 2) {
         const uint64_t began_ms = p.now_ms += 1000;
         peer_hello(&p);
@@ -310,12 +311,13 @@ static void a_silent_node_is_left_soon_where_there_are_others(void **state)
         while (peer_next(&p, &frame, &m)) {
         }
         p.now_ms = vxc_core_due_ms(p.core);
-        assert_int_equal(p.now_ms, began_ms + VXC_CLIENT_ASK_MS);
+        assert_int_equal(p.now_ms, began_ms + VXC_CLIENT_PING_AFTER_MS);
         assert_int_equal(vxc_core_tick(p.core, p.now_ms, &err), 0);
         assert_true(peer_next(&p, &frame, &m));
         assert_int_equal(frame.kind, VXC_KIND_PING);
         p.now_ms = vxc_core_due_ms(p.core);
-        assert_int_equal(p.now_ms, began_ms + VXC_CLIENT_ASK_MS + patience_ms); /* it doubles */
+        assert_int_equal(p.now_ms,
+                         began_ms + VXC_CLIENT_PING_AFTER_MS + patience_ms); /* it doubles */
         assert_int_equal(vxc_core_tick(p.core, p.now_ms, &err), VXC_ETIMEOUT);
         vxc_core_on_disconnected(p.core, err.text);
     }
@@ -332,7 +334,7 @@ static void a_node_that_answers_pings_is_waited_for(void **state)
 
     (void)state;
     peer_init(&p);
-    vxc_core_set_others(p.core, true);
+    vxc_core_set_has_other_servers(p.core, true);
     peer_hello(&p);
     assert_int_equal(peer_submit(&p, VXC_CALL_MAP_GET, UINT64_MAX, &get), 0);
     assert_true(peer_next(&p, &frame, &m));
@@ -352,7 +354,7 @@ static void a_node_that_accepts_but_says_nothing_is_left_sooner_still(void **sta
 
     (void)state;
     peer_init(&p);
-    vxc_core_set_others(p.core, true);
+    vxc_core_set_has_other_servers(p.core, true);
     vxc_core_on_connected(p.core, p.now_ms);
     assert_int_equal(vxc_core_due_ms(p.core), p.now_ms + VXC_CLIENT_HELLO_MS);
     p.now_ms += VXC_CLIENT_HELLO_MS;
@@ -369,7 +371,7 @@ static void silence_is_noticed_well_within_a_session(void **state)
 
     (void)state;
     peer_init(&p);
-    vxc_core_set_others(p.core, true);
+    vxc_core_set_has_other_servers(p.core, true);
     open_session(&p);
     heard_ms = p.now_ms;
     do { /* idle: only pings */
@@ -479,13 +481,14 @@ static const char *address(int node)
 
 static int here(const struct cluster *c)
 {
-    return atoi(vxc_router_place(&c->router)->port) - 1;
+    return atoi(vxc_router_endpoint(&c->router)->port) - 1;
 }
 
 /* The connection ends. */
 static void part(struct cluster *c, int why)
 {
-    vxc_router_ended(&c->router, c->peer.now_ms, why, vxc_core_primary_address(c->peer.core));
+    vxc_router_on_disconnect(&c->router, c->peer.now_ms, why,
+                             vxc_core_primary_address(c->peer.core));
     vxc_core_on_disconnected(c->peer.core, "the test");
 }
 
@@ -598,9 +601,9 @@ static void every_write_of_a_session_takes_effect_once_whoever_is_primary(void *
         assert_int_equal(vxc_router_init(&c.router, "h:1,h:2,h:3", false, seed, NULL), 0);
         peer_init(&c.peer);
         memset(outcomes, 0, sizeof outcomes);
-        assert_int_equal(
-            vxc_core_want_session(c.peer.core, 0, no_secret, 1, 9000, no_secret, &code, on_session),
-            0);
+        assert_int_equal(vxc_core_establish_session(c.peer.core, 0, no_secret, 1, 9000, no_secret,
+                                                    &code, on_session),
+                         0);
         while (answered < ADDS) {
             if (code == 0 && submitted < ADDS && chance(&c, 3) == 0) {
                 assert_int_equal(

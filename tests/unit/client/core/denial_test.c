@@ -65,7 +65,7 @@ static void a_follower_denies_others_only_after_it_could_catch_up(void **state)
     assert_int_equal(refuse_hello(false), VXC_ENOTPRIMARY);
     p.now_ms++;
     assert_int_equal(refuse_hello(false), VXC_EDENIED);
-    vxc_core_renew(p.core, p.now_ms);
+    vxc_core_on_credentials_changed(p.core, p.now_ms);
     assert_int_equal(refuse_hello(false), VXC_ENOTPRIMARY);
 }
 

@@ -62,19 +62,19 @@ static void corrupt_request_lists_are_detected(void **state)
     assert_detects(first->deadline_ms--, "next_due_ms");
     assert_detects(core->waiters.due_ms = UINT64_MAX, "waiters.due_ms");
     assert_detects(waiter->state = PENDING_SENT, "PENDING_QUEUED");
-    assert_detects(LIST_REMOVE(waiter, of_bucket), "vxc_core_find_acquire");
+    assert_detects(LIST_REMOVE(waiter, bucket_link), "vxc_core_find_acquire");
 }
 
 static void a_corrupt_send_queue_is_detected(void **state)
 {
     (void)state;
     assert_detects(core->sent_count++, "sent_count ==");
-    assert_detects(core->window.listed.bytes++, "window.listed");
+    assert_detects(core->window.pending.bytes++, "window.pending");
     assert_detects(core->window.sent.writes--, "window.sent");
     assert_detects(core->window.overdue_bytes++, "overdue_bytes");
     assert_detects(core->send.next = waiter, "send.next");
     assert_detects(core->send.is_stopped = true, "is_stopped");
-    assert_detects(vxc_core_move(core, first, PENDING_WAITING), "retry_ms");
+    assert_detects(vxc_core_set_request_state(core, first, PENDING_WAITING), "retry_ms");
 }
 
 static void corrupt_output_and_states_are_detected(void **state)

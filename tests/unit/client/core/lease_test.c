@@ -91,7 +91,7 @@ static void a_session_without_grace_keeps_its_lease(void **state)
 
 static bool holds(const struct peer *p)
 {
-    return vxc_core_holds(p->core, vxc_slice_of_string("m"), p->now_ms);
+    return vxc_core_holds_lock(p->core, vxc_slice_of_string("m"), p->now_ms);
 }
 
 /* Nobody has to let time pass in the core for that. */
@@ -115,7 +115,7 @@ static void a_lock_is_held_for_as_long_as_its_session_surely_lives(void **state)
     granted.lock_reply.token = 7;
     assert_int_equal(peer_reply(&p, &granted, frame.request_id), 0);
     assert_true(holds(&p));
-    assert_false(vxc_core_holds(p.core, vxc_slice_of_string("other"), p.now_ms));
+    assert_false(vxc_core_holds_lock(p.core, vxc_slice_of_string("other"), p.now_ms));
     lose_connection(&p, p.now_ms);
     p.now_ms += DOUBT_MS - 1;
     assert_true(holds(&p));

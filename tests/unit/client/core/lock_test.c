@@ -51,10 +51,10 @@ static void a_lock_whose_release_was_pipelined_is_never_held(void **state)
     assert_int_equal(peer_submit(&p, VXC_CALL_LOCK_RELEASE, p.now_ms + 1, &release), 0);
     assert_int_equal(peer_reply(&p, &grant, next_request(&p, VXC_KIND_LOCK_ACQUIRE)), 0);
     assert_true(acquire.found);
-    assert_false(vxc_core_holds(p.core, vxc_slice_of_string("m"), p.now_ms));
+    assert_false(vxc_core_holds_lock(p.core, vxc_slice_of_string("m"), p.now_ms));
     assert_int_equal(vxc_core_tick(p.core, ++p.now_ms, NULL), 0);
     assert_int_equal(release.code, VXC_ETIMEOUT);
-    assert_false(vxc_core_holds(p.core, vxc_slice_of_string("m"), p.now_ms));
+    assert_false(vxc_core_holds_lock(p.core, vxc_slice_of_string("m"), p.now_ms));
     peer_deinit(&p);
 }
 
@@ -114,10 +114,10 @@ static void connection_attempts_are_short_until_the_session_is_in_doubt(void **s
     assert_int_equal(vxc_core_create(&options, &p.core), 0);
     open_session(&p, &done);
     vxc_core_on_disconnected(p.core, "silent");
-    assert_int_equal(vxc_router_connect_ms(&router, true), 9000 / 8);
+    assert_int_equal(vxc_router_connect_timeout_ms(&router, true), 9000 / 8);
     assert_int_equal(vxc_core_tick(p.core, p.now_ms + 9000, NULL), 0);
     vxc_core_on_disconnected(p.core, "unreachable");
-    assert_int_equal(vxc_router_connect_ms(&router, true), VXC_CLIENT_CONNECT_MS_ALONE);
+    assert_int_equal(vxc_router_connect_timeout_ms(&router, true), VXC_CLIENT_CONNECT_MS_MAX);
     peer_deinit(&p);
 }
 

@@ -93,7 +93,7 @@ static void settle(struct run *r, int rv)
         vxc_core_on_disconnected(core, "scripted");
         r->request_count = 0;
     }
-    r->parked = vxc_core_keeps_parked(core) ? r->parked : 0;
+    r->parked = vxc_core_needs_parked(core) ? r->parked : 0;
     while (peer_next(&r->peer, &r->requests[r->request_count].frame, &m)) {
         const struct vxc_slice label = m.kind == VXC_KIND_MAP_PUT        ? m.map_put.key
                                        : m.kind == VXC_KIND_MAP_GET      ? m.map_get.key
@@ -226,8 +226,8 @@ static bool open_scripted_session(struct run *r, uint32_t timeout_ms, uint32_t g
 {
     r->timeout_ms = timeout_ms;
     vxc_core_set_close_grace(r->peer.core, grace_ms);
-    assert_int_equal(vxc_core_want_session(r->peer.core, 0, vxc_slice(NULL, 0), 1, timeout_ms,
-                                           vxc_slice(NULL, 0), &r->done, on_session_done),
+    assert_int_equal(vxc_core_establish_session(r->peer.core, 0, vxc_slice(NULL, 0), 1, timeout_ms,
+                                                vxc_slice(NULL, 0), &r->done, on_session_done),
                      0);
     peer_hello(&r->peer);
     settle(r, 0);
@@ -364,8 +364,9 @@ static bool holds(struct run *r, const char *what, const char *subject, const ch
         return has_result(&call_of(r, subject)->outcome, value);
     }
     if (is(what, "held")) {
-        return is(value,
-                  vxc_core_holds(p->core, vxc_slice_of_string(subject), p->now_ms) ? "yes" : "no");
+        return is(value, vxc_core_holds_lock(p->core, vxc_slice_of_string(subject), p->now_ms)
+                             ? "yes"
+                             : "no");
     }
     if (is(what, "lost")) {
         return is(value, strstr(p->lost_names, subject) != NULL ? "yes" : "no");
@@ -424,7 +425,7 @@ static bool step(struct run *r, const char *const *w)
     } else if (is(w[0], "batches")) {
         commit_batches(r, number(w[1]), number(w[2]), number(w[3]));
     } else if (is(w[0], "alone")) {
-        vxc_core_set_others(r->peer.core, false);
+        vxc_core_set_has_other_servers(r->peer.core, false);
     } else if (is(w[0], "count")) {
         r->tally = (struct tally){0};
     } else if (is(w[0], "pause")) {
@@ -494,7 +495,7 @@ static void run_scenario(void **state)
 
     assert_non_null(file);
     peer_init(&run.peer);
-    vxc_core_set_others(run.peer.core, true);
+    vxc_core_set_has_other_servers(run.peer.core, true);
     while (line.number < s->line) {
         assert_true(read_line(file, &line));
     }

@@ -97,8 +97,8 @@ static void a_refused_session_is_told_to_who_wanted_it(void **state)
     (void)state;
     peer_init(&p);
     peer_hello(&p);
-    assert_int_equal(vxc_core_want_session(p.core, 0, vxc_slice(NULL, 0), 1, 9000,
-                                           vxc_slice(NULL, 0), &done, on_session_done),
+    assert_int_equal(vxc_core_establish_session(p.core, 0, vxc_slice(NULL, 0), 1, 9000,
+                                                vxc_slice(NULL, 0), &done, on_session_done),
                      0);
     assert_true(peer_next(&p, &frame, &m));
     assert_int_equal(frame.kind, VXC_KIND_SESSION_OPEN);
@@ -118,11 +118,11 @@ static void who_waits_without_a_connection_is_told_when_it_is_of_no_use(void **s
 
     (void)state;
     peer_init(&p);
-    assert_int_equal(vxc_core_want_session(p.core, 0, vxc_slice(NULL, 0), 1, 9000,
-                                           vxc_slice(NULL, 0), &done, on_session_done),
+    assert_int_equal(vxc_core_establish_session(p.core, 0, vxc_slice(NULL, 0), 1, 9000,
+                                                vxc_slice(NULL, 0), &done, on_session_done),
                      0);
     assert_int_equal(peer_submit(&p, VXC_CALL_MAP_GET, UINT64_MAX, &read), 0);
-    vxc_core_hurry(p.core, p.now_ms);
+    vxc_core_expire_all(p.core, p.now_ms);
     assert_int_equal(done.count, 1);
     assert_int_equal(done.code, VXC_ECLOSED);
     assert_int_equal(vxc_core_tick(p.core, p.now_ms, &err), 0);
@@ -747,7 +747,7 @@ static void an_old_answer_does_not_make_the_lease_any_longer(void **state)
     m = (struct vxc_message){.kind = VXC_KIND_PONG};
     p.now_ms += 400;
     assert_int_equal(peer_send(&p, &m, VXC_FRAME_RESPONSE | VXC_FRAME_PONG, frame.request_id), 0);
-    assert_int_equal(vxc_core_heard_ms(p.core), p.now_ms - 400);
+    assert_int_equal(vxc_core_last_contact_ms(p.core), p.now_ms - 400);
     p.now_ms += 3000;
     assert_int_equal(vxc_core_tick(p.core, p.now_ms, NULL), 0);
     assert_true(peer_next(&p, &frame, &m));
@@ -757,7 +757,7 @@ static void an_old_answer_does_not_make_the_lease_any_longer(void **state)
     event.event_data.type = VXC_NOTICE_CLEAR;
     assert_int_equal(peer_send(&p, &event, VXC_FRAME_EVENT, 0), 0);
     assert_int_equal(peer_send(&p, &m, VXC_FRAME_RESPONSE | VXC_FRAME_PONG, frame.request_id), 0);
-    assert_int_equal(vxc_core_heard_ms(p.core), p.now_ms - 60000);
+    assert_int_equal(vxc_core_last_contact_ms(p.core), p.now_ms - 60000);
     (void)vxc_core_tick(p.core, p.now_ms, NULL);
     (void)vxc_core_tick(p.core, p.now_ms, NULL);
     assert_int_equal(peer_notices(&p, VXC_NOTICE_SESSION_DOUBTFUL), 1);
@@ -776,8 +776,9 @@ static void the_server_is_told_how_long_a_session_outlives_its_connection(void *
     (void)state;
     peer_init(&p);
     vxc_core_set_close_grace(p.core, 3000);
-    assert_int_equal(vxc_core_want_session(p.core, 0, vxc_slice(NULL, 0), 1, 9000,
-                                           vxc_slice_of_string("test"), &done, on_session_done),
+    assert_int_equal(vxc_core_establish_session(p.core, 0, vxc_slice(NULL, 0), 1, 9000,
+                                                vxc_slice_of_string("test"), &done,
+                                                on_session_done),
                      0);
     peer_hello(&p);
     assert_true(peer_next(&p, &frame, &m));
@@ -810,17 +811,17 @@ static void a_session_that_others_go_on_with_keeps_its_lease(void **state)
 
     (void)state;
     peer_init(&p);
-    vxc_core_keep_session(p.core); /* there is none */
+    vxc_core_keep_full_lease(p.core); /* there is none */
     vxc_core_set_close_grace(p.core, 3000);
     open_session(&p, &done);
-    vxc_core_keep_session(p.core);
-    assert_true(vxc_core_is_telling_grace(p.core));
+    vxc_core_keep_full_lease(p.core);
+    assert_true(vxc_core_is_updating_grace(p.core));
     assert_true(peer_next(&p, &frame, &m));
     assert_int_equal(frame.kind, VXC_KIND_SESSION_RESUME);
     assert_int_equal(m.session_resume.session, 42);
     assert_int_equal(m.session_resume.close_grace_ms, 0);
     peer_grant_session(&p, frame.request_id, 42, true, false);
-    assert_false(vxc_core_is_telling_grace(p.core));
+    assert_false(vxc_core_is_updating_grace(p.core));
     assert_int_equal(done.count, 1); /* it is no other session */
     assert_int_equal(peer_submit(&p, VXC_CALL_MAP_PUT, UINT64_MAX, &put), 0);
     assert_true(peer_next(&p, &frame, &m));

@@ -76,7 +76,7 @@ static int hello_reply(struct fixture *f, uint32_t request_id, struct node node)
 
     m.hello_reply = (struct vxc_msg_hello_reply){
         .version = 1,
-        .node_id = (uint64_t)atoi(vxc_router_place(&f->router)->port),
+        .node_id = (uint64_t)atoi(vxc_router_endpoint(&f->router)->port),
         .cluster_id = vxc_slice(id, sizeof id),
         .primary = node.primary == NULL,
         .primary_address = vxc_slice_of_string(node.primary == NULL ? "" : node.primary),
@@ -87,7 +87,8 @@ static int hello_reply(struct fixture *f, uint32_t request_id, struct node node)
 
 static void leave(struct fixture *f, int why)
 {
-    vxc_router_ended(&f->router, f->peer.now_ms, why, vxc_core_primary_address(f->peer.core));
+    vxc_router_on_disconnect(&f->router, f->peer.now_ms, why,
+                             vxc_core_primary_address(f->peer.core));
     vxc_core_on_disconnected(f->peer.core, "the test");
 }
 
@@ -109,7 +110,7 @@ static void assert_at(const struct fixture *f, const char *address)
 {
     char text[VXC_ENDPOINT_TEXT_SIZE];
 
-    vxc_endpoint_format(vxc_router_place(&f->router), text);
+    vxc_endpoint_format(vxc_router_endpoint(&f->router), text);
     assert_string_equal(text, address);
 }
 
@@ -141,15 +142,15 @@ static void hold_lock(struct fixture *f)
 {
     struct vxc_message granted = {.kind = VXC_KIND_LOCK_REPLY};
 
-    assert_int_equal(vxc_core_want_session(f->peer.core, 0, vxc_slice(NULL, 0), 1, 9000,
-                                           vxc_slice(NULL, 0), &f->done, on_session_done),
+    assert_int_equal(vxc_core_establish_session(f->peer.core, 0, vxc_slice(NULL, 0), 1, 9000,
+                                                vxc_slice(NULL, 0), &f->done, on_session_done),
                      0);
     assert_int_equal(greet(f, (struct node){1, NULL, CLUSTER}), 0);
     peer_grant_session(&f->peer, expect(f, VXC_KIND_SESSION_OPEN), 42, false, false);
     submit(f, VXC_CALL_LOCK_ACQUIRE, 0);
     granted.lock_reply = (struct vxc_msg_lock_reply){.index = 900, .acquired = true, .token = 7};
     assert_int_equal(peer_reply(&f->peer, &granted, expect(f, VXC_KIND_LOCK_ACQUIRE)), 0);
-    assert_true(vxc_core_holds(f->peer.core, vxc_slice_of_string("m"), f->peer.now_ms));
+    assert_true(vxc_core_holds_lock(f->peer.core, vxc_slice_of_string("m"), f->peer.now_ms));
 }
 
 /* Pushes the members a:1, a:2, b:3 and b:4. */
@@ -230,7 +231,7 @@ static void a_higher_epoch_ends_the_connection_and_the_trust_in_locks(void **sta
 
     hold_lock(f);
     vxc_router_note_epoch(&f->router, 2); /* as a scout does */
-    assert_false(vxc_core_holds(f->peer.core, vxc_slice_of_string("m"), f->peer.now_ms));
+    assert_false(vxc_core_holds_lock(f->peer.core, vxc_slice_of_string("m"), f->peer.now_ms));
     assert_int_equal(tick(f, 0), VXC_ECONFLICT);
     assert_int_equal(peer_notices(&f->peer, VXC_NOTICE_SESSION_DOUBTFUL), 1);
 }
@@ -267,8 +268,8 @@ static void a_failover_loses_the_session_and_its_log_indexes(void **state)
     assert_string_equal(vxc_core_lost_reason(f->peer.core), "site b is active");
     assert_string_equal(f->peer.lost_names, "m ");
 
-    assert_int_equal(vxc_core_want_session(f->peer.core, 0, vxc_slice(NULL, 0), 1, 9000,
-                                           vxc_slice(NULL, 0), &f->done, on_session_done),
+    assert_int_equal(vxc_core_establish_session(f->peer.core, 0, vxc_slice(NULL, 0), 1, 9000,
+                                                vxc_slice(NULL, 0), &f->done, on_session_done),
                      0);
     peer_grant_session(&f->peer, expect(f, VXC_KIND_SESSION_OPEN), 43, false, false);
     assert_int_equal(next(f), 0); /* neither write is repeated in the new session */
@@ -310,7 +311,7 @@ static void a_learned_primary_needs_two_round_trips(void **state)
     (void)expect(f, VXC_KIND_MAP_GET);
     (void)expect(f, VXC_KIND_COUNTER_ADD);
     assert_int_equal(next(f), 0);
-    assert_true(vxc_core_holds(f->peer.core, vxc_slice_of_string("m"), f->peer.now_ms));
+    assert_true(vxc_core_holds_lock(f->peer.core, vxc_slice_of_string("m"), f->peer.now_ms));
 }
 
 static void a_write_behind_an_unanswered_resume_may_have_been_applied(void **state)
@@ -361,14 +362,14 @@ static void the_nearby_members_are_asked_for_the_successor_first(void **state)
     leave(f, VXC_ECLOSED);
 
     struct vxc_router named = f->router;
-    vxc_router_ended(&named, now_ms, VXC_ENOTPRIMARY, "b:4");
-    assert_string_equal(vxc_router_place(&named)->port, "4");
+    vxc_router_on_disconnect(&named, now_ms, VXC_ENOTPRIMARY, "b:4");
+    assert_string_equal(vxc_router_endpoint(&named)->port, "4");
     assert_true(vxc_router_due_ms(&named) <= now_ms);
 
-    while (vxc_router_place(&f->router)->host[0] == 'a') {
+    while (vxc_router_endpoint(&f->router)->host[0] == 'a') {
         assert_true(now_ms <= began_ms + VXC_CLIENT_NEARBY_MS);
         now_ms = vxc_router_due_ms(&f->router) > now_ms ? vxc_router_due_ms(&f->router) : now_ms;
-        vxc_router_ended(&f->router, now_ms, VXC_ENOTPRIMARY, "");
+        vxc_router_on_disconnect(&f->router, now_ms, VXC_ENOTPRIMARY, "");
     }
     assert_int_equal(vxc_router_due_ms(&f->router), began_ms + VXC_CLIENT_NEARBY_MS);
 }

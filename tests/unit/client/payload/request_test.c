@@ -100,10 +100,10 @@ static void reads_are_known_from_writes(void **state)
     assert_true(vxc_operation_is_read(VXC_CALL_MEMBER_LIST));
     for (int operation = VXC_CALL_MEMBER_ADD; operation <= VXC_CALL_MEMBER_TRANSFER; operation++) {
         assert_false(vxc_operation_is_read(operation));
-        assert_true(vxc_operation_is_of_members(operation));
+        assert_true(vxc_operation_is_membership_change(operation));
     }
-    assert_false(vxc_operation_is_of_members(VXC_CALL_MEMBER_LIST));
-    assert_false(vxc_operation_is_of_members(VXC_CALL_CHECKPOINT));
+    assert_false(vxc_operation_is_membership_change(VXC_CALL_MEMBER_LIST));
+    assert_false(vxc_operation_is_membership_change(VXC_CALL_CHECKPOINT));
 }
 
 static void sizes_beyond_the_bounds_are_refused_before_they_travel(void **state)

@@ -25,7 +25,7 @@ static void create(size_t count, uint32_t expect)
 {
     for (size_t i = 0; i < count; i++) {
         nodes[i] = (struct vxc_formation){
-            .expect = expect, .life = 500 + i, .record = {.incarnation = 100 - i}};
+            .expect = expect, .run_id = 500 + i, .record = {.incarnation = 100 - i}};
         (void)snprintf(nodes[i].address, sizeof nodes[i].address, "node-%zu:7400", i);
     }
     answer_count = 0;
@@ -59,7 +59,7 @@ static struct vxc_discovery_response *add_member(const char *address, const uint
     struct vxc_discovery_response *response = &add_answer(address)->response;
 
     response->incarnation = 1000 + answer_count;
-    response->life = 1;
+    response->run_id = 1;
     response->node_id = 7;
     response->has_cluster_id = cluster_id != NULL;
     if (cluster_id != NULL) {
@@ -155,7 +155,7 @@ static void the_first_site_of_the_list_founds_the_cluster(void **state)
     ask_sites(3);
     waits(0, "the first 3 nodes of --discover");
     decides(3, VXC_FORMATION_SAVE);
-    nodes[3] = (struct vxc_formation){.expect = 3, .life = 9, .record = nodes[3].record};
+    nodes[3] = (struct vxc_formation){.expect = 3, .run_id = 9, .record = nodes[3].record};
     set_text(nodes[3].address, "node-3:7400"); /* it has restarted */
     ask_sites(3);
     decides(4, VXC_FORMATION_SAVE);
@@ -196,7 +196,7 @@ static void hear(size_t node, const uint8_t *cluster_id, bool is_anonymous)
 
     memcpy(request.cluster_id, cluster_id, VXC_CLUSTER_ID_SIZE);
     set_text(request.address, "west:7400");
-    vxc_formation_hear(&nodes[node], &request);
+    vxc_formation_on_request(&nodes[node], &request);
 }
 
 static void a_node_that_a_member_has_contacted_joins_its_cluster(void **state)

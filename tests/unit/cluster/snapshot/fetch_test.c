@@ -137,7 +137,7 @@ static void read_file(const char *path, uint8_t **bytes, size_t *size)
 
 static void create(struct fixture *f)
 {
-    const struct vxc_fetch_options options = {.folder = f->incoming,
+    const struct vxc_fetch_options options = {.directory = f->incoming,
                                               .clock = &f->clock,
                                               .logger = &f->logger,
                                               .data = f,
@@ -250,7 +250,7 @@ static enum vxc_fetch_state go_on(struct fixture *f, int answers)
     enum vxc_fetch_state state;
 
     while ((state = vxc_fetch_state(f->fetch)) != VXC_FETCH_READY && state != VXC_FETCH_FAILED) {
-        if (state == VXC_FETCH_CHECKING) {
+        if (state == VXC_FETCH_VERIFYING) {
             (void)vxc_fetch_turn(f->fetch);
             (void)poll(NULL, 0, 1);
         } else if (f->sent_count == 0) {
@@ -259,7 +259,7 @@ static enum vxc_fetch_state go_on(struct fixture *f, int answers)
         } else if (answers-- > 0) {
             struct vxc_message m = take_sent(f);
 
-            answers += m.kind == VXC_KIND_PEER_IMAGE_WANT && state == VXC_FETCH_FETCHING;
+            answers += m.kind == VXC_KIND_PEER_IMAGE_WANT && state == VXC_FETCH_RECEIVING;
             answer(f, &m);
         } else {
             break;
@@ -290,7 +290,7 @@ static void receive_pieces(struct fixture *f, int pieces)
 {
     struct stat status;
 
-    assert_int_equal(go_on(f, 1 + pieces), VXC_FETCH_FETCHING);
+    assert_int_equal(go_on(f, 1 + pieces), VXC_FETCH_RECEIVING);
     for (const time_t start_s = test_now_s();
          stat(part_of(f), &status) != 0 ||
          status.st_size < pieces * (off_t)VXC_MIB - (off_t)VXC_MIB / 4;
@@ -312,8 +312,8 @@ static void check_ready(struct fixture *f)
     assert_int_equal(vxc_verify_state(path, &report, &f->err), 0);
     assert_int_equal(report.applied_index, f->info.applied_index);
     assert_int_equal(report.digest, f->info.digest);
-    assert_int_equal(vxc_fetch_info(f->fetch)->applied_index, f->info.applied_index);
-    assert_int_equal(vxc_fetch_info(f->fetch)->applied_term, f->info.applied_term);
+    assert_int_equal(vxc_fetch_metadata(f->fetch)->applied_index, f->info.applied_index);
+    assert_int_equal(vxc_fetch_metadata(f->fetch)->applied_term, f->info.applied_term);
 }
 
 static void check_failed(struct fixture *f, int code, const char *text)
@@ -335,7 +335,7 @@ static void an_image_comes_in_pieces_a_few_at_a_time(void **state)
     (void)state;
     init(&f, 9);
     begin(&f);
-    assert_int_equal(vxc_fetch_state(f.fetch), VXC_FETCH_ASKING);
+    assert_int_equal(vxc_fetch_state(f.fetch), VXC_FETCH_REQUESTING);
     receive_pieces(&f, 3);
     vxc_fetch_progress(f.fetch, &done, &total);
     assert_in_range(done, 1, total - 1);
@@ -444,7 +444,7 @@ static void what_cannot_be_unpacked_is_not_fetched_to_its_end(void **state)
     init(&f, 9);
     assert_int_equal(close(creat(f.incoming, 0600)), 0); /* in the way of the directory */
     begin(&f);
-    assert_int_equal(go_on(&f, 4), VXC_FETCH_FETCHING);
+    assert_int_equal(go_on(&f, 4), VXC_FETCH_RECEIVING);
     await_state(&f, VXC_FETCH_FAILED);
     assert_int_equal(unlink(f.incoming), 0);
     check_failed(&f, VXC_EIO, "cannot create a file");
@@ -460,13 +460,13 @@ static void a_link_that_breaks_behind_any_piece_is_no_more_than_a_pause(void **s
     for (int pieces = 0; pieces < 7; pieces++) {
         f.sent_count = 0;
         begin(&f);
-        assert_int_equal(go_on(&f, 1 + pieces), VXC_FETCH_FETCHING);
+        assert_int_equal(go_on(&f, 1 + pieces), VXC_FETCH_RECEIVING);
         f.sent_count = 0; /* the connection is gone, and all that was under way */
         f.refuses = VXC_ECLOSED;
         for (int i = 0; i < 10; i++) {
             pass_time(&f, VXC_PEER_SNAPSHOT_RETRY_MS);
         }
-        assert_int_equal(vxc_fetch_state(f.fetch), VXC_FETCH_FETCHING);
+        assert_int_equal(vxc_fetch_state(f.fetch), VXC_FETCH_RECEIVING);
         f.refuses = 0;
         f.reads = 0;
         (void)go_on(&f, 1000);
@@ -486,7 +486,7 @@ static void a_damaged_piece_is_refused_and_comes_again(void **state)
     init(&f, 4);
     for (size_t at = 0; at < VXC_PEER_SNAPSHOT_READ_SIZE; at += 99991) {
         begin(&f);
-        assert_int_equal(go_on(&f, 2), VXC_FETCH_FETCHING);
+        assert_int_equal(go_on(&f, 2), VXC_FETCH_RECEIVING);
         for (int piece = 0; piece < 2; piece++) {
             struct vxc_message m = take_sent(&f);
             const struct vxc_msg_peer_image_read *r = &m.peer_image_read;
@@ -497,7 +497,7 @@ static void a_damaged_piece_is_refused_and_comes_again(void **state)
         }
         f.sent_count = 0;
         f.reads = 0;
-        await_state(&f, VXC_FETCH_ASKING);
+        await_state(&f, VXC_FETCH_REQUESTING);
         assert_in_range(f.sent[0].peer_image_want.offset, VXC_MIB + at - 2 * 65536, VXC_MIB + at);
         (void)go_on(&f, 1000);
         check_ready(&f);
@@ -517,7 +517,7 @@ static void what_was_not_asked_for_is_not_taken(void **state)
     (void)state;
     init(&f, 4);
     begin(&f);
-    assert_int_equal(go_on(&f, 1), VXC_FETCH_FETCHING);
+    assert_int_equal(go_on(&f, 1), VXC_FETCH_RECEIVING);
     give_bytes(&f, IMAGE + 1, 0, 0, f.bytes, 1000);
     give_bytes(&f, IMAGE, 1, 0, f.bytes, 1000);
     give_bytes(&f, IMAGE, 1 << 20, 0, f.bytes + (1 << 20), 1 << 20);
@@ -559,7 +559,7 @@ static void another_image_meanwhile_begins_anew(void **state)
     (void)state;
     init(&f, 5);
     begin(&f);
-    assert_int_equal(go_on(&f, 3), VXC_FETCH_FETCHING);
+    assert_int_equal(go_on(&f, 3), VXC_FETCH_RECEIVING);
     f.name = IMAGE + 1; /* the peer was restarted, say */
     give_name(&f, f.name);
     f.sent_count = 0;
@@ -567,7 +567,7 @@ static void another_image_meanwhile_begins_anew(void **state)
     check_ready(&f);
     f.sent_count = 0;
     begin(&f);
-    assert_int_equal(go_on(&f, 3), VXC_FETCH_FETCHING);
+    assert_int_equal(go_on(&f, 3), VXC_FETCH_RECEIVING);
     f.name = 0; /* it has none any more, and says so */
     (void)go_on(&f, 1000);
     check_failed(&f, VXC_ENOTFOUND, "no longer available");
@@ -582,7 +582,7 @@ static void a_peer_that_makes_the_image_first_is_waited_for(void **state)
     init(&f, 2);
     f.name = 0;
     begin(&f);
-    assert_int_equal(go_on(&f, 100), VXC_FETCH_ASKING); /* busy a hundred times */
+    assert_int_equal(go_on(&f, 100), VXC_FETCH_REQUESTING); /* busy a hundred times */
     f.name = IMAGE;
     (void)go_on(&f, 1000);
     check_ready(&f);
@@ -651,17 +651,17 @@ static void announcements_to_the_engine_are_not_taken(void **state)
     m.peer_image.file_bytes = f.size;
     m.peer_image.index = f.info.applied_index;
     vxc_fetch_on_message(f.fetch, PEER, &m);
-    assert_int_equal(vxc_fetch_state(f.fetch), VXC_FETCH_ASKING);
+    assert_int_equal(vxc_fetch_state(f.fetch), VXC_FETCH_REQUESTING);
     m.peer_image.term = 0;
     m.peer_image.index--; /* ends too early */
     vxc_fetch_on_message(f.fetch, PEER, &m);
-    assert_int_equal(vxc_fetch_state(f.fetch), VXC_FETCH_ASKING);
+    assert_int_equal(vxc_fetch_state(f.fetch), VXC_FETCH_REQUESTING);
     m.peer_image.index++;
     m.peer_image.file_bytes = 3; /* no image is so small */
     vxc_fetch_on_message(f.fetch, PEER, &m);
     (void)take_sent(&f);
     (void)go_on(&f, 1);
-    await_state(&f, VXC_FETCH_ASKING); /* the header is incomplete */
+    await_state(&f, VXC_FETCH_REQUESTING); /* the header is incomplete */
     deinit(&f);
 }
 
@@ -762,7 +762,7 @@ static void a_power_failure_that_loses_anything_starts_the_transfer_again(void *
         if (loss != RECORD) {
             (void)go_on(&f, 1);
             f.sent_count = 0;
-            await_state(&f, VXC_FETCH_ASKING);
+            await_state(&f, VXC_FETCH_REQUESTING);
         }
         assert_int_equal(f.sent[0].peer_image_want.offset, 0);
         (void)go_on(&f, 1000);
@@ -795,7 +795,7 @@ static void a_piece_that_arrives_slowly_is_not_requested_again(void **state)
     (void)state;
     init(&f, 2);
     begin(&f);
-    assert_int_equal(go_on(&f, 1), VXC_FETCH_FETCHING);
+    assert_int_equal(go_on(&f, 1), VXC_FETCH_RECEIVING);
     f.receiving = true;
     for (int i = 0; i < 3; i++) {
         pass_time(&f, VXC_PEER_SNAPSHOT_SILENCE_MS / 2);
@@ -841,7 +841,7 @@ static void a_site_member_is_awaited_only_while_it_makes_progress(void **state)
     init(&f, 1);
     vxc_fetch_begin(f.fetch, PEER, f.info.applied_index, 1, cluster_id);
     for (uint64_t ms = 0; ms < 3 * VXC_SITE_SNAPSHOT_STALL_MS; ms += 1000) {
-        assert_int_equal(vxc_fetch_state(f.fetch), VXC_FETCH_ASKING);
+        assert_int_equal(vxc_fetch_state(f.fetch), VXC_FETCH_REQUESTING);
         f.sent_count = 0;
         give_bytes(&f, 0, ms < 2 * VXC_SITE_SNAPSHOT_STALL_MS ? ms : 1, VXC_EBUSY, NULL, 0);
         pass_time(&f, 1000);

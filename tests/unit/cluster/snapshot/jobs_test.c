@@ -33,7 +33,8 @@ static uint64_t wall_us(void *data)
 static void init(struct fixture *f)
 {
     char path[230];
-    struct vxc_snapshot_jobs_options options = {.folder = path, .clock = &f->clock, .node_id = 1};
+    struct vxc_snapshot_jobs_options options = {
+        .directory = path, .clock = &f->clock, .node_id = 1};
 
     memset(f, 0, sizeof *f);
     make_place(&f->place);
@@ -54,23 +55,23 @@ static void deinit(struct fixture *f)
 
 static int begin(struct fixture *f, size_t reader, bool is_streamed)
 {
-    const struct vxc_snapshot_request request = {.owner = &f->ids[reader],
-                                                 .compression = VXC_SNAPSHOT_CODEC_PLAIN,
-                                                 .is_streamed = is_streamed};
+    const struct vxc_snapshot_job_request request = {.owner = &f->ids[reader],
+                                                     .compression = VXC_SNAPSHOT_CODEC_PLAIN,
+                                                     .is_streamed = is_streamed};
 
     vxc_loop_wake(f->place.node->loop);
     return vxc_snapshot_jobs_begin(f->snapshots, &request, &f->ids[reader], &f->err);
 }
 
-static struct vxc_snapshot_view turn(struct fixture *f, size_t reader)
+static struct vxc_snapshot_job_status turn(struct fixture *f, size_t reader)
 {
-    struct vxc_snapshot_view view;
+    struct vxc_snapshot_job_status view;
 
     (void)poll(NULL, 0, 1);
     assert_true(vxc_node_dispatch(f->place.node));
     (void)vxc_snapshot_jobs_turn(f->snapshots, 0);
     assert_int_equal(
-        vxc_snapshot_jobs_look(f->snapshots, &f->ids[reader], f->ids[reader], &view, &f->err), 0);
+        vxc_snapshot_jobs_poll(f->snapshots, &f->ids[reader], f->ids[reader], &view, &f->err), 0);
     return view;
 }
 
@@ -171,7 +172,7 @@ static void only_a_stalled_reader_loses_its_slot(void **state)
 static void a_stream_stays_within_its_buffer_and_uses_no_file(void **state)
 {
     struct vxc_buffer out = {0};
-    struct vxc_snapshot_view view = {0};
+    struct vxc_snapshot_job_status view = {0};
     struct fixture f;
     char path[230];
     uint64_t at = 0;
@@ -191,7 +192,7 @@ static void a_stream_stays_within_its_buffer_and_uses_no_file(void **state)
             vxc_snapshot_jobs_release(f.snapshots, &f.ids[0], at);
         }
     }
-    assert_int_equal(at, view.image->file_bytes);
+    assert_int_equal(at, view.metadata->file_bytes);
     assert_true(at > 3 * VXC_SNAPSHOT_BUFFER_BYTES);
     assert_int_equal(read_start(&f, 0), VXC_EINVAL);
     (void)snprintf(path, sizeof path, "%s/images", f.place.root);
@@ -225,9 +226,9 @@ static void streams_wait_in_order_but_not_for_a_stalled_reader(void **state)
     }
     assert_int_equal(begin(&f, 3, false), VXC_EBUSY);
     await_full_buffer(&f, 0);
-    for (uint64_t ms = 0; ms < VXC_SNAPSHOT_EXCLUSIVE_MS; ms += VXC_SNAPSHOT_THROTTLE_LOOK_MS) {
+    for (uint64_t ms = 0; ms < VXC_SNAPSHOT_EXCLUSIVE_MS; ms += VXC_SNAPSHOT_THROTTLE_UPDATE_MS) {
         assert_int_equal(turn(&f, 1).file_bytes, 0);
-        f.now_ms += VXC_SNAPSHOT_THROTTLE_LOOK_MS;
+        f.now_ms += VXC_SNAPSHOT_THROTTLE_UPDATE_MS;
     }
     await_full_buffer(&f, 1);
     assert_int_equal(turn(&f, 2).file_bytes, 0);

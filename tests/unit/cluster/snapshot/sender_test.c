@@ -163,7 +163,7 @@ static void write_until_synced_behind(struct world *w, uint64_t index)
     for (int i = 0; i <= (int)(VXC_SYNC_LOG_BYTES / sizeof value); i++) {
         put(&w->end, "large", value);
     }
-    vxc_replica_settle(n->replica);
+    vxc_replica_commit_and_wait(n->replica);
     for (int i = 0; i < 10 && status.synced_index <= index; i++) {
         assert_true(vxc_node_dispatch(n));
         vxc_store_wait(n->store);
@@ -178,7 +178,7 @@ static void make_world(struct world *w)
                                        const struct vxc_message *) = {from_first, from_second};
     static struct vxc_logger logger = {.sink = count_written, .level = VXC_LOG_INFO};
     char path[230];
-    struct vxc_snapshot_sender_options supply = {.folder = path,
+    struct vxc_snapshot_sender_options supply = {.directory = path,
                                                  .logger = &logger,
                                                  .node_id = 1,
                                                  .data = w,
@@ -198,7 +198,7 @@ static void make_world(struct world *w)
     assert_int_equal(vxc_snapshot_sender_create(&supply, &w->supply, &w->err), 0);
     for (size_t i = 0; i < PEERS; i++) {
         struct vxc_fetch_options fetch = {
-            .folder = w->incoming[i], .clock = &w->clock, .data = w, .send = senders[i]};
+            .directory = w->incoming[i], .clock = &w->clock, .data = w, .send = senders[i]};
 
         (void)snprintf(w->incoming[i], sizeof w->incoming[i], "%s/incoming-%zu", w->place.root, i);
         assert_int_equal(vxc_fetch_create(&fetch, &w->fetch[i], &w->err), 0);
@@ -284,7 +284,7 @@ static void check_state(struct world *w, size_t i, uint64_t index)
     (void)snprintf(path, sizeof path, "%s/state", w->incoming[i]);
     assert_int_equal(vxc_verify_state(path, &report, &w->err), 0);
     assert_true(report.applied_index >= index);
-    assert_int_equal(vxc_fetch_info(w->fetch[i])->node_id, 1);
+    assert_int_equal(vxc_fetch_metadata(w->fetch[i])->node_id, 1);
 }
 
 static void put_random(struct world *w, int count)
@@ -318,7 +318,7 @@ static void two_peers_fetch_while_the_node_serves_and_only_released_ones_need_a_
         index = applied(&w);
         fetch(&w, 0, index);
         fetch(&w, 1, 1);
-        turn_until(&w, 0, VXC_FETCH_FETCHING);
+        turn_until(&w, 0, VXC_FETCH_RECEIVING);
         put_much(&w, 50);
         turn_until(&w, 0, VXC_FETCH_READY);
         w.ahead_ms += VXC_SNAPSHOT_EXCLUSIVE_MS;
@@ -337,7 +337,7 @@ static void a_stream_continues_after_a_restart_and_is_replaced_if_it_cannot(void
     for (int keeps_files = 0; keeps_files < 2; keeps_files++) {
         struct world w;
         const struct vxc_fetch_options options = {
-            .folder = w.incoming[0], .clock = &w.clock, .data = &w, .send = from_first};
+            .directory = w.incoming[0], .clock = &w.clock, .data = &w, .send = from_first};
         uint64_t index;
 
         make_world(&w);
@@ -357,7 +357,7 @@ static void a_stream_continues_after_a_restart_and_is_replaced_if_it_cannot(void
         assert_int_equal(vxc_fetch_create(&options, &w.fetch[0], &w.err), 0);
         fetch(&w, 0, 1);
         turn_until(&w, 0, VXC_FETCH_READY);
-        assert_int_equal(vxc_fetch_info(w.fetch[0])->applied_index == index, keeps_files);
+        assert_int_equal(vxc_fetch_metadata(w.fetch[0])->applied_index == index, keeps_files);
         unmake_world(&w);
     }
 }
@@ -413,7 +413,7 @@ static void the_log_held_behind_an_image_is_bounded(void **state)
     attach(&w);
     put_much(&w, 600);
     fetch(&w, 0, 1);
-    turn_until(&w, 0, VXC_FETCH_FETCHING);
+    turn_until(&w, 0, VXC_FETCH_RECEIVING);
     index = vxc_snapshot_sender_index(w.supply);
     write_until_synced_behind(&w, index);
     w.full = true; /* a connection that brings the image too slowly */
@@ -452,12 +452,12 @@ static void a_full_connection_is_tried_again_and_nothing_is_lost(void **state)
     attach(&w);
     put_much(&w, 600);
     fetch(&w, 0, 1);
-    turn_until(&w, 0, VXC_FETCH_FETCHING);
+    turn_until(&w, 0, VXC_FETCH_RECEIVING);
     w.full = true;
     for (int i = 0; i < 100; i++) {
         turn(&w);
     }
-    assert_int_equal(vxc_fetch_state(w.fetch[0]), VXC_FETCH_FETCHING);
+    assert_int_equal(vxc_fetch_state(w.fetch[0]), VXC_FETCH_RECEIVING);
     assert_int_equal(w.wasted, 0);
     w.full = false;
     turn_until(&w, 0, VXC_FETCH_READY);
@@ -474,7 +474,7 @@ static void an_image_that_is_gone_is_told_and_another_one_made(void **state)
     attach(&w);
     put_much(&w, 600);
     fetch(&w, 0, 1);
-    turn_until(&w, 0, VXC_FETCH_FETCHING);
+    turn_until(&w, 0, VXC_FETCH_RECEIVING);
     w.full = true;
     turn(&w);
     attach(&w); /* as when the node itself installs an image */
@@ -514,14 +514,14 @@ static void a_staged_snapshot_is_reused_as_long_as_it_is_new_enough(void **state
     put_much(&w, 20);
     fetch(&w, 0, 1);
     turn_until(&w, 0, VXC_FETCH_READY);
-    first = vxc_fetch_info(w.fetch[0])->applied_index;
+    first = vxc_fetch_metadata(w.fetch[0])->applied_index;
     put_much(&w, 20);
     fetch(&w, 0, first);
     turn_until(&w, 0, VXC_FETCH_READY);
-    assert_int_equal(vxc_fetch_info(w.fetch[0])->applied_index, first);
+    assert_int_equal(vxc_fetch_metadata(w.fetch[0])->applied_index, first);
     fetch(&w, 0, applied(&w));
     turn_until(&w, 0, VXC_FETCH_READY);
-    assert_true(vxc_fetch_info(w.fetch[0])->applied_index > first);
+    assert_true(vxc_fetch_metadata(w.fetch[0])->applied_index > first);
     unmake_world(&w);
 }
 
@@ -540,7 +540,7 @@ static void senseless_questions_are_harmless(void **state)
                                    &m); /* there is no image, and none of name 0 */
     fetch(&w, 0, 1);
     /* The check runs on another thread and can finish within the turn that starts it. */
-    for (const time_t start_s = test_now_s(); vxc_fetch_state(w.fetch[0]) != VXC_FETCH_CHECKING &&
+    for (const time_t start_s = test_now_s(); vxc_fetch_state(w.fetch[0]) != VXC_FETCH_VERIFYING &&
                                               vxc_fetch_state(w.fetch[0]) != VXC_FETCH_READY;
          test_check_hang(start_s)) {
         turn(&w);
@@ -603,7 +603,7 @@ static void a_remote_image_yields_to_the_disk_and_is_retried_with_backoff(void *
         for (int i = 0; i < 100; i++) {
             turn(&w);
         }
-        assert_int_equal(vxc_fetch_state(w.fetch[0]), VXC_FETCH_ASKING);
+        assert_int_equal(vxc_fetch_state(w.fetch[0]), VXC_FETCH_REQUESTING);
         w.ahead_ms++;
     }
     remote_world = NULL;
@@ -636,7 +636,7 @@ static void the_log_held_for_a_remote_image_is_bounded_by_the_retention(void **s
 /* ---- replay and pacing ---- */
 
 __typeof__(vxc_replica_members) __real_vxc_replica_members, __wrap_vxc_replica_members;
-__typeof__(vxc_replica_can_do_without) __wrap_vxc_replica_can_do_without;
+__typeof__(vxc_replica_member_is_redundant) __wrap_vxc_replica_member_is_redundant;
 __typeof__(vxc_replica_offer_snapshot) __wrap_vxc_replica_offer_snapshot;
 __typeof__(vxc_fsm_work) __real_vxc_fsm_work, __wrap_vxc_fsm_work;
 
@@ -662,7 +662,7 @@ void __wrap_vxc_replica_offer_snapshot(struct vxc_replica *replica, uint64_t pee
     offered_index = image->index;
 }
 
-bool __wrap_vxc_replica_can_do_without(const struct vxc_replica *replica, uint64_t id)
+bool __wrap_vxc_replica_member_is_redundant(const struct vxc_replica *replica, uint64_t id)
 {
     (void)replica;
     (void)id;
@@ -688,7 +688,7 @@ static uint64_t install_behind(struct world *w)
     fetch(w, 0, offered_index);
     turn_until(w, 0, VXC_FETCH_READY);
     put_much(w, 20);
-    vxc_replica_settle(w->place.node->replica);
+    vxc_replica_commit_and_wait(w->place.node->replica);
     w->match_index = vxc_snapshot_sender_index(w->supply);
     turn(w);
     return w->match_index;
@@ -767,12 +767,13 @@ static void begin_under_load(struct world *w)
 
     w->full = true;
     fetch(w, 0, 1);
-    turn_until(w, 0, VXC_FETCH_FETCHING);
+    turn_until(w, 0, VXC_FETCH_RECEIVING);
     for (const time_t start_s = test_now_s(); written_count == before; test_check_hang(start_s)) {
         turn(w);
     }
     w->full = false;
-    assert_int_equal(received_after(w, VXC_SNAPSHOT_THROTTLE_LOOK_MS), VXC_PEER_SNAPSHOT_READ_SIZE);
+    assert_int_equal(received_after(w, VXC_SNAPSHOT_THROTTLE_UPDATE_MS),
+                     VXC_PEER_SNAPSHOT_READ_SIZE);
 }
 
 static void make_busy_world(struct world *w)
@@ -797,12 +798,12 @@ static void a_transfer_is_paced_while_clients_are_active(void **state)
                      VXC_SNAPSHOT_THROTTLE_SEND_MS * VXC_SNAPSHOT_THROTTLE_SEND_BYTES_PER_MS);
     assert_int_equal(received_after(&w, 10), 10 * VXC_SNAPSHOT_THROTTLE_SEND_BYTES_PER_MS);
     w.has_clients = false;
-    (void)received_after(&w, VXC_SNAPSHOT_THROTTLE_LOOK_MS);
+    (void)received_after(&w, VXC_SNAPSHOT_THROTTLE_UPDATE_MS);
     assert_int_equal(received_after(&w, 0), VXC_PEER_SNAPSHOT_READ_SIZE);
     w.has_clients = true;
-    (void)received_after(&w, VXC_SNAPSHOT_THROTTLE_LOOK_MS);
+    (void)received_after(&w, VXC_SNAPSHOT_THROTTLE_UPDATE_MS);
     assert_int_equal(received_after(&w, 0), 0);
-    while (vxc_fetch_state(w.fetch[0]) == VXC_FETCH_FETCHING) {
+    while (vxc_fetch_state(w.fetch[0]) == VXC_FETCH_RECEIVING) {
         assert_in_range(received_after(&w, 3), 0, 3 * VXC_SNAPSHOT_THROTTLE_SEND_BYTES_PER_MS);
     }
     turn_until(&w, 0, VXC_FETCH_READY);

@@ -13,7 +13,7 @@ enum phase { NOT_OFFERED, NEEDS_SNAPSHOT, CURRENT };
 
 struct site {
     enum phase phases[MEMBERS + 1]; /* by id */
-    struct vxc_source sources[MEMBERS + 1];
+    struct vxc_fetch_source sources[MEMBERS + 1];
     unsigned wan_transfers, current;
 };
 
@@ -27,7 +27,8 @@ static void ask_next(struct site *site, uint64_t id)
             neighbors[count++] = other;
         }
     }
-    site->wan_transfers += vxc_source_next(&site->sources[id], neighbors, count, true) == PRIMARY;
+    site->wan_transfers +=
+        vxc_fetch_source_next(&site->sources[id], neighbors, count, true) == PRIMARY;
 }
 
 /* The transfer over the WAN is slow: it completes only if `may_finish`. */
@@ -37,7 +38,7 @@ static void step(struct site *site, uint64_t id, bool may_finish)
 
     if (site->phases[id] == NOT_OFFERED) {
         site->phases[id] = NEEDS_SNAPSHOT;
-        vxc_source_init(&site->sources[id], id, PRIMARY);
+        vxc_fetch_source_init(&site->sources[id], id, PRIMARY);
         ask_next(site, id);
     } else if (site->phases[id] == CURRENT || (asked == PRIMARY && !may_finish)) {
         return;
@@ -45,7 +46,7 @@ static void step(struct site *site, uint64_t id, bool may_finish)
         site->phases[id] = CURRENT;
         site->current++;
     } else if (site->phases[asked] == NOT_OFFERED ||
-               !vxc_source_on_request(&site->sources[asked], id)) {
+               !vxc_fetch_source_on_request(&site->sources[asked], id)) {
         ask_next(site, id);
     }
 }
@@ -70,15 +71,15 @@ static void a_site_fetches_one_snapshot_in_every_order(void **state)
 static void the_primary_is_asked_after_every_neighbor_has_failed(void **state)
 {
     const uint64_t neighbors[] = {6, 4};
-    struct vxc_source source;
+    struct vxc_fetch_source source;
 
     (void)state;
-    vxc_source_init(&source, 5, PRIMARY);
-    assert_int_equal(vxc_source_next(&source, neighbors, 1, false), 6);
-    assert_int_equal(vxc_source_next(&source, neighbors, 1, false), 0);
-    assert_int_equal(vxc_source_next(&source, neighbors, 2, false), 4);
-    assert_int_equal(vxc_source_next(&source, neighbors, 2, true), PRIMARY);
-    assert_true(vxc_source_on_request(&source, 4));
+    vxc_fetch_source_init(&source, 5, PRIMARY);
+    assert_int_equal(vxc_fetch_source_next(&source, neighbors, 1, false), 6);
+    assert_int_equal(vxc_fetch_source_next(&source, neighbors, 1, false), 0);
+    assert_int_equal(vxc_fetch_source_next(&source, neighbors, 2, false), 4);
+    assert_int_equal(vxc_fetch_source_next(&source, neighbors, 2, true), PRIMARY);
+    assert_true(vxc_fetch_source_on_request(&source, 4));
 }
 
 int main(void)

@@ -19,8 +19,8 @@ __typeof__(clock_gettime) __wrap_clock_gettime;
 uint64_t __wrap_vxc_stall_faults(void);
 
 enum {
-    BUSY = VXC_SNAPSHOT_THROTTLE_BUSY_WORK_PER_S * VXC_SNAPSHOT_THROTTLE_LOOK_MS / 1000,
-    FULL = VXC_SNAPSHOT_THROTTLE_FULL_WORK_PER_S * VXC_SNAPSHOT_THROTTLE_LOOK_MS / 1000,
+    BUSY = VXC_SNAPSHOT_THROTTLE_BUSY_WORK_PER_S * VXC_SNAPSHOT_THROTTLE_UPDATE_MS / 1000,
+    FULL = VXC_SNAPSHOT_THROTTLE_FULL_WORK_PER_S * VXC_SNAPSHOT_THROTTLE_UPDATE_MS / 1000,
     PLENTY = 1000000,
     STEP_NS = 10 * 1000 * 1000, /* of CPU time between two pauses */
 };
@@ -55,10 +55,10 @@ int __wrap_nanosleep(const struct timespec *duration, struct timespec *left)
 /* Whether the thread pauses after an interval with so much work. */
 static bool pauses_after(uint64_t work, uint64_t disk_free)
 {
-    now_ms += VXC_SNAPSHOT_THROTTLE_LOOK_MS;
+    now_ms += VXC_SNAPSHOT_THROTTLE_UPDATE_MS;
     load.work += work;
     if (vxc_snapshot_throttle_is_due(&pace, now_ms)) {
-        vxc_snapshot_throttle_look(&pace, now_ms, load, &store, log_bytes, disk_free);
+        vxc_snapshot_throttle_update(&pace, now_ms, load, &store, log_bytes, disk_free);
     }
     sleeps = 0;
     slept_ns = 0;
@@ -92,7 +92,7 @@ static void the_pauses_are_proportional_to_the_load(void **state)
     begin(PLENTY);
     for (uint64_t work = BUSY; work < 4ull * FULL; work *= 2) {
         assert_true(pauses_after(work, PLENTY));
-        assert_int_equal(slept_ns, (uint64_t)STEP_NS * VXC_SNAPSHOT_THROTTLE_PAUSE_TIMES *
+        assert_int_equal(slept_ns, (uint64_t)STEP_NS * VXC_SNAPSHOT_THROTTLE_PAUSE_FACTOR *
                                        (work < FULL ? work : FULL) / FULL);
     }
 }
@@ -121,7 +121,7 @@ static void a_slow_reader_is_awaited_spilled_or_aborted(void **state)
         vxc_snapshot_throttle_end(&pace); /* an urgent snapshot is judged too */
         store.file_bytes += cases[i].growth;
         (void)pauses_after(BUSY, PLENTY);
-        assert_int_equal(vxc_snapshot_throttle_judge_reader(&pace, &cases[i].cost),
+        assert_int_equal(vxc_snapshot_throttle_check_reader(&pace, &cases[i].cost),
                          cases[i].verdict);
     }
 }
@@ -177,14 +177,14 @@ static void it_leaves_most_reads_to_requests_that_wait_for_the_disk(void **state
 {
     (void)state;
     begin(PLENTY);
-    assert_false(waits_for_reads(10, VXC_SNAPSHOT_THROTTLE_LOOK_MS / 10));
-    assert_true(waits_for_reads(399, VXC_SNAPSHOT_THROTTLE_LOOK_MS));
-    assert_false(waits_for_reads(790, VXC_SNAPSHOT_THROTTLE_LOOK_MS));
-    assert_false(waits_for_reads(10, VXC_SNAPSHOT_THROTTLE_LOOK_MS));
+    assert_false(waits_for_reads(10, VXC_SNAPSHOT_THROTTLE_UPDATE_MS / 10));
+    assert_true(waits_for_reads(399, VXC_SNAPSHOT_THROTTLE_UPDATE_MS));
+    assert_false(waits_for_reads(790, VXC_SNAPSHOT_THROTTLE_UPDATE_MS));
+    assert_false(waits_for_reads(10, VXC_SNAPSHOT_THROTTLE_UPDATE_MS));
     store.file_bytes += 2 * store.live_bytes;
-    assert_true(waits_for_reads(10, VXC_SNAPSHOT_THROTTLE_LOOK_MS));
+    assert_true(waits_for_reads(10, VXC_SNAPSHOT_THROTTLE_UPDATE_MS));
     store.file_bytes++;
-    assert_false(waits_for_reads(10, VXC_SNAPSHOT_THROTTLE_LOOK_MS));
+    assert_false(waits_for_reads(10, VXC_SNAPSHOT_THROTTLE_UPDATE_MS));
 }
 
 static int pauses_of_release(bool is_paced)
@@ -194,7 +194,7 @@ static int pauses_of_release(bool is_paced)
 
     assert_int_equal(ftruncate(fd, 32 << 20), 0);
     sleeps = 0;
-    vxc_disk_release(fd, &flag);
+    vxc_disk_close_gradually(fd, &flag);
     return sleeps;
 }
 

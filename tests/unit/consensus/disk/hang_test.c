@@ -246,16 +246,16 @@ static void entries_that_wait_for_space_are_not_a_hung_disk(void **state)
 static void trouble_is_told_once_when_it_begins_and_once_when_it_ends(void **state)
 {
     struct vxc_disk_watch watch;
-    struct vxc_disk_view view = {.now_ms = 1000, .is_waiting = true, .durable_index = 7};
+    struct vxc_disk_sample view = {.now_ms = 1000, .is_waiting = true, .durable_index = 7};
     int begun = 0, ended = 0;
 
     (void)state;
     vxc_disk_watch_init(&watch, 2000);
     for (int i = 0; i < 400; i++) { /* ten flushes of 4 s, one behind the other */
-        enum vxc_news news = vxc_disk_watch_look(&watch, &view);
+        enum vxc_episode_change news = vxc_disk_watch_update(&watch, &view);
 
-        begun += news == VXC_NEWS_BEGINS;
-        ended += news == VXC_NEWS_ENDS;
+        begun += news == VXC_EPISODE_BEGAN;
+        ended += news == VXC_EPISODE_ENDED;
         view.durable_index += i % 40 == 39;
         view.now_ms += 100;
     }
@@ -263,7 +263,7 @@ static void trouble_is_told_once_when_it_begins_and_once_when_it_ends(void **sta
     assert_int_equal(ended, 0);
     view.is_waiting = false;
     for (int i = 0; i < 100; i++) {
-        ended += vxc_disk_watch_look(&watch, &view) == VXC_NEWS_ENDS;
+        ended += vxc_disk_watch_update(&watch, &view) == VXC_EPISODE_ENDED;
         view.now_ms += 100;
     }
     assert_int_equal(ended, 1);
@@ -274,13 +274,13 @@ static void trouble_is_told_once_when_it_begins_and_once_when_it_ends(void **sta
 static void a_process_that_was_stopped_blames_no_disk(void **state)
 {
     struct vxc_disk_watch watch;
-    struct vxc_disk_view view = {.now_ms = 1000, .is_waiting = true, .durable_index = 7};
+    struct vxc_disk_sample view = {.now_ms = 1000, .is_waiting = true, .durable_index = 7};
 
     (void)state;
     vxc_disk_watch_init(&watch, 2000);
-    assert_int_equal(vxc_disk_watch_look(&watch, &view), VXC_NEWS_NONE);
+    assert_int_equal(vxc_disk_watch_update(&watch, &view), VXC_EPISODE_UNCHANGED);
     view.now_ms += 3600000;
-    assert_int_equal(vxc_disk_watch_look(&watch, &view), VXC_NEWS_NONE);
+    assert_int_equal(vxc_disk_watch_update(&watch, &view), VXC_EPISODE_UNCHANGED);
     assert_false(watch.hangs);
 }
 

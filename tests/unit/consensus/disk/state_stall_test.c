@@ -154,7 +154,7 @@ static void queued_checkpoints_share_the_memory_of_one_commit(void **state)
     static char value[16 * 1024];
     struct cluster c;
     const uint64_t id = start_stalled(&c, 1, PRIMARY);
-    struct vxc_write_behind *freeze = &c.worlds[id].replica->freeze;
+    struct vxc_write_behind *freeze = &c.worlds[id].replica->write_behind;
     const struct vxc_budget *usual = freeze->budget;
     struct vxc_budget small = *usual;
     struct vxc_table_stats stats;
@@ -163,7 +163,7 @@ static void queued_checkpoints_share_the_memory_of_one_commit(void **state)
     small.commit = 48 * sizeof value;
     freeze->budget = &small;
     memset(value, 'v', sizeof value - 1);
-    for (char key[] = "a"; !vxc_write_behind_holds_apply(freeze); key[0]++) {
+    for (char key[] = "a"; !vxc_write_behind_blocks_apply(freeze); key[0]++) {
         assert_true(key[0] <= 'z');
         if (key[0] % 5 == 0) {
             (void)checkpoint(&c, id);
@@ -219,7 +219,7 @@ static void a_primary_under_back_pressure_hands_over(void **state)
     struct vxc_replica *replica = c.worlds[id].replica;
 
     (void)state;
-    vxc_write_behind_logged(&replica->freeze, replica->options.budget->log);
+    vxc_write_behind_on_logged(&replica->write_behind, replica->options.budget->log);
     assert_int_equal(world_put(&c.worlds[id], &write, "b", vxc_slice_of_string("1")), VXC_EBUSY);
     turns(&c, STALL_TURNS);
     assert_int_not_equal(primary(&c), id);
@@ -301,7 +301,7 @@ static void a_single_node_whose_state_hangs_keeps_serving(void **state)
 
 static bool is_paced(const struct cluster *c, uint64_t id)
 {
-    return c->worlds[id].replica->freeze.paced;
+    return c->worlds[id].replica->write_behind.paced;
 }
 
 /* Returns the id of the primary, whose commit has started between single writes and still runs. */
@@ -310,7 +310,7 @@ static uint64_t start_paced(struct cluster *c)
     const uint64_t id = start_stalled(c, 3, 0);
 
     stall(c, id);
-    for (int i = 0; i < 2 * TURNS_S && !vxc_table_freezing(c->worlds[id].table); i++) {
+    for (int i = 0; i < 2 * TURNS_S && !vxc_table_has_frozen_batch(c->worlds[id].table); i++) {
         put(c, id, "a", "2");
     }
     put(c, id, "a", "3");
@@ -345,10 +345,10 @@ static void pacing_ends_when_the_next_commit_is_large(void **state)
 {
     struct cluster c;
     const uint64_t id = start_paced(&c);
-    struct vxc_write_behind *freeze = &c.worlds[id].replica->freeze;
+    struct vxc_write_behind *freeze = &c.worlds[id].replica->write_behind;
 
     (void)state;
-    vxc_write_behind_logged(freeze, freeze->budget->log / 8);
+    vxc_write_behind_on_logged(freeze, freeze->budget->log / 8);
     put(&c, id, "a", "4");
     assert_false(is_paced(&c, id));
     finish(&c);
@@ -362,12 +362,12 @@ static void the_log_is_truncated_while_a_commit_is_pending(void **state)
 
     (void)state;
     const uint64_t id = start_stalled(&c, 1, 0);
-    struct vxc_write_behind *freeze = &c.worlds[id].replica->freeze;
+    struct vxc_write_behind *freeze = &c.worlds[id].replica->write_behind;
     stall(&c, id);
     put(&c, id, "b", "2");
     turns(&c, TURNS_S);
     committed = freeze->committed.index;
-    assert_true(vxc_table_freezing(freeze->table));
+    assert_true(vxc_table_has_frozen_batch(freeze->table));
     assert_true(vxc_log_base(c.worlds[id].log)->index < committed);
     freeze->sync_log_bytes = 1;
     turns(&c, TURNS_S);

@@ -247,9 +247,9 @@ static void node_apply(struct node *node, uint64_t now)
         const struct vxc_engine_entry *entry = &node->log[++node->applied]->entry;
 
         if (entry->type == VXC_LOG_CHANGE) {
-            vxc_engine_configured(node->engine, now, node->applied, entry->payload);
+            vxc_engine_on_configuration_applied(node->engine, now, node->applied, entry->payload);
         } else if (entry->term == vxc_engine_term(node->engine)) {
-            vxc_engine_confirmed(node->engine);
+            vxc_engine_on_own_term_applied(node->engine);
         }
     }
 }
@@ -265,7 +265,7 @@ static int node_submit(struct node *node, uint64_t now, uint16_t type, struct vx
     if (rv != 0) {
         log_cut(node, node->last);
     } else {
-        vxc_engine_persisted(node->engine, now, node->last);
+        vxc_engine_on_persisted(node->engine, now, node->last);
         node_apply(node, now);
     }
     return rv;
@@ -300,7 +300,7 @@ static void wire_run(struct wire *wire, struct node *nodes, size_t count, uint64
                 wired->message.append.entries = entries;
             }
             assert_int_equal(vxc_engine_receive(nodes[i].engine, now, &wired->message), 0);
-            vxc_engine_persisted(nodes[i].engine, now, nodes[i].last);
+            vxc_engine_on_persisted(nodes[i].engine, now, nodes[i].last);
             node_apply(&nodes[i], now);
         }
         free(wired);
@@ -437,7 +437,7 @@ static void sole_voter_leads_at_once_with_a_raised_and_stored_term(void **state)
     assert_int_equal(node.votes_stored, 1);
     assert_int_equal(vxc_engine_leader(node.engine), 1);
     assert_int_equal(vxc_engine_commit_index(node.engine), 1);
-    assert_true(vxc_engine_is_alone(node.engine));
+    assert_true(vxc_engine_is_sole_voter(node.engine));
     node_end(&node);
 }
 
@@ -503,7 +503,7 @@ static void guard_g3_raises_the_term_before_a_timeout_that_elects(void **state)
     change = (struct vxc_engine_entry){3, VXC_LOG_CHANGE, vxc_buffer_slice(&alone)};
     message = append_message(3, 1, 1, 2, &change, 1);
     assert_int_equal(vxc_engine_receive(node.engine, 1001, &message), 0);
-    vxc_engine_persisted(node.engine, 1001, 2);
+    vxc_engine_on_persisted(node.engine, 1001, 2);
     node_apply(&node, 1001);
     assert_int_equal(vxc_engine_role(node.engine), VXC_ENGINE_FOLLOWER);
     later = vxc_engine_timeout_ms(node.engine);
@@ -532,7 +532,7 @@ static void guard_g3_ignores_a_transfer_to_a_sole_voter(void **state)
     encode_voters(ONE, 1, &alone);
     change.payload = vxc_buffer_slice(&alone);
     assert_int_equal(vxc_engine_receive(node.engine, 1001, &append), 0);
-    vxc_engine_persisted(node.engine, 1001, 2);
+    vxc_engine_on_persisted(node.engine, 1001, 2);
     node_apply(&node, 1001);
     assert_int_equal(vxc_engine_receive(node.engine, 1002, &transfer), 0);
     assert_int_equal(vxc_engine_term(node.engine), 3); /* which node 2 leads */
@@ -554,9 +554,9 @@ static void submitted_entry_commits_when_durable_and_not_before(void **state)
     assert_int_equal(node.order_size, 0); /* the caller has it: not announced again */
     assert_int_equal(vxc_engine_last_index(node.engine), 2);
     assert_int_equal(vxc_engine_commit_index(node.engine), 1);
-    vxc_engine_persisted(node.engine, 1002, 2);
+    vxc_engine_on_persisted(node.engine, 1002, 2);
     assert_int_equal(vxc_engine_commit_index(node.engine), 2);
-    vxc_engine_persisted(node.engine, 1002, 2); /* old news is no news */
+    vxc_engine_on_persisted(node.engine, 1002, 2); /* old news is no news */
     node_end(&node);
 }
 
@@ -591,7 +591,7 @@ static void restart_from_a_state_above_the_first_entry(void **state)
     assert_int_equal(node_start(&node, 1000), 0); /* the log still begins at entry 1 */
     assert_int_equal(vxc_engine_commit_index(node.engine), 21);
     assert_int_equal(vxc_engine_role(node.engine), VXC_ENGINE_LEADER);
-    assert_true(vxc_engine_is_alone(node.engine));
+    assert_true(vxc_engine_is_sole_voter(node.engine));
 
     node_apply(&node, 1000);
     node.base.index = 21;
@@ -600,8 +600,8 @@ static void restart_from_a_state_above_the_first_entry(void **state)
         node.log[i] = NULL;
     }
     node.first = 18;
-    vxc_engine_trimmed(node.engine, 1000, &node.base, node.first);
-    vxc_engine_trimmed(node.engine, 1000, &node.base, node.first); /* twice does no harm */
+    vxc_engine_on_log_trimmed(node.engine, 1000, &node.base, node.first);
+    vxc_engine_on_log_trimmed(node.engine, 1000, &node.base, node.first); /* twice does no harm */
     assert_int_equal(vxc_engine_last_index(node.engine), 21);
     assert_int_equal(node_submit(&node, 1001, VXC_LOG_COMMAND, text("next")), 0);
     assert_int_equal(vxc_engine_commit_index(node.engine), 22);
@@ -700,7 +700,7 @@ static void guard_g1_makes_every_change_the_first_of_its_batch(void **state)
     assert_int_equal(vxc_engine_receive(node.engine, 1001, &message), 0);
     assert_int_equal(vxc_engine_pending_configuration(node.engine), 3);
     assert_int_equal(node.last, 3);
-    vxc_engine_persisted(node.engine, 1002, 3);
+    vxc_engine_on_persisted(node.engine, 1002, 3);
     message = append_message(1, 3, 1, 3, NULL, 0);
     assert_int_equal(vxc_engine_receive(node.engine, 1003, &message), 0);
     node_apply(&node, 1003);
@@ -782,7 +782,7 @@ static void guard_g2_drops_an_image_of_a_stale_term(void **state)
     (void)state;
     node_begin(&node, 1, THREE, 3, 5, 1000, &wire);
     encode_voters(THREE, 3, &three);
-    message.image = (struct vxc_log_base){
+    message.snapshot = (struct vxc_log_base){
         .index = 9, .term = 4, .configuration_index = 1, .configuration = vxc_buffer_slice(&three)};
     assert_int_equal(vxc_engine_receive(node.engine, 1001, &message), 0);
     assert_int_equal(node.installs, 0);
@@ -804,7 +804,7 @@ static void image_is_installed_and_entries_follow_it(void **state)
     (void)state;
     node_begin(&node, 1, THREE, 3, 5, 1000, &wire);
     encode_voters(THREE, 3, &three);
-    message.image = (struct vxc_log_base){
+    message.snapshot = (struct vxc_log_base){
         .index = 9, .term = 4, .configuration_index = 1, .configuration = vxc_buffer_slice(&three)};
     assert_int_equal(vxc_engine_receive(node.engine, 1001, &message), 0);
     assert_int_equal(node.installs, 1);
@@ -828,7 +828,7 @@ static void image_is_installed_and_entries_follow_it(void **state)
     entry.payload = text("ten");
     message = append_message(5, 9, 4, 10, &entry, 1);
     assert_int_equal(vxc_engine_receive(node.engine, 1004, &message), 0);
-    vxc_engine_persisted(node.engine, 1004, 10);
+    vxc_engine_on_persisted(node.engine, 1004, 10);
     assert_int_equal(node.last, 10);
     assert_int_equal(vxc_engine_commit_index(node.engine), 10);
     wire_clear(&wire);
@@ -845,7 +845,7 @@ static void free_while_installing_leaks_nothing(void **state)
     (void)state;
     node_begin(&node, 1, THREE, 3, 5, 1000, NULL);
     encode_voters(THREE, 3, &three);
-    message.image = (struct vxc_log_base){
+    message.snapshot = (struct vxc_log_base){
         .index = 9, .term = 4, .configuration_index = 1, .configuration = vxc_buffer_slice(&three)};
     assert_int_equal(vxc_engine_receive(node.engine, 1001, &message), 0);
     vxc_buffer_free(&three);
@@ -923,7 +923,7 @@ static void three_nodes_elect_replicate_and_commit(void **state)
         assert_int_equal(vxc_engine_commit_index(nodes[i].engine), 41);
         assert_int_equal(nodes[i].last, 41);
         assert_int_equal(vxc_engine_leader(nodes[i].engine), 1);
-        assert_false(vxc_engine_is_alone(nodes[i].engine));
+        assert_false(vxc_engine_is_sole_voter(nodes[i].engine));
     }
     end_three(nodes, &wire);
 }
@@ -944,8 +944,8 @@ static void followers_of_a_leader_that_ended_stand_for_election_one_after_the_ot
         now += HEARTBEAT_MS;
         next = nodes[(leader + 1) % 3].engine;
         last = nodes[(leader + 2) % 3].engine;
-        vxc_engine_peer_gone(next, now, leader + 1);
-        vxc_engine_peer_gone(last, now, leader + 1);
+        vxc_engine_on_peer_closed(next, now, leader + 1);
+        vxc_engine_on_peer_closed(last, now, leader + 1);
         assert_true(vxc_engine_timeout_ms(next) > now);
         assert_true(vxc_engine_timeout_ms(last) >= vxc_engine_timeout_ms(next) + HEARTBEAT_MS / 3);
         assert_true(vxc_engine_timeout_ms(last) <= now + HEARTBEAT_MS);
@@ -964,7 +964,7 @@ static void vote_is_stored_before_entries_and_entries_before_messages(void **sta
     entry.payload = text("two");
     message = append_message(3, 1, 1, 1, &entry, 1); /* a higher term and an entry at once */
     assert_int_equal(vxc_engine_receive(node.engine, 1001, &message), 0);
-    vxc_engine_persisted(node.engine, 1002, 2);
+    vxc_engine_on_persisted(node.engine, 1002, 2);
     assert_string_equal(node.order, "vas");
     node_end(&node);
 }
@@ -982,7 +982,7 @@ static void conflicting_entries_are_announced_at_the_index_to_cut(void **state)
     old[1].payload = text("three");
     message = append_message(2, 1, 1, 1, old, 2);
     assert_int_equal(vxc_engine_receive(node.engine, 1001, &message), 0);
-    vxc_engine_persisted(node.engine, 1001, 3);
+    vxc_engine_on_persisted(node.engine, 1001, 3);
     new.payload = text("other two");
     message = append_message(3, 1, 1, 1, &new, 1);
     assert_int_equal(vxc_engine_receive(node.engine, 1002, &message), 0);
@@ -1033,7 +1033,7 @@ static void guard_g5_accepts_an_append_that_begins_below_the_compaction(void **s
         assert_int_equal(vxc_engine_receive(node.engine, 1001, &message), 0);
         if (prev <= 23) {
             assert_int_equal(node.last, 24);
-            vxc_engine_persisted(node.engine, 1002, 24);
+            vxc_engine_on_persisted(node.engine, 1002, 24);
         }
         assert_int_equal(wire.count, 1);
         assert_int_equal(wire.messages[0]->message.append_result.rejected, prev <= 23 ? 0 : 24);
@@ -1386,10 +1386,10 @@ static struct vxc_engine_message snapshot_message(uint64_t last_term,
     return (struct vxc_engine_message){.type = VXC_ENGINE_SNAPSHOT,
                                        .peer = 2,
                                        .term = 5,
-                                       .image = {.index = 9,
-                                                 .term = last_term,
-                                                 .configuration_index = 1,
-                                                 .configuration = configuration}};
+                                       .snapshot = {.index = 9,
+                                                    .term = last_term,
+                                                    .configuration_index = 1,
+                                                    .configuration = configuration}};
 }
 
 /* A pre-vote result carries a term that no member has entered. */
@@ -1418,7 +1418,7 @@ static void second_snapshot_during_an_install_leaks_nothing(void **state)
     node_begin(&node, 1, THREE, 3, 5, 1000, NULL);
     message = snapshot_message(4, node.log[1]->entry.payload);
     assert_int_equal(vxc_engine_receive(node.engine, 1001, &message), 0);
-    message.image.index++;
+    message.snapshot.index++;
     assert_int_equal(vxc_engine_receive(node.engine, 1002, &message), 0);
     node_end(&node);
     assert_int_equal(failing_heap_balance(), 0);

@@ -191,7 +191,7 @@ static void the_hold_off_doubles_while_the_reason_recurs(void **state)
     assert_int_equal(vxc_handover_hold_ms(&facts), 2 * VXC_HANDOVER_HOLD_MS_MIN);
     facts.previous.hold_ms = VXC_HANDOVER_HOLD_MS_MAX;
     assert_int_equal(vxc_handover_hold_ms(&facts), VXC_HANDOVER_HOLD_MS_MAX);
-    facts.previous.age_ms = VXC_HANDOVER_QUIET_TIMES * VXC_HANDOVER_HOLD_MS_MAX;
+    facts.previous.age_ms = VXC_HANDOVER_QUIET_FACTOR * VXC_HANDOVER_HOLD_MS_MAX;
     assert_int_equal(vxc_handover_hold_ms(&facts), VXC_HANDOVER_HOLD_MS_MIN);
 }
 

@@ -11,13 +11,13 @@
 #include "consensus/policy/placement.h"
 
 static struct vxc_placement placement;
-static struct vxc_intended intended;
+static struct vxc_intended_topology intended;
 static uint32_t expect;
 
 static int reset(void **state)
 {
     (void)state;
-    intended = (struct vxc_intended){0};
+    intended = (struct vxc_intended_topology){0};
     expect = 3;
     return 0;
 }
@@ -152,7 +152,7 @@ static void a_switchover_keeps_the_number_and_promotes_no_old_voter(void **state
         change(VXC_MEMBER_DEMOTE, 2, "b", "AaaB");
         promotes("");
         change(VXC_MEMBER_DEMOTE, 1, "b", "aaaB");
-        assert_string_equal(intended.target, "");
+        assert_string_equal(intended.switchover_target, "");
         assert_int_equal(intended.voters, 3);
         are("aaaBb");
         promotes("5");
@@ -166,7 +166,7 @@ static void a_promotion_elsewhere_abandons_a_switchover(void **state)
     change(VXC_MEMBER_PROMOTE, 4, "d", "ABCD");
     change(VXC_MEMBER_DEMOTE, 3, "d", "ABcD");
     change(VXC_MEMBER_PROMOTE, 3, "", "ABCD");
-    assert_string_equal(intended.target, "");
+    assert_string_equal(intended.switchover_target, "");
 }
 
 static void the_vacancies_move_when_no_voting_site_is_left(void **state)
@@ -212,7 +212,7 @@ static void the_record_holds_a_site_for_every_member(void **state)
     expect = VXC_CONFIGURATION_MEMBERS_MAX;
     are("ABCDEFGHIJKLMNOP");
     are("A--DEFGHIJKLMNOPQ");
-    assert_int_equal(intended.site_count, VXC_INTENDED_MAX);
+    assert_int_equal(intended.site_count, VXC_INTENDED_MEMBERS_MAX);
     are("AbcDEFGHIJKLMNO-Q");
     promotes("2");
 }

@@ -37,8 +37,8 @@ static void a_write_fits_up_to_the_headroom(void **state)
 
     (void)state;
     assert_int_equal(vxc_space_headroom(&space), 5 * MIB);
-    assert_int_equal(vxc_space_judge(&space, &idle, 5 * MIB), VXC_SPACE_FITS);
-    assert_int_equal(vxc_space_judge(&space, &idle, 5 * MIB + 1), VXC_SPACE_FULL);
+    assert_int_equal(vxc_space_check(&space, &idle, 5 * MIB), VXC_SPACE_FITS);
+    assert_int_equal(vxc_space_check(&space, &idle, 5 * MIB + 1), VXC_SPACE_FULL);
 }
 
 static void a_small_map_limits_writes_like_a_small_disk(void **state)
@@ -49,10 +49,10 @@ static void a_small_map_limits_writes_like_a_small_disk(void **state)
     assert_false(vxc_space_is_limited_by_map(&space));
     space.state.map_free = space.state.reserve + VXC_DISK_HYSTERESIS_BYTES + 5 * MIB;
     assert_true(vxc_space_is_limited_by_map(&space));
-    assert_int_equal(vxc_space_judge(&space, &idle, 5 * MIB), VXC_SPACE_FITS);
-    assert_int_equal(vxc_space_judge(&space, &idle, 5 * MIB + 1), VXC_SPACE_FULL);
+    assert_int_equal(vxc_space_check(&space, &idle, 5 * MIB), VXC_SPACE_FITS);
+    assert_int_equal(vxc_space_check(&space, &idle, 5 * MIB + 1), VXC_SPACE_FULL);
     space.state.reusable = space.state.contiguous = 10 * MIB;
-    assert_int_equal(vxc_space_judge(&space, &idle, 10 * MIB), VXC_SPACE_FITS);
+    assert_int_equal(vxc_space_check(&space, &idle, 10 * MIB), VXC_SPACE_FITS);
 }
 
 static void a_backlog_delays_a_write_but_does_not_refuse_it(void **state)
@@ -62,8 +62,8 @@ static void a_backlog_delays_a_write_but_does_not_refuse_it(void **state)
     const struct vxc_space_backlog proposed = {.entry_bytes = 4 * MIB};
 
     (void)state;
-    assert_int_equal(vxc_space_judge(&space, &scattered, 100), VXC_SPACE_WAIT);
-    assert_int_equal(vxc_space_judge(&space, &proposed, 100), VXC_SPACE_WAIT);
+    assert_int_equal(vxc_space_check(&space, &scattered, 100), VXC_SPACE_WAIT);
+    assert_int_equal(vxc_space_check(&space, &proposed, 100), VXC_SPACE_WAIT);
 }
 
 static void a_long_log_delays_a_write_if_it_can_shrink(void **state)
@@ -73,12 +73,12 @@ static void a_long_log_delays_a_write_if_it_can_shrink(void **state)
     (void)state;
     space.log = 4 * space.segment;
     space.state.disk_free -= space.segment + MIB;
-    assert_int_equal(vxc_space_judge(&space, &idle, 100), VXC_SPACE_FULL);
+    assert_int_equal(vxc_space_check(&space, &idle, 100), VXC_SPACE_FULL);
     space.log_can_shrink = true;
-    assert_int_equal(vxc_space_judge(&space, &idle, 100), VXC_SPACE_WAIT);
+    assert_int_equal(vxc_space_check(&space, &idle, 100), VXC_SPACE_WAIT);
     space.log_dropped = space.segment; /* and still while the file is being removed */
     space.log -= space.segment;
-    assert_int_equal(vxc_space_judge(&space, &idle, 100), VXC_SPACE_WAIT);
+    assert_int_equal(vxc_space_check(&space, &idle, 100), VXC_SPACE_WAIT);
 }
 
 static void the_space_of_snapshots_delays_a_write(void **state)
@@ -88,16 +88,16 @@ static void the_space_of_snapshots_delays_a_write(void **state)
     (void)state;
     space.state.disk_free -= MIB;
     space.state.pinned = space.state.reserve / 4;
-    assert_int_equal(vxc_space_judge(&space, &idle, 100), VXC_SPACE_FULL);
+    assert_int_equal(vxc_space_check(&space, &idle, 100), VXC_SPACE_FULL);
     space.state.pinned++;
-    assert_int_equal(vxc_space_judge(&space, &idle, 100), VXC_SPACE_HELD);
-    assert_int_equal(vxc_space_judge(&space, &idle, space.state.pinned), VXC_SPACE_FULL);
+    assert_int_equal(vxc_space_check(&space, &idle, 100), VXC_SPACE_HELD);
+    assert_int_equal(vxc_space_check(&space, &idle, space.state.pinned), VXC_SPACE_FULL);
 
     space.state.pinned = 0;
     space.log = 4 * space.segment;
     space.state.disk_free -= space.segment;
     space.log_can_shrink = space.log_is_held = true;
-    assert_int_equal(vxc_space_judge(&space, &idle, 100), VXC_SPACE_HELD);
+    assert_int_equal(vxc_space_check(&space, &idle, 100), VXC_SPACE_HELD);
 }
 
 static void scattered_free_pages_take_only_small_values(void **state)
@@ -108,10 +108,10 @@ static void scattered_free_pages_take_only_small_values(void **state)
     space.state.disk_free = space.state.preallocated = 0;
     space.state.reusable = 100 * MIB;
     space.state.contiguous = 4096;
-    assert_int_equal(vxc_space_judge(&space, &idle, 100), VXC_SPACE_FITS);
-    assert_int_equal(vxc_space_judge(&space, &idle, MIB), VXC_SPACE_FULL);
+    assert_int_equal(vxc_space_check(&space, &idle, 100), VXC_SPACE_FITS);
+    assert_int_equal(vxc_space_check(&space, &idle, MIB), VXC_SPACE_FULL);
     space.state.contiguous = 50 * MIB;
-    assert_int_equal(vxc_space_judge(&space, &idle, MIB), VXC_SPACE_FITS);
+    assert_int_equal(vxc_space_check(&space, &idle, MIB), VXC_SPACE_FITS);
 }
 
 /* Commits have turned most of the reserve into free pages, and another program has the rest. */
@@ -124,12 +124,12 @@ static void a_scattered_reserve_takes_a_session_value_of_a_few_pages(void **stat
     space.state.preallocated = 3 * MIB;
     space.state.reusable = VXC_STATE_RESERVE_MIN - space.state.preallocated;
     space.state.contiguous = 4096;
-    assert_int_equal(vxc_space_judge_session(&space, &idle, 5000), VXC_SPACE_FITS);
-    assert_int_equal(vxc_space_judge_session(&space, &idle, 60000), VXC_SPACE_FULL);
+    assert_int_equal(vxc_space_check_session(&space, &idle, 5000), VXC_SPACE_FITS);
+    assert_int_equal(vxc_space_check_session(&space, &idle, 60000), VXC_SPACE_FULL);
     space.state.preallocated = MIB;
     space.state.reusable = VXC_STATE_RESERVE_MIN - space.state.preallocated;
-    assert_int_equal(vxc_space_judge_session(&space, &idle, 5000), VXC_SPACE_FULL);
-    assert_int_equal(vxc_space_judge_session(&space, &idle, 100), VXC_SPACE_FITS);
+    assert_int_equal(vxc_space_check_session(&space, &idle, 5000), VXC_SPACE_FULL);
+    assert_int_equal(vxc_space_check_session(&space, &idle, 100), VXC_SPACE_FITS);
 }
 
 static void a_follower_goes_further_than_a_primary(void **state)
@@ -137,8 +137,8 @@ static void a_follower_goes_further_than_a_primary(void **state)
     const struct vxc_space space = with_headroom(0);
 
     (void)state;
-    assert_true(vxc_space_can_follow(&space, &idle, space.segment / 2));
-    assert_false(vxc_space_can_follow(&space, &idle, space.segment));
+    assert_true(vxc_space_follower_can_store(&space, &idle, space.segment / 2));
+    assert_false(vxc_space_follower_can_store(&space, &idle, space.segment));
 }
 
 static void segment_and_reserve_follow_the_size_of_the_disk(void **state)

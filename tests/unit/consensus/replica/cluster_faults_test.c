@@ -234,12 +234,12 @@ static void full_disks_of_a_majority_refuse_though_one_waits_for_an_image(void *
     id = primary(&c);
     other = another(&c, id);
     third = another(&c, other);
-    vxc_replica_lack_snapshot(c.worlds[other].replica, VXC_ENOSPC);
+    vxc_replica_set_snapshot_shortage(c.worlds[other].replica, VXC_ENOSPC);
     full_for_good[0] = c.worlds[third].log;
     assert_int_equal(world_put(&c.worlds[id], &open, "a", vxc_slice_of_string("1")), 0);
     turns(&c, 100); /* that one tells them */
     is_refused_for_long(&c, id, "b");
-    vxc_replica_lack_snapshot(c.worlds[other].replica, 0);
+    vxc_replica_set_snapshot_shortage(c.worlds[other].replica, 0);
     turns(&c, (int)VXC_PEER_LACK_MS / 5 + 100);
     assert_true(open.done);
     put(&c, id, "b", "1");
@@ -341,7 +341,7 @@ static void a_restarted_primary_keeps_the_log_that_its_engine_believes_in(void *
         put(&c, id, key, value);
     }
     settle(&c);
-    vxc_replica_settle(c.worlds[id].replica);
+    vxc_replica_commit_and_wait(c.worlds[id].replica);
     crash(&c, id);
     c.worlds[id].options.trailing_bytes = VXC_LOG_BLOCK_SIZE;
     start_node(&c, id);

@@ -95,7 +95,7 @@ static void a_primary_that_ended_is_replaced_at_once(void **state)
     crash(&c, first);
     for (uint64_t other = 1; other <= 3; other++) {
         if (other != first) {
-            vxc_replica_peer_gone(c.worlds[other].replica, first);
+            vxc_replica_on_peer_closed(c.worlds[other].replica, first);
         }
     }
     for (uint64_t id = 0; id == 0; waited++) {
@@ -117,7 +117,8 @@ static void a_primary_that_only_seemed_to_end_stays(void **state)
     cluster_create_of(&c, 3);
     id = primary(&c);
     settle(&c);
-    vxc_replica_peer_gone(c.worlds[another(&c, id)].replica, id); /* the other one knows better */
+    vxc_replica_on_peer_closed(c.worlds[another(&c, id)].replica,
+                               id); /* the other one knows better */
     turns(&c, 300);
     assert_true(vxc_replica_is_primary(c.worlds[id].replica));
     cluster_destroy(&c);

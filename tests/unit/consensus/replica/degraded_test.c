@@ -126,9 +126,9 @@ static void delay_commit(uint64_t id)
 {
     static struct vxc_budget small;
 
-    small = vxc_budget_usual;
+    small = vxc_budget_default;
     small.commit = 3 * VXC_MIB;
-    replica(id)->freeze.budget = &small;
+    replica(id)->write_behind.budget = &small;
     disks[id].commit_runs = true;
     write_async(1);
     turns(&c, SECOND / 2);
@@ -158,9 +158,9 @@ static void a_read_does_not_wait_behind_entries(void **state)
     c.cut[first][second] = c.cut[first][third] = true;
     assert_int_equal(vxc_replica_read(replica(first), 0, &round), 0);
     turns(&c, 2);
-    assert_false(vxc_replica_next_urgent(replica(first), second, &message));
+    assert_false(vxc_replica_next_urgent_message(replica(first), second, &message));
     turns(&c, SECOND / 10);
-    assert_true(vxc_replica_next_urgent(replica(first), second, &message));
+    assert_true(vxc_replica_next_urgent_message(replica(first), second, &message));
     message.peer = first;
     assert_int_equal(vxc_replica_receive(replica(second), &message), 0);
     turns(&c, 2);
@@ -174,8 +174,8 @@ static void a_slowly_arriving_entry_is_contact_and_is_sent_once(void **state)
     write_async(50000);
     turns(&c, SECOND / 4); /* the engine now probes with that entry */
     for (int i = 0; i < 25; i++) {
-        vxc_replica_receive_part(replica(second), first);
-        vxc_replica_receive_part(replica(third), first);
+        vxc_replica_on_partial_message(replica(second), first);
+        vxc_replica_on_partial_message(replica(third), first);
         turns(&c, SECOND / 20);
     }
     assert_true(vxc_replica_is_primary(replica(first)));
@@ -190,7 +190,7 @@ static void writes_continue_while_the_log_is_compacted(void **state)
 
     (void)state;
     disks[first].compaction_runs = true;
-    replica(first)->freeze.sync_log_bytes = 1;
+    replica(first)->write_behind.sync_log_bytes = 1;
     write_for(3 * SECOND);
     assert_true(vxc_log_is_compacting(log));
     assert_int_equal(vxc_log_base(log)->index, base);
@@ -224,7 +224,7 @@ static void write_to_limited_log_for(int count, bool writes_queue)
             write_async(1);
         }
         if (writes_queue) {
-            vxc_replica_await_queue(replica(first));
+            vxc_replica_note_queue_wait(replica(first));
         }
         cluster_turn(&c);
     }
@@ -258,8 +258,8 @@ static void a_hung_primary_hands_over_to_members_of_an_older_release(void **stat
 {
     (void)state;
     c.drops_reports = true;
-    vxc_replica_disconnected(replica(first), second);
-    vxc_replica_disconnected(replica(first), third);
+    vxc_replica_on_disconnect(replica(first), second);
+    vxc_replica_on_disconnect(replica(first), third);
     delay_log(first);
     write_for(3 * SECOND);
     assert_int_not_equal(primary(&c), first);
@@ -301,7 +301,7 @@ static void trickle_for(int count)
         for (uint64_t id = 1; id <= 3; id++) {
             world_turn(&c.worlds[id], 5);
             if (id != first) {
-                vxc_replica_receive_part(replica(id), first);
+                vxc_replica_on_partial_message(replica(id), first);
                 carry(&c, id, first);
             }
         }
@@ -320,7 +320,7 @@ static void a_slow_link_hands_over_to_members_that_have_just_recovered(void **st
     assert_int_equal(elections(), 0);
     write_async(1);
     trickle_for(17 * SECOND / 10);
-    assert_int_not_equal(replica(first)->handover.heir, 0);
+    assert_int_not_equal(replica(first)->handover.transferee, 0);
 }
 
 static void a_slow_link_counts_although_an_entry_gets_through(void **state)
@@ -485,7 +485,7 @@ static void a_slow_commit_pauses_only_heavy_writers(void **state)
         turns(&c, 3);
     }
     turns(&c, 3 * SECOND);
-    assert_false(vxc_write_behind_holds_apply(&replica(first)->freeze));
+    assert_false(vxc_write_behind_blocks_apply(&replica(first)->write_behind));
     assert_int_equal(vxc_replica_queue_space(replica(first), VXC_PRIORITY_LOW), 0);
     assert_true(vxc_replica_queue_space(replica(first), VXC_PRIORITY_HIGH) > 0);
     put(&c, first, "light", "v");
@@ -494,11 +494,11 @@ static void a_slow_commit_pauses_only_heavy_writers(void **state)
 static void delay_paced_commit(uint64_t id)
 {
     disks[id].commit_runs = true;
-    for (int i = 0; !vxc_table_freezing(c.worlds[id].table); i++) {
+    for (int i = 0; !vxc_table_has_frozen_batch(c.worlds[id].table); i++) {
         assert_in_range(i, 0, TURNS_MAX);
         write_for(10);
     }
-    assert_true(replica(id)->freeze.paced);
+    assert_true(replica(id)->write_behind.paced);
 }
 
 static void a_paced_commit_is_not_reported_as_slow(void **state)

@@ -81,15 +81,15 @@ static void apply_does_not_wait_for_a_slow_commit(void **state)
 {
     struct cluster c;
     const uint64_t id = start(&c, 1);
-    struct vxc_write_behind *freeze = &c.worlds[id].replica->freeze;
+    struct vxc_write_behind *freeze = &c.worlds[id].replica->write_behind;
 
     (void)state;
-    budget = vxc_budget_usual;
+    budget = vxc_budget_default;
     budget.commit = 2 * VXC_MIB;
     freeze->budget = &budget;
     stalled = c.worlds[id].store;
     for (int i = 0; i < 100; i++) {
-        assert_false(vxc_write_behind_holds_apply(freeze));
+        assert_false(vxc_write_behind_blocks_apply(freeze));
         put(&c, id, "light", "v");
     }
     assert_in_range(backlog(&c, id), ROWS / 2, ROWS - 1);
@@ -231,7 +231,7 @@ static void it_continues_while_a_commit_lacks_disk_space(void **state)
     stalled = c.worlds[id].store;
     lacks_space = true;
     turns(&c, TURNS_S);
-    assert_true(c.worlds[id].replica->freeze.no_space);
+    assert_true(c.worlds[id].replica->write_behind.no_space);
     drain_and_destroy(&c);
 }
 

@@ -43,7 +43,7 @@ static int set_up(void **state)
     world_create(&world, &(struct world_options){.synchronous = true, .lockstep = true});
     assert_int_equal(world_start(&world), 0);
     world_ready(&world);
-    vxc_replica_settle(world.replica);
+    vxc_replica_commit_and_wait(world.replica);
     holder = acquire_in_new_session();
     waiter = acquire_in_new_session();
     assert_int_equal(world_put(&world, &pending, "k", vxc_slice_of_string("v")), 0);
@@ -81,12 +81,12 @@ static void a_corrupt_replica_is_detected(void **state)
     assert_detects(r->vote.voted_for++, "vxc_engine_voted_for");
     assert_detects(r->role = VXC_ENGINE_FOLLOWER, "replica->role == role");
     assert_detects(r->noop_index = r->applied_index + 1, "noop_index <=");
-    assert_detects(r->freeze.synced.index = r->applied_index, "synced.index <=");
-    assert_detects(r->freeze.applied_ms = 0, "applied_ms != 0");
+    assert_detects(r->write_behind.synced.index = r->applied_index, "synced.index <=");
+    assert_detects(r->write_behind.oldest_ms = 0, "oldest_ms != 0");
     assert_detects(r->committed.members[0].role = VXC_MEMBER_STANDBY, "committed.members[i].role");
     assert_detects(r->proposals.submitted_bytes--, "submitted_bytes");
     assert_detects(r->proposals.waiting_head++, "waiting_head");
-    assert_detects(r->reads.answers[0].round = r->reads.next, "answers[i].round");
+    assert_detects(r->reads.responses[0].round = r->reads.next_round, "responses[i].round");
 }
 
 static void a_corrupt_log_is_detected(void **state)
@@ -112,7 +112,7 @@ static void a_corrupt_table_is_detected(void **state)
     (void)state;
     assert_detects(table->clean_bytes++, "clean_bytes");
     assert_detects(table->dirty->bytes--, "dirty->bytes");
-    assert_detects(table->thawing_bytes++, "thawing_bytes");
+    assert_detects(table->committed_bytes++, "committed_bytes");
     assert_detects(table->open_scans++, "open_scans");
     assert_detects(row->data[1]++, "is_detached");
     assert_detects((table->dirty->count--, table->dirty->bytes -= vxc_row_bytes(row)),

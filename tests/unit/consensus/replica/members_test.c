@@ -101,14 +101,14 @@ static void a_standby_is_needed_while_no_failure_is_tolerated(void **state)
     replica = c.worlds[id].replica;
     change(&c, vxc_replica_add_standby, 4);
     settle(&c);
-    assert_true(vxc_replica_can_do_without(replica, 4));
-    assert_false(vxc_replica_can_do_without(replica, lost));
-    assert_false(vxc_replica_can_do_without(c.worlds[lost].replica, 4));
+    assert_true(vxc_replica_member_is_redundant(replica, 4));
+    assert_false(vxc_replica_member_is_redundant(replica, lost));
+    assert_false(vxc_replica_member_is_redundant(c.worlds[lost].replica, 4));
     crash(&c, lost);
     turns(&c, SILENT_TURNS);
-    assert_false(vxc_replica_can_do_without(replica, 4));
+    assert_false(vxc_replica_member_is_redundant(replica, 4));
     change(&c, vxc_replica_remove, lost);
-    assert_false(vxc_replica_can_do_without(replica, 4));
+    assert_false(vxc_replica_member_is_redundant(replica, 4));
     cluster_destroy(&c);
 }
 

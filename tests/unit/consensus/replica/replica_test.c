@@ -37,13 +37,14 @@ static void begin(struct world *world, const struct world_options *options)
     world_ready(world);
 }
 
-/* A commit that takes as long as a test needs: linked with --wrap=vxc_table_freezing. */
-__typeof__(vxc_table_freezing) __real_vxc_table_freezing, __wrap_vxc_table_freezing;
+/* A commit that takes as long as a test needs: linked with --wrap=vxc_table_has_frozen_batch. */
+__typeof__(vxc_table_has_frozen_batch) __real_vxc_table_has_frozen_batch,
+    __wrap_vxc_table_has_frozen_batch;
 static bool commit_is_running;
 
-bool __wrap_vxc_table_freezing(const struct vxc_table *table)
+bool __wrap_vxc_table_has_frozen_batch(const struct vxc_table *table)
 {
-    return commit_is_running || __real_vxc_table_freezing(table);
+    return commit_is_running || __real_vxc_table_has_frozen_batch(table);
 }
 
 /* Without space in the log, on demand: this program is linked with --wrap=vxc_log_append. */
@@ -519,8 +520,8 @@ static uint64_t commit_age_under_load(uint64_t changed_bytes)
     uint64_t committed, age_ms = 0;
 
     begin(&world, &(struct world_options){.seed = 8, .synchronous = true, .lockstep = true});
-    vxc_replica_settle(world.replica);
-    freeze = &world.replica->freeze;
+    vxc_replica_commit_and_wait(world.replica);
+    freeze = &world.replica->write_behind;
     freeze->state_bytes = changed_bytes;
     freeze->page_size = changed_bytes / VXC_WRITE_BEHIND_MANY_ROWS + 1;
     committed = freeze->committed.index;
@@ -577,7 +578,7 @@ static void much_at_once_is_frozen_by_size_without_waiting_for_age(void **state)
     (void)state;
     begin(&world,
           &(struct world_options){.seed = 8, .synchronous = true, .segment_size = 64 * VXC_MIB});
-    vxc_replica_settle(world.replica);
+    vxc_replica_commit_and_wait(world.replica);
     before = vxc_store_meta(world.store)->applied_index;
     put_much_at_once(&world, 80, 80);
     vxc_replica_status(world.replica, &status);
@@ -594,7 +595,7 @@ static void much_log_is_committed_though_few_rows_changed(void **state)
     (void)state;
     begin(&world,
           &(struct world_options){.seed = 9, .synchronous = true, .segment_size = 64 * VXC_MIB});
-    vxc_replica_settle(world.replica);
+    vxc_replica_commit_and_wait(world.replica);
     before = vxc_store_meta(world.store)->applied_index;
     put_much_at_once(&world, 70, 1);
     assert_true(vxc_store_meta(world.store)->applied_index > before);
@@ -613,10 +614,10 @@ static void log_written_during_a_commit_counts_for_the_next_sync(void **state)
         assert_int_equal(world_put(&world, &write, "k", text("v")), 0);
         world_wait(&world, &write);
         if (i == 0) {
-            while (world.replica->freeze.applied_ms != 0) { /* until it is frozen */
+            while (world.replica->write_behind.oldest_ms != 0) { /* until it is frozen */
                 world_turn(&world, 50);
             }
-            vxc_write_behind_logged(&world.replica->freeze, 100 * VXC_MIB);
+            vxc_write_behind_on_logged(&world.replica->write_behind, 100 * VXC_MIB);
         }
         for (int turn = 0; turn < 6; turn++) { /* up to two syncs and their compactions */
             world_turn(&world, 50);
@@ -637,11 +638,11 @@ static void apply_waits_for_the_commit_and_keeps_its_backlog_on_disk(void **stat
 
     (void)state;
     begin(&world, &(struct world_options){.seed = 8, .synchronous = true});
-    vxc_replica_settle(world.replica);
-    budget = vxc_budget_usual;
+    vxc_replica_commit_and_wait(world.replica);
+    budget = vxc_budget_default;
     budget.commit = sizeof value;
     budget.inflight = sizeof value;
-    world.replica->options.budget = world.replica->freeze.budget = &budget;
+    world.replica->options.budget = world.replica->write_behind.budget = &budget;
     commit_is_running = true;
     for (int i = 0; i < WRITES; i++) {
         const char key[] = {(char)('a' + i), '\0'};
@@ -721,16 +722,16 @@ static void closing_a_large_session_does_not_stop_the_reading_of_requests(void *
         assert_int_equal(vxc_replica_propose(world.replica, &command, NULL), 0);
     }
     world_quiet(&world);
-    budget = vxc_budget_usual;
+    budget = vxc_budget_default;
     budget.dirty = 64 * VXC_KIB;
-    world.replica->freeze.budget = &budget;
+    world.replica->write_behind.budget = &budget;
     assert_int_equal(admission_during_commit(&world), 0);
-    vxc_replica_settle(world.replica);
-    world.replica->freeze.budget = &vxc_budget_usual;
+    vxc_replica_commit_and_wait(world.replica);
+    world.replica->write_behind.budget = &vxc_budget_default;
     command = (struct vxc_command){.op = VXC_OP_SESSION_CLOSE, .session = command.session};
     assert_int_equal(vxc_replica_propose(world.replica, &command, NULL), 0);
     world_quiet(&world);
-    world.replica->freeze.budget = &budget;
+    world.replica->write_behind.budget = &budget;
     assert_int_equal(admission_during_commit(&world), 100);
     world_destroy(&world);
 }
@@ -745,7 +746,7 @@ static void settled_state_is_in_the_store(void **state)
     begin(&world, &(struct world_options){.seed = 8});
     assert_int_equal(world_put(&world, &write, "k", text("v")), 0);
     world_wait(&world, &write);
-    vxc_replica_settle(world.replica);
+    vxc_replica_commit_and_wait(world.replica);
     vxc_replica_status(world.replica, &status);
     assert_int_equal(status.lmdb_applied_index, write.index);
     assert_int_equal(vxc_replica_admission_percent(world.replica), 100);
@@ -1079,10 +1080,10 @@ static void log_that_ends_before_the_state_is_refused(void **state)
     (void)state;
     begin(&world, &(struct world_options){.seed = 12});
     put_and_wait(&world, "a");
-    vxc_replica_settle(world.replica);
+    vxc_replica_commit_and_wait(world.replica);
     old = world_snapshot(&world);
     put_and_wait(&world, "b");
-    vxc_replica_settle(world.replica);
+    vxc_replica_commit_and_wait(world.replica);
     {
         char command[1024];
         (void)snprintf(command, sizeof command, "mv %s %s/old", old, world.root);
@@ -1109,7 +1110,7 @@ static void older_state_with_a_whole_log_is_replayed(void **state)
     (void)state;
     begin(&world, &(struct world_options){.seed = 12});
     put_and_wait(&world, "a");
-    vxc_replica_settle(world.replica);
+    vxc_replica_commit_and_wait(world.replica);
     old = world_snapshot(&world);
     (void)snprintf(command, sizeof command, "mv %s %s/old", old, world.root);
     assert_int_equal(system(command), 0);
@@ -1137,7 +1138,7 @@ static void the_trailing_log_stays_until_an_older_state_has_caught_up(void **sta
 
     (void)state;
     begin(&world, &(struct world_options){.seed = 12, .trailing_bytes = 64 * VXC_MIB});
-    vxc_replica_settle(world.replica);
+    vxc_replica_commit_and_wait(world.replica);
     old = world_snapshot(&world);
     (void)snprintf(line, sizeof line, "mv %s %s/old", old, world.root);
     assert_int_equal(system(line), 0);
@@ -1175,7 +1176,7 @@ static void replay_commits_once_it_is_done(void **state)
     (void)state;
     begin(&world,
           &(struct world_options){.seed = 12, .synchronous = true, .segment_size = 64 * VXC_MIB});
-    vxc_replica_settle(world.replica);
+    vxc_replica_commit_and_wait(world.replica);
     before = vxc_store_meta(world.store)->applied_index;
     old = world_snapshot(&world);
     (void)snprintf(line, sizeof line, "mv %s %s/old", old, world.root);

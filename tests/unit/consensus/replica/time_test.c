@@ -682,10 +682,10 @@ static void a_snapshot_gets_the_time_of_the_last_tick(void **state)
     pass_ticks(&r.c, 2);
     vxc_replica_status(world->replica, &status);
     assert_int_equal(status.lmdb_applied_index, status.applied_index);
-    index = vxc_replica_ask_commit(world->replica);
-    assert_int_equal(vxc_replica_asked_commit(world->replica, index), VXC_EBUSY);
+    index = vxc_replica_request_commit(world->replica);
+    assert_int_equal(vxc_replica_commit_status(world->replica, index), VXC_EBUSY);
     turns(&r.c, SLACK_MS / TURN_MS);
-    assert_int_equal(vxc_replica_asked_commit(world->replica, index), 0);
+    assert_int_equal(vxc_replica_commit_status(world->replica, index), 0);
     assert_int_equal(vxc_store_meta(world->store)->cluster_time_ms, vxc_fsm_stamp_ms(world->fsm));
 
     while (is_present(&r)) {

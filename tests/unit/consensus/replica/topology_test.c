@@ -131,7 +131,7 @@ static void a_switchover_needs_a_response_from_the_whole_site(void **state)
     create("aaa", "bbb");
     crash(&c, 6);
     is_refused_later(vxc_replica_switchover(leader(), "b", proposal(), &step, NULL), VXC_ELIMIT, 3);
-    assert_string_equal(vxc_replica_intended(leader())->target, "");
+    assert_string_equal(vxc_replica_intended_topology(leader())->switchover_target, "");
 }
 
 /* The primary still hears from that member, as when TCP retransmits in the other direction. */
@@ -232,7 +232,7 @@ static void a_vacancy_survives_a_restart_of_the_cluster(void **state)
     succeeds(vxc_replica_remove(leader(), 3, proposal(), NULL));
     restart_all();
     add_standby("c");
-    assert_int_equal(vxc_replica_intended(leader())->voters, 3);
+    assert_int_equal(vxc_replica_intended_topology(leader())->voters, 3);
     assert_false(vxc_replica_has_vacancy(leader(), 4));
     assert_true(vxc_replica_has_vacancy(leader(), 5));
 }
@@ -247,8 +247,8 @@ static void a_demotion_survives_a_restart_and_never_leaves_one_voter(void **stat
     succeeds(vxc_replica_demote(leader(), 3, proposal(), NULL));
     assert_int_equal(vxc_replica_demote(leader(), 2, NULL, NULL), VXC_EINVAL);
     restart_all();
-    assert_int_equal(vxc_replica_intended(leader())->demoted_count, 1);
-    assert_int_equal(vxc_replica_intended(leader())->demoted[0], 3);
+    assert_int_equal(vxc_replica_intended_topology(leader())->demoted_count, 1);
+    assert_int_equal(vxc_replica_intended_topology(leader())->demoted[0], 3);
 }
 
 int main(void)

@@ -13,7 +13,7 @@ enum { BYTES_MAX = 64000, MESSAGE = 700, TERM = 3 };
 static uint64_t fill(struct vxc_flow *flow, uint64_t index)
 {
     while (vxc_flow_is_open(flow, TERM)) {
-        vxc_flow_sent(flow, ++index, MESSAGE);
+        vxc_flow_on_sent(flow, ++index, MESSAGE);
         assert_true(flow->bytes < BYTES_MAX + MESSAGE);
     }
     return index;
@@ -28,14 +28,14 @@ static void it_closes_at_its_bound_and_opens_as_the_peer_stores(void **state)
     vxc_flow_init(&flow, BYTES_MAX);
     last = fill(&flow, 0);
     assert_int_equal(last, BYTES_MAX / MESSAGE + 1);
-    vxc_flow_stored(&flow, 0);
+    vxc_flow_on_stored(&flow, 0);
     assert_false(vxc_flow_is_open(&flow, TERM));
     for (uint64_t stored = 1; stored <= 1000; stored++) {
-        vxc_flow_stored(&flow, stored);
+        vxc_flow_on_stored(&flow, stored);
         last = fill(&flow, last);
         assert_true(last >= stored + BYTES_MAX / MESSAGE - 1); /* the pipe stays full */
     }
-    vxc_flow_stored(&flow, last);
+    vxc_flow_on_stored(&flow, last);
     assert_int_equal(flow.bytes, 0);
 }
 
@@ -46,9 +46,9 @@ static void one_message_may_be_larger_than_all(void **state)
     (void)state;
     vxc_flow_init(&flow, BYTES_MAX);
     assert_true(vxc_flow_is_open(&flow, TERM));
-    vxc_flow_sent(&flow, 1, 10 * BYTES_MAX);
+    vxc_flow_on_sent(&flow, 1, 10 * BYTES_MAX);
     assert_false(vxc_flow_is_open(&flow, TERM));
-    vxc_flow_stored(&flow, 1);
+    vxc_flow_on_stored(&flow, 1);
     assert_true(vxc_flow_is_open(&flow, TERM));
 }
 
@@ -59,11 +59,11 @@ static void what_is_sent_twice_counts_until_all_of_it_is_stored(void **state)
     (void)state;
     vxc_flow_init(&flow, BYTES_MAX);
     assert_true(vxc_flow_is_open(&flow, TERM));
-    vxc_flow_sent(&flow, 100, BYTES_MAX / 2);
-    vxc_flow_sent(&flow, 50, BYTES_MAX / 2);
-    vxc_flow_stored(&flow, 99);
+    vxc_flow_on_sent(&flow, 100, BYTES_MAX / 2);
+    vxc_flow_on_sent(&flow, 50, BYTES_MAX / 2);
+    vxc_flow_on_stored(&flow, 99);
     assert_false(vxc_flow_is_open(&flow, TERM));
-    vxc_flow_stored(&flow, 100);
+    vxc_flow_on_stored(&flow, 100);
     assert_int_equal(flow.bytes, 0);
 }
 

@@ -63,22 +63,22 @@ static void proposals_come_back_by_index_term_and_position(void **state)
     assert_int_equal(vxc_proposals_add(&proposals, &command, NULL), 0);
     assert_int_equal(vxc_proposals_add(&proposals, &command, &b), 0);
     assert_int_equal(commands_in(vxc_proposals_close(&proposals, 7)), 3);
-    vxc_proposals_submitted(&proposals, 10, 2);
+    vxc_proposals_on_submitted(&proposals, 10, 2);
     assert_int_equal(vxc_proposals_add(&proposals, &command, &c), 0);
     assert_int_equal(commands_in(vxc_proposals_close(&proposals, 8)), 1);
-    vxc_proposals_submitted(&proposals, 11, 2);
+    vxc_proposals_on_submitted(&proposals, 11, 2);
     assert_int_equal(vxc_proposals_in_flight(&proposals), 2);
 
-    assert_false(vxc_proposals_take(&proposals, 9, 2));
-    assert_false(vxc_proposals_take(&proposals, 10, 1)); /* another primary's entry */
-    assert_true(vxc_proposals_take(&proposals, 10, 2));
-    assert_ptr_equal(vxc_proposals_answer(&proposals, 0), &a);
-    assert_null(vxc_proposals_answer(&proposals, 1));
-    assert_ptr_equal(vxc_proposals_answer(&proposals, 2), &b);
-    vxc_proposals_done(&proposals);
-    assert_true(vxc_proposals_take(&proposals, 11, 2));
-    assert_ptr_equal(vxc_proposals_answer(&proposals, 0), &c);
-    vxc_proposals_done(&proposals);
+    assert_false(vxc_proposals_is_oldest(&proposals, 9, 2));
+    assert_false(vxc_proposals_is_oldest(&proposals, 10, 1)); /* another primary's entry */
+    assert_true(vxc_proposals_is_oldest(&proposals, 10, 2));
+    assert_ptr_equal(vxc_proposals_take_waiter(&proposals, 0), &a);
+    assert_null(vxc_proposals_take_waiter(&proposals, 1));
+    assert_ptr_equal(vxc_proposals_take_waiter(&proposals, 2), &b);
+    vxc_proposals_pop_applied(&proposals);
+    assert_true(vxc_proposals_is_oldest(&proposals, 11, 2));
+    assert_ptr_equal(vxc_proposals_take_waiter(&proposals, 0), &c);
+    vxc_proposals_pop_applied(&proposals);
     assert_int_equal(vxc_proposals_bytes(&proposals), 0);
     vxc_proposals_deinit(&proposals);
 }
@@ -95,9 +95,9 @@ static void entry_without_commands_is_a_tick(void **state)
     assert_int_equal(head.count, 0);
     assert_int_equal(head.stamp_ms, 99);
     assert_int_equal(rest.size, 0);
-    vxc_proposals_submitted(&proposals, 2, 2);
-    assert_true(vxc_proposals_take(&proposals, 2, 2));
-    vxc_proposals_done(&proposals);
+    vxc_proposals_on_submitted(&proposals, 2, 2);
+    assert_true(vxc_proposals_is_oldest(&proposals, 2, 2));
+    vxc_proposals_pop_applied(&proposals);
     vxc_proposals_deinit(&proposals);
 }
 
@@ -112,7 +112,7 @@ static void lost_primaryship_is_unknown_for_submitted_and_certain_for_open(void 
     assert_int_equal(vxc_proposals_init(&proposals), 0);
     assert_int_equal(vxc_proposals_add(&proposals, &command, &a), 0);
     (void)vxc_proposals_close(&proposals, 1);
-    vxc_proposals_submitted(&proposals, 5, 2);
+    vxc_proposals_on_submitted(&proposals, 5, 2);
     assert_int_equal(vxc_proposals_add(&proposals, &command, &b), 0);
     assert_int_equal(vxc_proposals_add(&proposals, &command, NULL), 0);
     assert_int_equal(vxc_proposals_add(&proposals, &command, &c), 0);
@@ -140,7 +140,7 @@ static void entry_closes_at_its_target_size(void **state)
 
     (void)state;
     assert_int_equal(vxc_proposals_init(&proposals), 0);
-    while (!vxc_proposals_overflow(&proposals, &command)) {
+    while (!vxc_proposals_would_overflow(&proposals, &command)) {
         assert_int_equal(vxc_proposals_add(&proposals, &command, NULL), 0);
         count++;
     }
@@ -161,11 +161,11 @@ static void one_larger_command_has_an_entry_to_itself(void **state)
     (void)state;
     assert_non_null(value);
     assert_int_equal(vxc_proposals_init(&proposals), 0);
-    assert_false(vxc_proposals_overflow(&proposals, &large));
+    assert_false(vxc_proposals_would_overflow(&proposals, &large));
     assert_int_equal(vxc_proposals_add(&proposals, &large, NULL), 0);
-    assert_true(vxc_proposals_overflow(&proposals, &small));
+    assert_true(vxc_proposals_would_overflow(&proposals, &small));
     assert_true(vxc_proposals_close(&proposals, 1).size <= VXC_ENTRY_SIZE_MAX);
-    vxc_proposals_submitted(&proposals, 2, 2);
+    vxc_proposals_on_submitted(&proposals, 2, 2);
     assert_true(proposals.open.capacity < VXC_ENTRY_SIZE_TARGET); /* given back */
     vxc_proposals_deinit(&proposals);
     free(value);
@@ -179,10 +179,10 @@ static void entry_holds_no_more_commands_than_a_position_counts(void **state)
     (void)state;
     assert_int_equal(vxc_proposals_init(&proposals), 0);
     for (uint32_t i = 0; i < VXC_ENTRY_OPS_TARGET; i++) {
-        assert_false(vxc_proposals_overflow(&proposals, &command));
+        assert_false(vxc_proposals_would_overflow(&proposals, &command));
         assert_int_equal(vxc_proposals_add(&proposals, &command, NULL), 0);
     }
-    assert_true(vxc_proposals_overflow(&proposals, &command));
+    assert_true(vxc_proposals_would_overflow(&proposals, &command));
     assert_int_equal(commands_in(vxc_proposals_close(&proposals, 1)), VXC_ENTRY_OPS_TARGET);
     vxc_proposals_deinit(&proposals);
 }
@@ -199,9 +199,9 @@ static void tiny_commands_are_bounded_by_their_overhead(void **state)
     assert_int_equal(vxc_proposals_init(&proposals), 0);
     while ((rv = vxc_proposals_add(&proposals, &command, NULL)) == 0) {
         count++;
-        if (vxc_proposals_overflow(&proposals, &command)) {
+        if (vxc_proposals_would_overflow(&proposals, &command)) {
             (void)vxc_proposals_close(&proposals, 1);
-            vxc_proposals_submitted(&proposals, index++, 2);
+            vxc_proposals_on_submitted(&proposals, index++, 2);
         }
     }
     assert_int_equal(rv, VXC_EBUSY);
@@ -209,8 +209,8 @@ static void tiny_commands_are_bounded_by_their_overhead(void **state)
     assert_true(count > VXC_PROPOSALS_MAX / 2);
     assert_true(vxc_proposals_bytes(&proposals) <= VXC_LOG_UNCOMMITTED_MAX);
     for (uint64_t i = 2; i < index; i++) {
-        assert_true(vxc_proposals_take(&proposals, i, 2));
-        vxc_proposals_done(&proposals);
+        assert_true(vxc_proposals_is_oldest(&proposals, i, 2));
+        vxc_proposals_pop_applied(&proposals);
     }
     assert_int_equal(vxc_proposals_add(&proposals, &command, NULL), 0);
     vxc_proposals_deinit(&proposals);

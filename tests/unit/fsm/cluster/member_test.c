@@ -42,7 +42,7 @@ static void note_id(void *data, const struct vxc_member_view *view)
     size_t used = strlen(ids);
 
     (void)snprintf(ids + used, 200 - used, "%s%" PRIu64 "%s", used == 0 ? "" : " ", view->id,
-                   view->gone ? "-" : "");
+                   view->is_removed ? "-" : "");
 }
 
 static void expect_members(struct harness *h, const char *expected)
@@ -66,7 +66,7 @@ static void members_come_by_id_and_last(void **state)
         view = member(h, 300);
         assert_int_equal(view.incarnation, 33);
         assert_int_equal(view.life, 7);
-        assert_false(view.gone);
+        assert_false(view.is_removed);
         assert_slice_is(view.address, "c:3");
         assert_int_equal(vxc_fsm_member(h->f.fsm, 3, &view), VXC_ENOTFOUND);
         harness_restart(h);
@@ -127,7 +127,7 @@ static void who_is_gone_never_comes_back(void **state)
     assert_true(forget(h, 9)->found); /* nobody had announced it */
     for (int i = 0; i < 2; i++) {
         expect_members(h, "1- 2 9-");
-        assert_true(member(h, 1).gone);
+        assert_true(member(h, 1).is_removed);
         assert_int_equal(member(h, 1).incarnation, 11);
         assert_int_equal(set(h, 1, 11, 2, "a:1")->code, VXC_EEXISTS);
         assert_int_equal(set(h, 1, 99, 1, "a:1")->code, VXC_EEXISTS);

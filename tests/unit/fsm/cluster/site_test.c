@@ -99,7 +99,7 @@ static void a_failover_is_recorded_once_per_epoch(void **state)
     assert_ptr_equal(vxc_fsm_failover_that_removed(h->f.fsm, 2), last);
     assert_null(vxc_fsm_failover_that_removed(h->f.fsm, 3));
     assert_int_equal(vxc_fsm_member(h->f.fsm, 2, &member), 0);
-    assert_true(member.gone);
+    assert_true(member.is_removed);
 }
 
 static void tokens_also_jump_over_an_epoch_that_was_missed(void **state)

@@ -345,7 +345,8 @@ static void the_ring_is_bounded_by_bytes(void **state)
     }
     assert_true(ring.complete_after > 100);
     last = ring.complete_after;
-    while ((record = vxc_event_ring_find(&ring, (struct vxc_event_place){last + 1, 0})) != NULL) {
+    while ((record = vxc_event_ring_find(&ring, (struct vxc_event_position){last + 1, 0})) !=
+           NULL) {
         assert_int_equal(record->event.index, ++last);
         assert_int_equal(record->event.value.size, sizeof value);
         assert_null(record->event.key.data);

@@ -146,7 +146,7 @@ static void the_state_records_whether_the_last_node_expired(void **state)
 
     assert_int_equal(presence_after_restart(h), VXC_PRESENCE_NONE);
     (void)join(h, session, "n", "");
-    assert_int_equal(presence_after_restart(h), VXC_PRESENCE_SILENT);
+    assert_int_equal(presence_after_restart(h), VXC_PRESENCE_UNRESPONSIVE);
     (void)expire_session(h, session);
     assert_int_equal(presence_after_restart(h), VXC_PRESENCE_EXPIRED);
     session = open_session(h, "c");

@@ -117,8 +117,9 @@ static void a_spared_holder_keeps_its_node_and_remembers_the_withdrawal(void **s
 {
     struct harness *h = *state;
     const uint64_t session = open_session(h, "c");
-    const struct vxc_command expire = {
-        .op = VXC_OP_SESSION_EXPIRE, .flags = VXC_COMMAND_SPARE_HOLDER, .a = (int64_t)session};
+    const struct vxc_command expire = {.op = VXC_OP_SESSION_EXPIRE,
+                                       .flags = VXC_COMMAND_WITHDRAW_IF_HOLDER,
+                                       .a = (int64_t)session};
     struct vxc_session_view view;
 
     assert_int_equal(join(h, session, "n", "")->code, 0);

@@ -14,7 +14,7 @@ static const struct vxc_result *run(struct fixture *f, uint16_t op, const char *
     return vxc_op_is_query(op) ? fixture_ask(f, &c) : fixture_run(f, &c);
 }
 
-static const struct vxc_result *scan(struct fixture *f, enum vxc_scan_what what)
+static const struct vxc_result *scan(struct fixture *f, enum vxc_scan_mode what)
 {
     struct vxc_command c = fixture_command(VXC_OP_MULTIMAP_SCAN, "mm", NULL, NULL);
 

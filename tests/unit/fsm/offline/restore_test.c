@@ -190,7 +190,7 @@ static void an_empty_state_can_begin_too(void **state)
 static void the_sites_that_voted_are_remembered(void **state)
 {
     struct harness *h = *state;
-    const struct vxc_intended *intended;
+    const struct vxc_intended_topology *intended;
 
     for (int64_t id = 1; id <= 4; id++) {
         (void)harness_run(h, (struct vxc_command){.op = VXC_OP_SITE_SET,
@@ -198,7 +198,7 @@ static void the_sites_that_voted_are_remembered(void **state)
                                                   .name = vxc_slice(&"-abbc"[id], 1)});
     }
     (void)restore(h, 12);
-    intended = vxc_fsm_intended(h->f.fsm);
+    intended = vxc_fsm_intended_topology(h->f.fsm);
     assert_int_equal(intended->voters, 0);
     assert_int_equal(intended->site_count, vxc_fsm_format(h->f.fsm) >= VXC_FORMAT_SITES ? 2 : 0);
     if (intended->site_count > 0) {
@@ -210,7 +210,7 @@ static void the_sites_that_voted_are_remembered(void **state)
 static void the_voters_count_unless_the_record_has_a_vacancy(void **state)
 {
     struct harness *h = *state;
-    struct vxc_intended stale = {.voters = 2};
+    struct vxc_intended_topology stale = {.voters = 2};
     struct vxc_buffer value = {0};
 
     vxc_intended_add_voter(&stale, "x");
@@ -220,7 +220,7 @@ static void the_voters_count_unless_the_record_has_a_vacancy(void **state)
         h, (struct vxc_command){.op = VXC_OP_TOPOLOGY_SET, .value = vxc_buffer_slice(&value)});
     vxc_buffer_free(&value);
     (void)restore(h, 12);
-    assert_int_equal(vxc_fsm_intended(h->f.fsm)->site_count, 0);
+    assert_int_equal(vxc_fsm_intended_topology(h->f.fsm)->site_count, 0);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, harness_setup, harness_teardown)

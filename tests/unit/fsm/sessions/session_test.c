@@ -347,8 +347,8 @@ static void the_gate_costs_little(void **state)
                                           .sequence = round,
                                           .floor = round > IN_FLIGHT ? round - IN_FLIGHT : 0};
             struct vxc_result result = {.index = round, .found = true};
-            assert_true(vxc_session_admit(h->f.fsm, &command, &result) == 0);
-            vxc_session_remember(h->f.fsm, &command, &result);
+            assert_true(vxc_session_check_sequence(h->f.fsm, &command, &result) == 0);
+            vxc_session_cache_reply(h->f.fsm, &command, &result);
         }
     }
     print_message("admit + remember: %.0f ns over %d sessions\n",

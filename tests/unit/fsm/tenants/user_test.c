@@ -24,7 +24,7 @@ static void put_item(struct vxc_buffer *list, struct vxc_slice item)
 
 static struct vxc_slice active_owner(struct harness *h, const char *name)
 {
-    const struct vxc_name_owner owner = vxc_fsm_name_owner(h->f.fsm, text(name));
+    const struct vxc_certificate_owner owner = vxc_fsm_certificate_owner(h->f.fsm, text(name));
 
     return owner.is_retired ? vxc_slice(NULL, 0) : owner.user;
 }
@@ -94,7 +94,7 @@ static void a_user_lasts_with_all_that_it_has(void **state)
     grant(&w, VXC_LEVEL_READ, "*", "");
     token(&w, 7);
     put_item(&w.certificates, text("shop.example"));
-    assert_int_equal(set(h, "shop", VXC_USER_NEW, &w), 0);
+    assert_int_equal(set(h, "shop", VXC_USER_MUST_BE_NEW, &w), 0);
     assert_true(h->f.result.found);
     for (int i = 0; i < 2; i++) {
         const struct vxc_user_view view = user(h, "shop");
@@ -119,16 +119,16 @@ static void what_is_kept_stays_and_the_oldest_tokens_leave(void **state)
     struct wanted w = {{0}, {0}, {0}, {0}};
     uint64_t before;
 
-    assert_int_equal(set(h, "a", VXC_USER_KNOWN, &w), VXC_ENOTFOUND);
+    assert_int_equal(set(h, "a", VXC_USER_MUST_EXIST, &w), VXC_ENOTFOUND);
     grant(&w, VXC_LEVEL_READ, "shop", "");
     put_item(&w.certificates, text("a.example"));
     assert_int_equal(set(h, "a", 0, &w), 0);
-    assert_int_equal(set(h, "a", VXC_USER_NEW, &w), VXC_EEXISTS);
+    assert_int_equal(set(h, "a", VXC_USER_MUST_BE_NEW, &w), VXC_EEXISTS);
     before = user(h, "a").index;
     for (uint8_t i = 1; i <= 6; i++) {
         token(&w, i);
         assert_int_equal(set(h, "a",
-                             VXC_USER_KNOWN | VXC_USER_KEEP_GRANTS | VXC_USER_KEEP_TOKENS |
+                             VXC_USER_MUST_EXIST | VXC_USER_KEEP_GRANTS | VXC_USER_KEEP_TOKENS |
                                  VXC_USER_KEEP_CERTIFICATES,
                              &w),
                          0);

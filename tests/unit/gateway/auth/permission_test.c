@@ -323,7 +323,7 @@ static void set_certificate(struct world *w, const char *name, const char *certi
 
     put_item(&items, text(certificate));
     m.user_set.name = text(name);
-    m.user_set.flags = VXC_USER_KNOWN | VXC_USER_KEEP_GRANTS | VXC_USER_KEEP_TOKENS;
+    m.user_set.flags = VXC_USER_MUST_EXIST | VXC_USER_KEEP_GRANTS | VXC_USER_KEEP_TOKENS;
     m.user_set.certificates = (struct vxc_list){1, vxc_buffer_slice(&items)};
     client_open(w, &c);
     id = client_send(&c, &m);

@@ -341,10 +341,10 @@ static void refused_resumes_do_not_keep_a_lock(void **state)
     assert_int_equal(vxc_fsm_session(w->state.fsm, s.id, &view), 0);
     for (due_ms = w->now_ms + view.timeout_ms; w->now_ms <= due_ms; w->now_ms += 500) {
         client_expect_error(&c, reconnect(&c, &s), VXC_ESESSION, "cannot be resumed");
-        vxc_gateway_judge(w->gateway);
+        vxc_gateway_check_leases(w->gateway);
         world_commit(w);
     }
-    vxc_gateway_judge(w->gateway);
+    vxc_gateway_check_leases(w->gateway);
     world_commit(w);
     assert_int_equal(vxc_fsm_session(w->state.fsm, s.id, &view), VXC_ESESSION);
     client_close(&c);
@@ -571,7 +571,7 @@ static void a_refusal_covers_every_certificate_of_the_key(void **state)
     w->certificate = "admin.vxc.internal";
     w->key = 7;
     enter(w, &c, "", "");
-    (void)snprintf(key, sizeof key, VXC_USER_KEY "%064x", w->key);
+    (void)snprintf(key, sizeof key, VXC_USER_KEY_PREFIX "%064x", w->key);
     change(&admin, VXC_KIND_USER_SET, "refused:renewed", key);
     assert_null(c.conn);
     expect_identity(w, "admin.vxc.internal", "");

@@ -336,7 +336,7 @@ static void an_old_value_is_kept_only_while_a_watch_of_its_key_asks(void **state
 
 static void a_flood_of_old_values_is_bounded_and_resyncs_only_their_watchers(void **state)
 {
-    enum { BUDGET = 1 * VXC_MIB, COUNT = 2 * VXC_BACKLOG_HARD_TIMES * BUDGET / LARGE };
+    enum { BUDGET = 1 * VXC_MIB, COUNT = 2 * VXC_BACKLOG_HARD_FACTOR * BUDGET / LARGE };
     struct world *w = *state;
     struct watcher existed, old;
 
@@ -350,7 +350,7 @@ static void a_flood_of_old_values_is_bounded_and_resyncs_only_their_watchers(voi
         run(w, fixture_command(VXC_OP_MAP_REMOVE, "m", key, NULL));
     }
     assert_in_range(vxc_feed_stats(w->state.fsm)->bytes, BUDGET,
-                    VXC_BACKLOG_OLD_VALUE_TIMES * BUDGET);
+                    VXC_BACKLOG_OLD_VALUE_FACTOR * BUDGET);
     for (unsigned i = 0; i < COUNT; i++) {
         expect(&existed, VXC_EVENT_REMOVE, NULL, NULL);
     }

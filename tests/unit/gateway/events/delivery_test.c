@@ -20,7 +20,7 @@ static const struct vxc_conn *choked;
 static size_t choked_space; /* that it has once more */
 
 __typeof__(vxc_conn_output_space) __real_vxc_conn_output_space, __wrap_vxc_conn_output_space;
-__typeof__(vxc_conn_await_room) __real_vxc_conn_await_room, __wrap_vxc_conn_await_room;
+__typeof__(vxc_conn_await_writable) __real_vxc_conn_await_writable, __wrap_vxc_conn_await_writable;
 
 size_t __wrap_vxc_conn_output_space(const struct vxc_conn *conn)
 {
@@ -33,19 +33,19 @@ size_t __wrap_vxc_conn_output_space(const struct vxc_conn *conn)
     return space;
 }
 
-void __wrap_vxc_conn_await_room(struct vxc_conn *conn)
+void __wrap_vxc_conn_await_writable(struct vxc_conn *conn)
 {
     if (conn != choked) {
-        __real_vxc_conn_await_room(conn);
+        __real_vxc_conn_await_writable(conn);
     } else {
-        vxc_conn_touch(conn);
+        vxc_conn_mark_dirty(conn);
     }
 }
 
 static void unchoke(struct client *c)
 {
     choked = NULL;
-    vxc_gateway_on_room(c->world->gateway, c->conn);
+    vxc_gateway_on_writable(c->world->gateway, c->conn);
     world_settle(c->world);
 }
 
@@ -53,7 +53,7 @@ static void unchoke(struct client *c)
 static void read_one(struct client *c)
 {
     choked_space = 1;
-    vxc_gateway_on_room(c->world->gateway, c->conn);
+    vxc_gateway_on_writable(c->world->gateway, c->conn);
     world_settle(c->world);
 }
 
@@ -593,7 +593,7 @@ static void write_large(struct burst *b)
 
 static void write_until_throttled(struct burst *b)
 {
-    while (vxc_conn_is_read(b->writer.conn)) {
+    while (vxc_conn_is_reading(b->writer.conn)) {
         write_large(b);
         world_commit(b->writer.world);
     }
@@ -615,7 +615,7 @@ static void end_burst(struct burst *b)
     struct world *w = b->writer.world;
 
     choked = NULL;
-    assert_true(vxc_conn_is_read(b->writer.conn));
+    assert_true(vxc_conn_is_reading(b->writer.conn));
     client_close(&b->writer);
     client_close(&b->watcher);
     client_close(&b->bystander);
@@ -641,7 +641,7 @@ static void a_burst_throttles_its_writer_and_disconnects_nobody(void **state)
     id = put(&b.bystander); /* an occasional writer of the same map */
     world_commit(w);
     client_expect(&b.bystander, id, VXC_KIND_VALUE_REPLY, &m);
-    assert_true(vxc_conn_is_read(b.bystander.conn));
+    assert_true(vxc_conn_is_reading(b.bystander.conn));
     id = ask(&b.watcher, VXC_KIND_PING);
     pass_time(w, VXC_BACKLOG_STALL_MS - 1);
     unchoke(&b.watcher);
@@ -676,7 +676,7 @@ static void a_watcher_cannot_throttle_writers_for_ever(void **state)
 
     begin_burst(*state, &b);
     write_until_throttled(&b);
-    for (unsigned ms = 0; ms < VXC_BACKLOG_PATIENCE_MS; ms += 1000) {
+    for (unsigned ms = 0; ms < VXC_BACKLOG_THROTTLE_MS_MAX; ms += 1000) {
         assert_non_null(b.watcher.conn);
         read_one(&b.watcher);
         write_until_throttled(&b);
@@ -690,7 +690,7 @@ static void the_backlog_has_a_hard_limit(void **state)
     struct burst b;
 
     begin_burst(*state, &b);
-    while (b.written < VXC_BACKLOG_HARD_TIMES * BUDGET / VALUE_SIZE) {
+    while (b.written < VXC_BACKLOG_HARD_FACTOR * BUDGET / VALUE_SIZE) {
         write_large(&b); /* all in flight before the first is applied */
     }
     world_commit(*state);
@@ -709,7 +709,7 @@ static void queued_replies_stop_the_reading_of_requests(void **state)
     write_large(&b);
     world_commit(w);
     get.map_get.map = text("m");
-    for (; vxc_conn_is_read(b.watcher.conn); asked++) {
+    for (; vxc_conn_is_reading(b.watcher.conn); asked++) {
         (void)client_send(&b.watcher, &get);
     }
     assert_int_equal(asked, VXC_BACKLOG_REPLY_BYTES / VALUE_SIZE);
@@ -719,7 +719,7 @@ static void queued_replies_stop_the_reading_of_requests(void **state)
         asked--;
     }
     assert_int_equal(asked, 0);
-    assert_true(vxc_conn_is_read(b.watcher.conn));
+    assert_true(vxc_conn_is_reading(b.watcher.conn));
     end_burst(&b);
 }
 

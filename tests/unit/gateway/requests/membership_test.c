@@ -47,7 +47,7 @@ static void have_members(struct world *w, uint32_t count)
     w->replica.member_count = count;
     for (uint32_t i = 0; i < count; i++) {
         w->replica.members[i] = (struct vxc_replica_member){
-            .id = i + 1, .role = VXC_MEMBER_VOTER, .match_index = 10 + i, .heard_ms = i};
+            .id = i + 1, .role = VXC_MEMBER_VOTER, .match_index = 10 + i, .since_contact_ms = i};
     }
 }
 
@@ -63,8 +63,8 @@ static void members_are_listed_with_role_and_address(void **state)
     client_open(w, &c);
     have_members(w, 2);
     w->replica.members[2] = w->replica.members[0]; /* in no order */
-    w->replica.members[0] =
-        (struct vxc_replica_member){.id = 9, .role = VXC_MEMBER_STANDBY, .heard_ms = UINT64_MAX};
+    w->replica.members[0] = (struct vxc_replica_member){
+        .id = 9, .role = VXC_MEMBER_STANDBY, .since_contact_ms = UINT64_MAX};
     w->replica.member_count = 3;
     client_expect(&c, client_send(&c, &m), VXC_KIND_PAGE_REPLY, &m);
     assert_int_equal(m.page_reply.rows.count, 3);
@@ -174,7 +174,7 @@ static void a_removal_that_stopped_half_way_goes_on(void **state)
     client_expect(&c, id, VXC_KIND_DONE_REPLY, &m);
     assert_int_equal(w->replica.removed, UINT64_MAX);
     assert_int_equal(vxc_fsm_member(w->state.fsm, 4, &view), 0);
-    assert_true(view.gone);
+    assert_true(view.is_removed);
     client_close(&c);
 }
 
@@ -196,9 +196,9 @@ static void a_new_primary_forgets_who_was_removed(void **state)
     world_lead(w);
     world_commit(w);
     assert_int_equal(vxc_fsm_member(w->state.fsm, 2, &view), 0);
-    assert_false(view.gone);
+    assert_false(view.is_removed);
     assert_int_equal(vxc_fsm_member(w->state.fsm, 3, &view), 0);
-    assert_true(view.gone);
+    assert_true(view.is_removed);
 }
 
 static void one_change_of_the_members_at_a_time(void **state)
@@ -345,7 +345,7 @@ static void a_change_whose_client_left_ends_all_the_same(void **state)
     client_close(&c);
     world_commit(w);
     assert_int_equal(vxc_fsm_member(w->state.fsm, 3, &view), 0);
-    assert_true(view.gone);
+    assert_true(view.is_removed);
     client_open(w, &other);
     (void)member_transfer(&other, 2);
     client_close(&other);

@@ -60,11 +60,11 @@ static void every_request_agrees_with_its_operation(void **state)
         }
         if (vxc_route(&m, &scratch, &c, &text) != 0 || reply == 0) {
             fault = "has no command or no reply";
-        } else if (schema->right == 0) {
+        } else if (schema->permission == 0) {
             fault = "has no permission";
         } else if ((schema->role == VXC_ROLE_READ) != vxc_op_is_query(op)) {
             fault = "has a role that contradicts its effect";
-        } else if (reply == VXC_KIND_PAGE_REPLY && !vxc_op_does(op, VXC_EFFECT_SCAN)) {
+        } else if (reply == VXC_KIND_PAGE_REPLY && !vxc_op_has_effect(op, VXC_EFFECT_SCAN)) {
             fault = "returns a page, but its effect is not SCAN";
         } else if (vxc_op_info(op)->nest == VXC_NEST_ANY && schema->kind >= VXC_KIND_ERROR_REPLY &&
                    (reply < VXC_KIND_DONE_REPLY || reply > VXC_KIND_TRUTH_REPLY)) {

@@ -28,8 +28,8 @@ static struct world {
 } world;
 
 __typeof__(vxc_conn_is_local) __wrap_vxc_conn_is_local;
-__typeof__(vxc_conn_is_read) __wrap_vxc_conn_is_read;
-__typeof__(vxc_conn_is_choked) __wrap_vxc_conn_is_choked;
+__typeof__(vxc_conn_is_reading) __wrap_vxc_conn_is_reading;
+__typeof__(vxc_conn_has_backpressure) __wrap_vxc_conn_has_backpressure;
 __typeof__(vxc_conn_is_stalled) __wrap_vxc_conn_is_stalled;
 __typeof__(vxc_replica_is_primary) __wrap_vxc_replica_is_primary;
 __typeof__(vxc_replica_status) __wrap_vxc_replica_status;
@@ -40,12 +40,12 @@ bool __wrap_vxc_conn_is_local(const struct vxc_conn *conn)
     return conn->is_local;
 }
 
-bool __wrap_vxc_conn_is_read(const struct vxc_conn *conn)
+bool __wrap_vxc_conn_is_reading(const struct vxc_conn *conn)
 {
     return !conn->is_paused;
 }
 
-bool __wrap_vxc_conn_is_choked(const struct vxc_conn *conn)
+bool __wrap_vxc_conn_has_backpressure(const struct vxc_conn *conn)
 {
     (void)conn;
     return false;

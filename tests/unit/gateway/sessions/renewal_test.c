@@ -18,7 +18,7 @@ static struct {
 } slow;
 
 __typeof__(vxc_conn_output_space) __real_vxc_conn_output_space, __wrap_vxc_conn_output_space;
-__typeof__(vxc_conn_await_room) __wrap_vxc_conn_await_room;
+__typeof__(vxc_conn_await_writable) __wrap_vxc_conn_await_writable;
 __typeof__(vxc_conn_acknowledged_bytes) __wrap_vxc_conn_acknowledged_bytes;
 
 size_t __wrap_vxc_conn_output_space(const struct vxc_conn *conn)
@@ -26,14 +26,14 @@ size_t __wrap_vxc_conn_output_space(const struct vxc_conn *conn)
     return conn == slow.conn ? 0 : __real_vxc_conn_output_space(conn);
 }
 
-void __wrap_vxc_conn_await_room(struct vxc_conn *conn)
+void __wrap_vxc_conn_await_writable(struct vxc_conn *conn)
 {
     assert_ptr_equal(conn, slow.conn);
 }
 
 uint64_t __wrap_vxc_conn_acknowledged_bytes(const struct vxc_conn *conn)
 {
-    return conn == slow.conn ? slow.acknowledged : vxc_conn_taken_bytes(conn);
+    return conn == slow.conn ? slow.acknowledged : vxc_conn_sent_bytes(conn);
 }
 
 static void pass(struct world *w, uint64_t ms)

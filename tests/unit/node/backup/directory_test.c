@@ -13,9 +13,9 @@ static void names_say_time_cluster_and_index(void **state)
     struct vxc_backup_file file;
 
     (void)state;
-    vxc_backup_dir_write_name(&folder, 1896055200123, 9187, name);
+    vxc_backup_dir_format_name(&folder, 1896055200123, 9187, name);
     assert_string_equal(name, "vxc-2030-01-31T02-00-00Z-cluster-ab010203-index-9187.snap");
-    assert_true(vxc_backup_dir_read_name(&folder, name, &file));
+    assert_true(vxc_backup_dir_parse_name(&folder, name, &file));
     assert_true(file.unix_ms == 1896055200000);
     assert_int_equal(file.index, 9187);
 }
@@ -40,7 +40,7 @@ static void other_names_are_not_ours(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-        if (vxc_backup_dir_read_name(&folder, names[i], &file)) {
+        if (vxc_backup_dir_parse_name(&folder, names[i], &file)) {
             fail_msg("\"%s\" is taken for one of ours", names[i]);
         }
     }
@@ -77,14 +77,14 @@ static void a_folder_is_taken_once(void **state)
     (void)state;
     init(&f);
     other = f.dir;
-    assert_int_equal(vxc_backup_dir_take(&f.dir, &f.err), 0);
-    assert_int_equal(vxc_backup_dir_take(&other, &f.err), VXC_ELOCKED);
+    assert_int_equal(vxc_backup_dir_lock(&f.dir, &f.err), 0);
+    assert_int_equal(vxc_backup_dir_lock(&other, &f.err), VXC_ELOCKED);
     other.history = &another; /* another cluster is not concerned */
-    assert_int_equal(vxc_backup_dir_take(&other, &f.err), 0);
-    vxc_backup_dir_leave(&other);
-    vxc_backup_dir_leave(&f.dir);
-    assert_int_equal(vxc_backup_dir_take(&f.dir, &f.err), 0);
-    vxc_backup_dir_leave(&f.dir);
+    assert_int_equal(vxc_backup_dir_lock(&other, &f.err), 0);
+    vxc_backup_dir_unlock(&other);
+    vxc_backup_dir_unlock(&f.dir);
+    assert_int_equal(vxc_backup_dir_lock(&f.dir, &f.err), 0);
+    vxc_backup_dir_unlock(&f.dir);
     deinit(&f);
 }
 
@@ -98,7 +98,7 @@ static void a_forked_child_does_not_keep_the_lock(void **state)
     (void)state;
     init(&f);
     assert_int_equal(pipe(alive), 0);
-    assert_int_equal(vxc_backup_dir_take(&f.dir, &f.err), 0);
+    assert_int_equal(vxc_backup_dir_lock(&f.dir, &f.err), 0);
     child = fork();
     assert_true(child >= 0);
     if (child == 0) {
@@ -107,13 +107,13 @@ static void a_forked_child_does_not_keep_the_lock(void **state)
         (void)close(alive[1]);
         _exit((int)read(alive[0], &byte, 1));
     }
-    vxc_backup_dir_leave(&f.dir);
-    rv = vxc_backup_dir_take(&f.dir, &f.err);
+    vxc_backup_dir_unlock(&f.dir);
+    rv = vxc_backup_dir_lock(&f.dir, &f.err);
     (void)close(alive[0]);
     (void)close(alive[1]);
     assert_int_equal(waitpid(child, NULL, 0), child);
     assert_int_equal(rv, 0);
-    vxc_backup_dir_leave(&f.dir);
+    vxc_backup_dir_unlock(&f.dir);
     deinit(&f);
 }
 
@@ -122,13 +122,14 @@ static void what_is_lacking_is_told(void **state)
     struct vxc_error err = {0};
 
     (void)state;
-    assert_int_equal(vxc_backup_dir_check_room("/tmp", 0, 0, "it", &err), 0);
-    assert_int_equal(vxc_backup_dir_check_room("/tmp", 1ull << 60, 0, "a backup", &err),
+    assert_int_equal(vxc_backup_dir_check_space("/tmp", 0, 0, "it", &err), 0);
+    assert_int_equal(vxc_backup_dir_check_space("/tmp", 1ull << 60, 0, "a backup", &err),
                      VXC_ENOSPC);
     assert_non_null(
         strstr(err.text, "/tmp: not enough disk space for a backup: 1152921.5 TB required, "));
     assert_non_null(strstr(err.text, " missing"));
-    assert_int_equal(vxc_backup_dir_check_room("/tmp/none-there", 0, 0, "it", &err), VXC_ENOTFOUND);
+    assert_int_equal(vxc_backup_dir_check_space("/tmp/none-there", 0, 0, "it", &err),
+                     VXC_ENOTFOUND);
 }
 
 int main(void)

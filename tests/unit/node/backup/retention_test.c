@@ -232,11 +232,11 @@ static void a_full_directory_keeps_the_newest_good_backup(void **state)
     assert_string_equal(free_space(s, 1), ".xxxx");
 }
 
-/* The disk is full: this program is linked with --wrap=vxc_backup_dir_check_room. */
-__typeof__(vxc_backup_dir_check_room) __wrap_vxc_backup_dir_check_room;
+/* The disk is full: this program is linked with --wrap=vxc_backup_dir_check_space. */
+__typeof__(vxc_backup_dir_check_space) __wrap_vxc_backup_dir_check_space;
 
-int __wrap_vxc_backup_dir_check_room(const char *path, uint64_t bytes, uint64_t stay_free,
-                                     const char *what, struct vxc_error *err)
+int __wrap_vxc_backup_dir_check_space(const char *path, uint64_t bytes, uint64_t stay_free,
+                                      const char *what, struct vxc_error *err)
 {
     (void)path;
     return vxc_error_set(err, bytes + stay_free > 0 ? VXC_ENOSPC : 0, "%s", what);

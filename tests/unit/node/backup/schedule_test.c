@@ -14,8 +14,8 @@ static struct vxc_backup_schedule view_of(uint64_t newest_unix_ms)
     return (struct vxc_backup_schedule){.every_ms = HOUR,
                                         .now_unix_ms = NOW,
                                         .newest_unix_ms = newest_unix_ms,
-                                        .watched_ms = 0,
-                                        .can_serve = true};
+                                        .waited_ms = 0,
+                                        .is_ready = true};
 }
 
 static void the_first_one_is_due_at_once(void **state)
@@ -42,7 +42,7 @@ static void others_follow_one_after_the_other(void **state)
     uint64_t before = 0;
 
     (void)state;
-    for (view.place = 1; view.place < 5; view.place++) {
+    for (view.rank = 1; view.rank < 5; view.rank++) {
         const uint64_t wait = vxc_backup_schedule_wait_ms(&view);
 
         assert_true(wait >= before + 5 * 60 * 1000);
@@ -51,9 +51,9 @@ static void others_follow_one_after_the_other(void **state)
     view.is_own = true; /* it has taken over */
     assert_int_equal(vxc_backup_schedule_wait_ms(&view), 0);
     view = view_of(0);
-    view.place = 1;
+    view.rank = 1;
     assert_true(vxc_backup_schedule_wait_ms(&view) > 0);
-    view.watched_ms = HOUR;
+    view.waited_ms = HOUR;
     assert_int_equal(vxc_backup_schedule_wait_ms(&view), 0);
 }
 
@@ -63,7 +63,7 @@ static void a_backup_of_tomorrow_holds_up_nothing(void **state)
 
     (void)state;
     assert_int_equal(vxc_backup_schedule_wait_ms(&view), HOUR); /* no storm either */
-    view.watched_ms = HOUR;
+    view.waited_ms = HOUR;
     assert_int_equal(vxc_backup_schedule_wait_ms(&view), 0);
     view = view_of(NOW + 1000); /* clocks differ a little */
     assert_int_equal(vxc_backup_schedule_wait_ms(&view), HOUR);
@@ -77,7 +77,7 @@ static void nobody_begins_while_another_one_is_at_it_or_without_a_primary(void *
     view.is_busy = true;
     assert_true(vxc_backup_schedule_wait_ms(&view) == VXC_BACKUP_NEVER);
     view = view_of(0);
-    view.can_serve = false;
+    view.is_ready = false;
     assert_true(vxc_backup_schedule_wait_ms(&view) == VXC_BACKUP_NEVER);
 }
 

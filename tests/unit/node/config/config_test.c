@@ -434,17 +434,17 @@ static void names_that_are_near_ours_are_told(void **state)
         setenv(good[i][0], good[i][1], 1);
     }
     strays[0] = '\0';
-    vxc_config_stray_variables(NULL, on_stray);
+    vxc_config_unknown_variables(NULL, on_stray);
     assert_string_equal(strays, "");
     setenv("VERTX_CLUSTER_INITAL_CLUSTER", "x", 1);
-    vxc_config_stray_variables(NULL, on_stray);
+    vxc_config_unknown_variables(NULL, on_stray);
     assert_string_equal(strays, "VERTX_CLUSTER_INITAL_CLUSTER is not a vxcd variable; did you mean "
                                 "VERTX_CLUSTER_INITIAL_CLUSTER?\n");
     unsetenv("VERTX_CLUSTER_INITAL_CLUSTER");
     strays[0] = '\0';
     setenv("VERTX_CLUSTER_ENDPOINT", "x", 1);
     setenv("VERTX_CLUSTER_I_ACCEPT_PLAINTEXT_ON", "0.0.0.0", 1);
-    vxc_config_stray_variables(NULL, on_stray);
+    vxc_config_unknown_variables(NULL, on_stray);
     assert_non_null(strstr(strays, "did you mean VERTX_CLUSTER_ENDPOINTS?\n"));
     assert_non_null(strstr(strays, "pass --i-accept-plaintext-on, or set it in the --config file"));
     unsetenv("VERTX_CLUSTER_ENDPOINT");

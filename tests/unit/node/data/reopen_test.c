@@ -79,11 +79,11 @@ static void offer_snapshot(struct vxc_node *node)
     struct vxc_engine_message offer = {
         .type = VXC_ENGINE_SNAPSHOT,
         .term = 2,
-        .image = {.index = SNAPSHOT_INDEX, .term = 2, .configuration_index = 1}};
+        .snapshot = {.index = SNAPSHOT_INDEX, .term = 2, .configuration_index = 1}};
     struct vxc_buffer encoded = {0};
 
     assert_int_equal(vxc_configuration_encode(&voters, &encoded), 0);
-    offer.image.configuration = vxc_buffer_slice(&encoded);
+    offer.snapshot.configuration = vxc_buffer_slice(&encoded);
     deliver(node, offer);
     vxc_buffer_free(&encoded);
 }
@@ -103,7 +103,7 @@ static void an_engine_restart_cancels_the_snapshot_fetch(void **state)
     struct vxc_node *node = ((struct follower *)*state)->place.node;
 
     offer_snapshot(node);
-    assert_int_equal(vxc_fetch_state(node->fetch), VXC_FETCH_ASKING);
+    assert_int_equal(vxc_fetch_state(node->fetch), VXC_FETCH_REQUESTING);
     assert_int_equal(node->state, VXC_STATE_INSTALLING);
 
     is_disk_full = true; /* the engine restarts because term 3 cannot be stored */

@@ -128,7 +128,7 @@ static void note_member(void *data, const struct vxc_member_view *view)
     size_t used = strlen(text);
 
     assert_int_equal(view->incarnation, 0);
-    assert_false(view->gone);
+    assert_false(view->is_removed);
     (void)snprintf(text + used, 200 - used, "%u=%.*s;", (unsigned)view->id, (int)view->address.size,
                    (const char *)view->address.data);
 }

@@ -108,7 +108,7 @@ static void nodes_of_one_process_make_backups_however_they_are_driven(void **sta
         await_backups(&hosts[i], BACKUPS, hosts[DISPATCHED].place.node);
         vxc_node_backup_status(hosts[i].place.node, &status);
         assert_true(status.made_total >= BACKUPS && status.last_bytes > 0);
-        assert_string_equal(status.trouble, "");
+        assert_string_equal(status.last_error, "");
     }
     assert_true(pthread_equal(hosts[DISPATCHED].logger, pthread_self()));
     vxc_node_stop(hosts[RUN].place.node);

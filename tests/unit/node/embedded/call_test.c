@@ -95,7 +95,7 @@ static void what_cannot_be_asked_is_refused_with_a_reason(void **state)
 
 static atomic_bool is_hanging;
 
-static void hang(struct vxc_letter *letter)
+static void hang(struct vxc_mailbox_message *letter)
 {
     (void)letter;
     while (atomic_load(&is_hanging)) {
@@ -105,7 +105,7 @@ static void hang(struct vxc_letter *letter)
 
 static void a_timeout_says_whether_the_request_may_take_effect(void **state)
 {
-    static struct vxc_letter letter = {.open = hang};
+    static struct vxc_mailbox_message letter = {.handler = hang};
     struct vxc_request size = vxc_request(VXC_CALL_MAP_SIZE), put = vxc_request(VXC_CALL_MAP_PUT);
     struct place p;
 

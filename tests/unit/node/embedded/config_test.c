@@ -73,9 +73,9 @@ static void every_option_has_its_default_and_can_be_set_by_name(void **state)
 
     (void)state;
     for (; vxc_config_describe(count, &option); count++) {
-        assert_string_equal(value_in(config, option.name), option.initial);
-        set(option.name, option.initial);
-        assert_string_equal(value_in(config, option.name), option.initial);
+        assert_string_equal(value_in(config, option.name), option.default_value);
+        set(option.name, option.default_value);
+        assert_string_equal(value_in(config, option.name), option.default_value);
     }
     assert_true(count >= 26);
 }

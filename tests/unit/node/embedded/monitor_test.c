@@ -128,7 +128,7 @@ static void other_threads_are_answered_only_while_the_program_dispatches(void **
 static atomic_bool hanging;
 static atomic_int ready_in_callback = 1;
 
-static void hang(struct vxc_letter *letter)
+static void hang(struct vxc_mailbox_message *letter)
 {
     (void)letter;
     atomic_store(&ready_in_callback, vxc_node_ready(place.node, NULL));
@@ -139,7 +139,7 @@ static void hang(struct vxc_letter *letter)
 
 static void a_hanging_loop_is_reported_and_recovers(void **state)
 {
-    static struct vxc_letter letter = {.open = hang};
+    static struct vxc_mailbox_message letter = {.handler = hang};
 
     (void)state;
     spawn(&place);

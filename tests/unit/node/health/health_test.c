@@ -38,17 +38,17 @@ static struct vxc_health *begin(void)
 }
 
 /* Sees the same for so long, from *now_ms on. */
-static void see(struct vxc_health *health, const struct vxc_health_sight *sight, uint64_t ms,
+static void see(struct vxc_health *health, const struct vxc_health_sample *sight, uint64_t ms,
                 uint64_t *now_ms)
 {
-    for (const uint64_t end_ms = *now_ms + ms; *now_ms < end_ms; *now_ms += VXC_HEALTH_LOOK_MS) {
-        vxc_health_judge(health, sight, *now_ms);
+    for (const uint64_t end_ms = *now_ms + ms; *now_ms < end_ms; *now_ms += VXC_HEALTH_CHECK_MS) {
+        vxc_health_evaluate(health, sight, *now_ms);
     }
 }
 
 static void a_full_disk_is_told_once_and_so_is_its_end(void **state)
 {
-    struct vxc_health_sight sight = {.data = "/d", .reader_name = "", .lack = VXC_ENOSPC};
+    struct vxc_health_sample sight = {.data = "/d", .reader_name = "", .no_space_code = VXC_ENOSPC};
     struct vxc_health *health = begin();
     uint64_t now_ms = 5000;
     char text[100];
@@ -72,7 +72,7 @@ static void a_full_disk_is_told_once_and_so_is_its_end(void **state)
     assert_int_equal(vxc_health_full_ms(health, now_ms), 0);
     vxc_health_describe(health, text, sizeof text);
     assert_string_equal(text, "");
-    sight.lacks_total++; /* full for a moment, between two looks */
+    sight.no_space_total++; /* full for a moment, between two looks */
     see(health, &sight, 1, &now_ms);
     assert_string_equal(events, "disk_full disk_has_room disk_full ");
     vxc_health_free(health);
@@ -80,8 +80,8 @@ static void a_full_disk_is_told_once_and_so_is_its_end(void **state)
 
 static void a_rejection_before_the_first_check_is_logged(void **state)
 {
-    const struct vxc_health_sight sight = {
-        .data = "/d", .reader_name = "", .lack = VXC_ENOSPC, .lacks_total = 1};
+    const struct vxc_health_sample sight = {
+        .data = "/d", .reader_name = "", .no_space_code = VXC_ENOSPC, .no_space_total = 1};
     struct vxc_health *health = begin();
     uint64_t now_ms = 5000;
 
@@ -93,7 +93,7 @@ static void a_rejection_before_the_first_check_is_logged(void **state)
 
 static void slow_flushes_are_told_once_and_so_is_their_end(void **state)
 {
-    struct vxc_health_sight sight = {.data = "/d", .reader_name = "", .flush_us = 2000};
+    struct vxc_health_sample sight = {.data = "/d", .reader_name = "", .flush_us = 2000};
     struct vxc_health *health = begin();
     uint64_t now_ms = 5000;
     char text[100];
@@ -121,7 +121,7 @@ static void slow_flushes_are_told_once_and_so_is_their_end(void **state)
 
 static void a_silent_member_is_told_once_unless_it_leaves(void **state)
 {
-    struct vxc_health_sight sight = {
+    struct vxc_health_sample sight = {
         .data = "/d", .reader_name = "", .member_count = 2, .members = {{.id = 2}, {.id = 3}}};
     struct vxc_health *health = begin();
     uint64_t now_ms = 5000;
@@ -155,27 +155,27 @@ static void a_silent_member_is_told_once_unless_it_leaves(void **state)
 }
 
 /* As a node does it: what is pinned is counted only when that is wanted. */
-static void see_reader(struct vxc_health *health, struct vxc_health_sight *sight, uint64_t pinned,
+static void see_reader(struct vxc_health *health, struct vxc_health_sample *sight, uint64_t pinned,
                        uint64_t ms, uint64_t *now_ms)
 {
-    for (const uint64_t end_ms = *now_ms + ms; *now_ms < end_ms; *now_ms += VXC_HEALTH_LOOK_MS) {
+    for (const uint64_t end_ms = *now_ms + ms; *now_ms < end_ms; *now_ms += VXC_HEALTH_CHECK_MS) {
         sight->pinned_bytes =
-            vxc_health_wants_pinned(health, sight->reader_pid, sight->reader_state, *now_ms)
+            vxc_health_wants_pinned(health, sight->reader_pid, sight->reader_txnid, *now_ms)
                 ? pinned
                 : 0;
-        vxc_health_judge(health, sight, *now_ms);
+        vxc_health_evaluate(health, sight, *now_ms);
     }
 }
 
 static void a_reader_that_pins_much_for_long_is_named(void **state)
 {
-    struct vxc_health_sight sight = {.data = "/d", .reader_name = "vxc", .reader_pid = 77};
+    struct vxc_health_sample sight = {.data = "/d", .reader_name = "vxc", .reader_pid = 77};
     struct vxc_health *health = begin();
     uint64_t now_ms = 5000;
 
     (void)state;
     for (int i = 0; i < 20; i++) { /* it reads on, and on */
-        sight.reader_state++;
+        sight.reader_txnid++;
         see_reader(health, &sight, 1ull << 40, VXC_HEALTH_READER_MS, &now_ms);
     }
     assert_string_equal(events, "");
@@ -190,7 +190,7 @@ static void a_reader_that_pins_much_for_long_is_named(void **state)
     assert_string_equal(events, "reader_pins reader_gone reader_pins ");
     assert_non_null(strstr(last_line, "pid=4711 "));
     sight.reader_pid = 0;
-    sight.reader_state = 0;
+    sight.reader_txnid = 0;
     see_reader(health, &sight, 0, 60000, &now_ms);
     assert_string_equal(events, "reader_pins reader_gone reader_pins reader_gone ");
     assert_non_null(strstr(last_line, "pid=4711 "));
@@ -199,7 +199,7 @@ static void a_reader_that_pins_much_for_long_is_named(void **state)
 
 static void little_room_is_told_before_there_is_none(void **state)
 {
-    struct vxc_health_sight sight = {.data = "/d", .reader_name = ""};
+    struct vxc_health_sample sight = {.data = "/d", .reader_name = ""};
     struct vxc_health *health = begin();
     uint64_t now_ms = 5000;
     char text[100];
@@ -228,23 +228,23 @@ static void little_room_is_told_before_there_is_none(void **state)
 
 static void a_bound_is_told_before_it_is_reached(void **state)
 {
-    struct vxc_health_sight sight = {.data = "/d", .reader_name = ""};
+    struct vxc_health_sample sight = {.data = "/d", .reader_name = ""};
     struct vxc_health *health = begin();
     uint64_t now_ms = 5000;
 
     (void)state;
-    sight.bounds[1] = (struct vxc_health_bound){"sessions", 85, 100};
+    sight.limits[1] = (struct vxc_health_usage){"sessions", 85, 100};
     see(health, &sight, 5000, &now_ms);
     assert_string_equal(events, "");
     for (int i = 0; i < 5; i++) {
-        sight.bounds[1].used = 86;
+        sight.limits[1].used = 86;
         see(health, &sight, 60000, &now_ms);
-        sight.bounds[1].used = 81;
+        sight.limits[1].used = 81;
         see(health, &sight, 60000, &now_ms);
     }
     assert_string_equal(events, "bound_near ");
     assert_non_null(strstr(last_line, "bound=sessions used=86 limit=100"));
-    sight.bounds[1].used = 79;
+    sight.limits[1].used = 79;
     see(health, &sight, 60000, &now_ms);
     assert_string_equal(events, "bound_near bound_far ");
     vxc_health_free(health);
@@ -252,16 +252,16 @@ static void a_bound_is_told_before_it_is_reached(void **state)
 
 static void a_clock_that_is_set_is_told(void **state)
 {
-    struct vxc_health_sight sight = {.data = "/d", .reader_name = "", .wall_ahead_ms = 1 << 30};
+    struct vxc_health_sample sight = {.data = "/d", .reader_name = "", .wall_offset_ms = 1 << 30};
     struct vxc_health *health = begin();
     uint64_t now_ms = 5000;
 
     (void)state;
     see(health, &sight, 5000, &now_ms);
-    sight.wall_ahead_ms += 300; /* so much goes unnoticed */
+    sight.wall_offset_ms += 300; /* so much goes unnoticed */
     see(health, &sight, 5000, &now_ms);
     assert_string_equal(events, "");
-    sight.wall_ahead_ms -= 3600000;
+    sight.wall_offset_ms -= 3600000;
     see(health, &sight, 5000, &now_ms);
     assert_string_equal(events, "clock_jumped ");
     assert_non_null(strstr(last_line, "by_ms=-3600000"));
@@ -270,7 +270,7 @@ static void a_clock_that_is_set_is_told(void **state)
 
 static void a_cluster_without_primary_is_told_unless_it_elects_one(void **state)
 {
-    struct vxc_health_sight sight = {.data = "/d", .reader_name = ""};
+    struct vxc_health_sample sight = {.data = "/d", .reader_name = ""};
     struct vxc_health *health = begin();
     uint64_t now_ms = 5000;
 
@@ -292,20 +292,20 @@ static void a_cluster_without_primary_is_told_unless_it_elects_one(void **state)
 }
 
 /* Sees a primary that decides a hundred entries a second, and a member that is so many behind. */
-static void lag(struct vxc_health *health, struct vxc_health_sight *sight, uint64_t entries,
+static void lag(struct vxc_health *health, struct vxc_health_sample *sight, uint64_t entries,
                 uint64_t ms, uint64_t *now_ms)
 {
-    for (uint64_t at = 0; at < ms; at += VXC_HEALTH_LOOK_MS) {
+    for (uint64_t at = 0; at < ms; at += VXC_HEALTH_CHECK_MS) {
         sight->commit_index += 100;
         sight->members[0].match_index = sight->commit_index - entries;
-        sight->members[0].lag_ms = entries / 100 * VXC_HEALTH_LOOK_MS;
-        see(health, sight, VXC_HEALTH_LOOK_MS, now_ms);
+        sight->members[0].lag_ms = entries / 100 * VXC_HEALTH_CHECK_MS;
+        see(health, sight, VXC_HEALTH_CHECK_MS, now_ms);
     }
 }
 
 static void a_member_that_does_not_keep_up_is_told(void **state)
 {
-    struct vxc_health_sight sight = {
+    struct vxc_health_sample sight = {
         .data = "/d", .reader_name = "", .member_count = 1, .members = {{.id = 2}}};
     struct vxc_health *health = begin();
     uint64_t now_ms = 5000;
@@ -327,7 +327,7 @@ static void a_member_that_does_not_keep_up_is_told(void **state)
 
 static void writes_are_delayed_while_nothing_is_committed(void **state)
 {
-    struct vxc_health_sight sight = {.data = "/d", .reader_name = "", .has_uncommitted = true};
+    struct vxc_health_sample sight = {.data = "/d", .reader_name = "", .has_uncommitted = true};
     struct vxc_health *health = begin();
     uint64_t now_ms = 5000;
 
@@ -346,10 +346,10 @@ static void writes_are_delayed_while_nothing_is_committed(void **state)
 
 static void a_lagging_site_is_reported_once_and_so_is_its_recovery(void **state)
 {
-    struct vxc_health_sight sight = {.data = "/d",
-                                     .reader_name = "",
-                                     .site_count = 2,
-                                     .sites = {{"b", 200}, {"c", VXC_HEALTH_SITE_LAG_MS}}};
+    struct vxc_health_sample sight = {.data = "/d",
+                                      .reader_name = "",
+                                      .site_count = 2,
+                                      .sites = {{"b", 200}, {"c", VXC_HEALTH_SITE_LAG_MS}}};
     struct vxc_health *health = begin();
     uint64_t now_ms = 5000;
 
@@ -374,7 +374,7 @@ static void a_lagging_site_is_reported_once_and_so_is_its_recovery(void **state)
 
 static void an_unknown_site_lag_is_reported_if_it_lasts(void **state)
 {
-    struct vxc_health_sight sight = {
+    struct vxc_health_sample sight = {
         .data = "/d", .reader_name = "", .site_count = 1, .sites = {{"b", 0}}};
     struct vxc_health *health = begin();
     uint64_t now_ms = 5000;
@@ -399,13 +399,13 @@ static void an_unknown_site_lag_is_reported_if_it_lasts(void **state)
 
 static void members_of_a_lagging_site_are_not_reported_again(void **state)
 {
-    struct vxc_health_sight sight = {.data = "/d",
-                                     .reader_name = "",
-                                     .commit_index = 100000,
-                                     .member_count = 1,
-                                     .members = {{.id = 2, .site = "b"}},
-                                     .site_count = 1,
-                                     .sites = {{"b", 50000}}};
+    struct vxc_health_sample sight = {.data = "/d",
+                                      .reader_name = "",
+                                      .commit_index = 100000,
+                                      .member_count = 1,
+                                      .members = {{.id = 2, .site = "b"}},
+                                      .site_count = 1,
+                                      .sites = {{"b", 50000}}};
     struct vxc_health *health = begin();
     uint64_t now_ms = 5000;
 
@@ -423,7 +423,7 @@ struct paging_load {
 };
 
 /* Returns the duration of the episode after that load. */
-static uint64_t paging_after(struct vxc_health *health, struct vxc_health_sight *sight,
+static uint64_t paging_after(struct vxc_health *health, struct vxc_health_sample *sight,
                              struct paging_load load, uint64_t seconds, uint64_t *now_ms)
 {
     for (uint64_t s = 0; s < seconds; s += load.every_s) {
@@ -440,7 +440,7 @@ static void only_sustained_reads_that_displace_pages_count_as_paging(void **stat
     const struct paging_load gets = {1, 3000, 300, 0}, warm_up = {1, 3000, 300, 4096};
     const struct paging_load commits = {6, 3000, 0, 0}, slow_disk = {1, 20, 10000, 0};
     const struct paging_load rare = {1, 20, 300, 0}, small_bursts = {6, 200, 300, 0};
-    struct vxc_health_sight sight = {.data = "/d", .reader_name = ""};
+    struct vxc_health_sample sight = {.data = "/d", .reader_name = ""};
     struct vxc_health *health = begin();
     uint64_t now_ms = 5000;
 

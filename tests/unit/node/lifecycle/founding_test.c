@@ -160,10 +160,10 @@ static void a_new_single_node_is_on_probation_for_an_hour(void **state)
     expect(0, NULL);
     assert_true(plan.awaits_peers);
     assert_int_equal(plan.founded_s, NOW_S);
-    assert_int_equal(plan.probation_s, VXC_ALONE_S);
+    assert_int_equal(plan.probation_s, VXC_PROBATION_S);
 
     store(1, 1, ID_A);
-    f.founded_s = NOW_S - VXC_ALONE_S + 1;
+    f.founded_s = NOW_S - VXC_PROBATION_S + 1;
     expect(0, NULL);
     assert_true(plan.awaits_peers);
     assert_int_equal(plan.probation_s, 1);
@@ -176,7 +176,7 @@ static void a_new_single_node_is_on_probation_for_an_hour(void **state)
     options.secret_file = "";
     expect(0, NULL);
     assert_false(plan.awaits_peers);
-    assert_int_equal(plan.probation_s, VXC_ALONE_S);
+    assert_int_equal(plan.probation_s, VXC_PROBATION_S);
 
     store(2, 9, ID_A);
     expect(0, NULL);

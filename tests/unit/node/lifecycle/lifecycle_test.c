@@ -137,7 +137,7 @@ static void timers_may_fire_during_a_long_replay(void **state)
 
     (void)state;
     assert_int_equal(vxc_node_create(&place.options, &place.node, &err), 0);
-    assert_int_equal(vxc_loop_every(place.node->loop, VXC_HEALTH_LOOK_MS, on_timer, NULL), 0);
+    assert_int_equal(vxc_loop_every(place.node->loop, VXC_HEALTH_CHECK_MS, on_timer, NULL), 0);
     is_replay_held = true;
     assert_int_equal(vxc_node_start(place.node, &err), 0);
     assert_false(is_replay_held);

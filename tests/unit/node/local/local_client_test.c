@@ -5,7 +5,7 @@
 #include "base/system/clock.h"
 #include "node/local/local_client.h"
 
-static const struct vxc_connection_who anybody = {.user = NULL};
+static const struct vxc_connection_principal anybody = {.user = NULL};
 
 static int ask_status(struct vxc_local_client *talk)
 {

@@ -12,7 +12,7 @@
 #include <cmocka.h>
 
 struct note {
-    struct vxc_letter letter; /* first */
+    struct vxc_mailbox_message letter; /* first */
     struct vxc_mailbox *mailbox;
     int opened;
     int order;
@@ -21,7 +21,7 @@ struct note {
 
 static int turn;
 
-static void open_note(struct vxc_letter *letter)
+static void open_note(struct vxc_mailbox_message *letter)
 {
     struct note *note = (struct note *)(void *)letter;
 
@@ -55,15 +55,15 @@ static void letters_are_opened_in_order_and_once(void **state)
 {
     struct vxc_loop *loop;
     struct vxc_mailbox *mailbox = create(&loop);
-    struct note a = {.letter = {.open = open_note}};
-    struct note b = {.letter = {.open = open_note}};
+    struct note a = {.letter = {.handler = open_note}};
+    struct note b = {.letter = {.handler = open_note}};
 
     (void)state;
     assert_true(vxc_mailbox_post(mailbox, &a.letter));
     assert_true(vxc_mailbox_post(mailbox, &b.letter));
     assert_true(vxc_mailbox_post(mailbox, &a.letter)); /* is posted already */
-    vxc_mailbox_open(mailbox);
-    vxc_mailbox_open(mailbox);
+    vxc_mailbox_dispatch(mailbox);
+    vxc_mailbox_dispatch(mailbox);
     assert_int_equal(a.opened, 1);
     assert_int_equal(b.opened, 1);
     assert_true(a.order < b.order);
@@ -74,13 +74,13 @@ static void a_letter_posted_while_being_opened_waits_for_the_next_turn(void **st
 {
     struct vxc_loop *loop;
     struct vxc_mailbox *mailbox = create(&loop);
-    struct note a = {.letter = {.open = open_note}, .mailbox = mailbox, .again = 1};
+    struct note a = {.letter = {.handler = open_note}, .mailbox = mailbox, .again = 1};
 
     (void)state;
     assert_true(vxc_mailbox_post(mailbox, &a.letter));
-    vxc_mailbox_open(mailbox);
+    vxc_mailbox_dispatch(mailbox);
     assert_int_equal(a.opened, 1);
-    vxc_mailbox_open(mailbox);
+    vxc_mailbox_dispatch(mailbox);
     assert_int_equal(a.opened, 2);
     destroy(mailbox, loop);
 }
@@ -89,14 +89,14 @@ static void a_closed_mailbox_opens_what_it_has_and_takes_nothing_more(void **sta
 {
     struct vxc_loop *loop;
     struct vxc_mailbox *mailbox = create(&loop);
-    struct note a = {.letter = {.open = open_note}};
+    struct note a = {.letter = {.handler = open_note}};
 
     (void)state;
     assert_true(vxc_mailbox_post(mailbox, &a.letter));
     vxc_mailbox_close(mailbox);
     assert_int_equal(a.opened, 1);
     assert_false(vxc_mailbox_post(mailbox, &a.letter));
-    vxc_mailbox_release(vxc_mailbox_keep(mailbox));
+    vxc_mailbox_release(vxc_mailbox_retain(mailbox));
     vxc_mailbox_release(mailbox);
     vxc_mailbox_release(NULL);
     vxc_loop_free(loop);
@@ -123,7 +123,7 @@ static uint64_t on_turn(void *data)
 {
     struct work *w = data;
 
-    vxc_mailbox_open(w->mailbox);
+    vxc_mailbox_dispatch(w->mailbox);
     return UINT64_MAX;
 }
 
@@ -139,7 +139,7 @@ static void *drive(void *data)
 {
     struct work *w = data;
 
-    vxc_mailbox_drive(w->mailbox);
+    vxc_mailbox_set_driver(w->mailbox);
     assert_true(vxc_mailbox_is_driver(w->mailbox));
     vxc_loop_run(w->loop);
     vxc_mailbox_end_run(w->mailbox);
@@ -158,7 +158,7 @@ static void a_call_is_done_by_the_driver_or_by_who_asks(void **state)
     vxc_loop_on_turn(w.loop, on_turn, &w);
     assert_true(vxc_mailbox_begin_run(w.mailbox));
     assert_false(vxc_mailbox_begin_run(w.mailbox));
-    assert_true(vxc_mailbox_is_run(w.mailbox));
+    assert_true(vxc_mailbox_has_driver(w.mailbox));
     assert_false(vxc_mailbox_is_driver(w.mailbox));
     assert_int_equal(pthread_create(&thread, NULL, drive, &w), 0);
     for (int i = 0; i < 100; i++) {
@@ -167,7 +167,7 @@ static void a_call_is_done_by_the_driver_or_by_who_asks(void **state)
     }
     vxc_mailbox_call(w.mailbox, end, &w);
     assert_int_equal(pthread_join(thread, NULL), 0);
-    assert_false(vxc_mailbox_is_run(w.mailbox));
+    assert_false(vxc_mailbox_has_driver(w.mailbox));
     vxc_mailbox_call(w.mailbox, do_work, &w);
     assert_true(pthread_equal(w.by, pthread_self()));
     assert_int_equal(w.done, 103);
@@ -188,7 +188,7 @@ static void a_call_that_timed_out_stays_pending_and_runs_once(void **state)
     posted_us = call.posted_us;
     assert_int_equal(vxc_mailbox_await(w.mailbox, &call, 5, NULL), VXC_ETIMEOUT);
     assert_int_equal(call.posted_us, posted_us);
-    vxc_mailbox_open(w.mailbox);
+    vxc_mailbox_dispatch(w.mailbox);
     assert_int_equal(w.done, 1);
     assert_int_equal(vxc_mailbox_await(w.mailbox, &call, 0, NULL), VXC_ETIMEOUT);
     vxc_mailbox_close(w.mailbox);
@@ -231,7 +231,7 @@ static void canceling_a_call_fails_all_its_callers(void **state)
         assert_int_equal(pthread_join(callers[i].thread, NULL), 0);
         assert_int_equal(callers[i].code, VXC_ECLOSED);
     }
-    vxc_mailbox_open(w.mailbox);
+    vxc_mailbox_dispatch(w.mailbox);
     assert_int_equal(vxc_mailbox_await(w.mailbox, &call, UINT64_MAX, NULL), VXC_ECLOSED);
     destroy(w.mailbox, w.loop);
     assert_int_equal(w.done, 1);

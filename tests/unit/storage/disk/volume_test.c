@@ -54,7 +54,7 @@ static void remote_file_systems_are_refused_and_shared_ones_doubted(void **state
 
     (void)state;
     for (size_t i = 0; i < sizeof types / sizeof types[0]; i++) {
-        if (vxc_volume_judge(types[i].type) != types[i].volume) {
+        if (vxc_volume_classify(types[i].type) != types[i].volume) {
             fail_msg("%s is misjudged", types[i].type);
         }
     }

@@ -84,7 +84,7 @@ static void the_write_of_an_old_release_is_awaited_but_not_its_child(void **stat
 {
     struct vxc_log *log = log_open_ok(path, &options);
     const int base = dup(log->base_pair.fd[0]);
-    int unlocked = openat(log->folder, LOG_SPARE_NAME, O_RDWR | O_CLOEXEC);
+    int unlocked = openat(log->dir_fd, LOG_SPARE_NAME, O_RDWR | O_CLOEXEC);
 
     (void)state;
     vxc_log_close(log);

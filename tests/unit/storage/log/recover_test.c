@@ -666,7 +666,7 @@ static void power_cuts_lose_nothing_durable(void **state)
         struct vxc_log *log;
 
         folder_empty(path);
-        assert_int_equal(vxc_log_open_on(path, &options, &sim->device, &log, &err), 0);
+        assert_int_equal(vxc_log_open_on_device(path, &options, &sim->device, &log, &err), 0);
         for (int i = 0; i < 20; i++) {
             struct sim *next;
             struct vxc_log *recovered;
@@ -682,7 +682,7 @@ static void power_cuts_lose_nothing_durable(void **state)
             vxc_log_stats(log, &stats);
             cuts_after_recycling += stats.recycled_total > 0;
             next = sim_create(&seed);
-            if (vxc_log_open_on(copy, &options, &next->device, &recovered, &err) != 0) {
+            if (vxc_log_open_on_device(copy, &options, &next->device, &recovered, &err) != 0) {
                 fail_msg("seed %llu cut %d: %s", (unsigned long long)s, i, err.text);
             }
             if (vxc_log_last_index(recovered) < durable ||
@@ -705,7 +705,7 @@ static void power_cuts_lose_nothing_durable(void **state)
             }
             vxc_log_close(recovered);
             sim = sim_create(&seed);
-            assert_int_equal(vxc_log_open_on(path, &options, &sim->device, &log, &err), 0);
+            assert_int_equal(vxc_log_open_on_device(path, &options, &sim->device, &log, &err), 0);
         }
         vxc_log_close(log);
     }
@@ -729,7 +729,7 @@ static void recovery_survives_a_power_cut_of_its_own(void **state)
     (void)state;
     folder_make_fast(path);
     folder_make_fast(copy);
-    assert_int_equal(vxc_log_open_on(path, &options, &sim->device, &log, NULL), 0);
+    assert_int_equal(vxc_log_open_on_device(path, &options, &sim->device, &log, NULL), 0);
     for (int i = 0; i < 30; i++) {
         entry_append(log, 1, 12000);
         assert_int_equal(vxc_log_flush(log), 0);
@@ -771,7 +771,7 @@ static void a_failed_write_ends_the_process(void **state)
         if (freopen("/dev/null", "w", stderr) == NULL) {
             _exit(99);
         }
-        if (vxc_log_open_on(path, &options, &sim->device, &log, NULL) == 0) {
+        if (vxc_log_open_on_device(path, &options, &sim->device, &log, NULL) == 0) {
             sim->fail_errno = EIO;
             entry_append(log, 1, 10);
             vxc_log_sync(log);
@@ -797,7 +797,7 @@ static void a_write_without_space_is_made_again(void **state)
 
     (void)state;
     folder_make_fast(path);
-    assert_int_equal(vxc_log_open_on(path, &options, &sim->device, &log, NULL), 0);
+    assert_int_equal(vxc_log_open_on_device(path, &options, &sim->device, &log, NULL), 0);
     entry_append(log, 1, 10);
     vxc_log_sync(log);
     assert_int_equal(vxc_log_durable_index(log), 1);
@@ -816,7 +816,7 @@ static void a_write_without_space_is_made_again(void **state)
         (void)vxc_log_poll(log);
         vxc_log_stats(log, &stats);
         assert_true(stats.no_space);
-        assert_int_equal(stats.lack, VXC_ENOSPC);
+        assert_int_equal(stats.shortage, VXC_ENOSPC);
         assert_in_range(vxc_log_durable_index(log), durable, durable + 1);
         assert_int_equal(
             vxc_log_append(log, vxc_log_last_index(log) + 1, 1, VXC_LOG_COMMAND, vxc_slice("x", 1)),
@@ -936,7 +936,7 @@ static void truncation_does_not_wait_for_a_write_without_space(void **state)
 
     (void)state;
     folder_make_fast(path);
-    assert_int_equal(vxc_log_open_on(path, &options, &sim->device, &log, NULL), 0);
+    assert_int_equal(vxc_log_open_on_device(path, &options, &sim->device, &log, NULL), 0);
     entry_append(log, 1, 10);
     vxc_log_sync(log);
     entry_append(log, 1, 10);

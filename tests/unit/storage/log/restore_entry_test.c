@@ -65,8 +65,8 @@ static uint64_t restore(const struct place *p, const char *data, uint64_t known)
     struct vxc_restore_entry b = {.index = BASE + 1,
                                   .term = TERM + 1,
                                   .vote_term = TERM + 2,
-                                  .known = known,
-                                  .token_at = TOKEN_AT,
+                                  .known_token = known,
+                                  .token_offset = TOKEN_AT,
                                   .entry = vxc_slice(ENTRY, sizeof ENTRY)};
     const struct vxc_log_base base = {
         .index = BASE, .term = TERM, .configuration = vxc_slice_of_string("members")};
@@ -152,10 +152,10 @@ static void every_cut_and_every_flipped_bit_of_the_record_is_noticed(void **stat
     const struct vxc_restore_entry b = {.index = 5,
                                         .term = 4,
                                         .vote_term = 6,
-                                        .known = 100,
+                                        .known_token = 100,
                                         .token = 200,
                                         .started = true,
-                                        .token_at = 12,
+                                        .token_offset = 12,
                                         .entry = vxc_slice(ENTRY, sizeof ENTRY)};
     struct vxc_buffer bytes = {0};
     struct vxc_restore_entry read;
@@ -166,7 +166,7 @@ static void every_cut_and_every_flipped_bit_of_the_record_is_noticed(void **stat
     assert_int_equal(read.index, 5);
     assert_int_equal(read.vote_term, 6);
     assert_int_equal(read.token, 200);
-    assert_int_equal(read.token_at, 12);
+    assert_int_equal(read.token_offset, 12);
     assert_true(read.started);
     assert_true(vxc_slice_equal(read.entry, b.entry));
     for (size_t size = 0; size < bytes.size; size++) {
@@ -183,7 +183,7 @@ static void every_cut_and_every_flipped_bit_of_the_record_is_noticed(void **stat
 
 static void the_token_must_fit_the_entry(void **state)
 {
-    struct vxc_restore_entry b = {.token_at = 13, .entry = vxc_slice(ENTRY, sizeof ENTRY)};
+    struct vxc_restore_entry b = {.token_offset = 13, .entry = vxc_slice(ENTRY, sizeof ENTRY)};
     struct vxc_buffer bytes = {0};
 
     (void)state;

@@ -196,7 +196,7 @@ static void check_tidy(const struct fixture *f)
     assert_false(exists(f, "install.part"));
 }
 
-static void install(struct fixture *f, const struct vxc_install_watch *watch)
+static void install(struct fixture *f, const struct vxc_install_observer *watch)
 {
     const struct vxc_install plan = plan_of(false, NEW_TERM);
     bool installed = false;
@@ -389,7 +389,7 @@ static void count_or_die(void *data, const char *step)
 static int steps_of_install(struct fixture *f)
 {
     struct killer k = {.at = -1};
-    const struct vxc_install_watch watch = {&k, count_or_die};
+    const struct vxc_install_observer watch = {&k, count_or_die};
 
     make_node(f);
     install(f, &watch);
@@ -404,7 +404,7 @@ static bool start(struct fixture *f, int at)
 
     if (child == 0) {
         struct killer k = {.at = at};
-        const struct vxc_install_watch watch = {&k, count_or_die};
+        const struct vxc_install_observer watch = {&k, count_or_die};
         bool installed;
 
         _exit(vxc_install_finish(f->data, NODE, &watch, &installed, &f->err) == 0 ? 0 : 1);
@@ -422,7 +422,7 @@ static void killed_install(struct fixture *f, int at)
 
     if (child == 0) {
         struct killer k = {.at = at};
-        const struct vxc_install_watch watch = {&k, count_or_die};
+        const struct vxc_install_observer watch = {&k, count_or_die};
         const struct vxc_install plan = plan_of(false, NEW_TERM);
         bool installed;
 

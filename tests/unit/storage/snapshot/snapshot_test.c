@@ -194,7 +194,7 @@ static uint64_t differences(struct vxc_store *a, struct vxc_store *b)
 static void check_round_trip(enum vxc_snapshot_codec compression)
 {
     struct fixture f;
-    struct vxc_snapshot_state view;
+    struct vxc_snapshot_unpacked view;
     struct vxc_snapshot_metadata read;
 
     init(&f, 11 + (uint64_t)compression);
@@ -211,10 +211,10 @@ static void check_round_trip(enum vxc_snapshot_codec compression)
     assert_int_equal(read.cluster_id[8], 9);
     assert_int_equal(read.configuration_size, strlen("configuration"));
     assert_memory_equal(read.configuration, "configuration", read.configuration_size);
-    assert_int_equal(vxc_snapshot_state_open(f.image, f.d.folder, NULL, &view, &f.err), 0);
+    assert_int_equal(vxc_snapshot_unpacked_open(f.image, f.d.folder, NULL, &view, &f.err), 0);
     assert_int_equal(differences(f.d.store, view.store), 0);
     assert_int_equal(vxc_store_digest(view.store), read.digest);
-    vxc_snapshot_state_close(&view);
+    vxc_snapshot_unpacked_close(&view);
     deinit(&f);
 }
 
@@ -276,7 +276,7 @@ static void a_hundred_thousand_rows_go_through_an_image(void **state)
     assert_int_equal(f.info.applied_index, 44);
     assert_true(f.info.file_bytes < f.info.raw_bytes);
     assert_int_equal(vxc_snapshot_verify(f.image, NULL, &progress, &f.info, &f.err), 0);
-    for (int step = VXC_SNAPSHOT_WRITING; step <= VXC_SNAPSHOT_WALKING; step++) {
+    for (int step = VXC_SNAPSHOT_WRITING; step <= VXC_SNAPSHOT_VERIFYING_ROWS; step++) {
         assert_true(ends[step] >= 1);
     }
     deinit(&f);
@@ -407,7 +407,7 @@ static void a_glance_at_both_ends_tells_what_it_is_and_whether_it_was_cut(void *
     assert_int_equal(vxc_snapshot_read_summary(f.image, &seen, &f.err), 0);
     assert_int_equal(seen.applied_index, f.info.applied_index);
     assert_int_equal(seen.file_bytes, f.info.file_bytes);
-    assert_int_equal(vxc_snapshot_rows(&seen), vxc_snapshot_rows(&f.info));
+    assert_int_equal(vxc_snapshot_row_count(&seen), vxc_snapshot_row_count(&f.info));
     assert_memory_equal(seen.sha256, f.info.sha256, sizeof seen.sha256);
     size = read_file(f.image, &bytes);
     write_file(f.other, bytes, size);
@@ -745,7 +745,7 @@ static void note_difference(void *data, const struct vxc_snapshot_difference *d)
 static void differences_are_counted_per_object(void **state)
 {
     struct fixture f;
-    struct vxc_snapshot_state before;
+    struct vxc_snapshot_unpacked before;
     struct seen seen = {.count = 0};
 
     (void)state;
@@ -756,7 +756,7 @@ static void differences_are_counted_per_object(void **state)
     fill(f.d.store, 2, 15, 5, 0);  /* 5 added */
     fill(f.d.store, 1, 10, 6, 16); /* all changed */
     fill(f.d.store, 3, 4, 7, 0);
-    assert_int_equal(vxc_snapshot_state_open(f.image, NULL, NULL, &before, &f.err), 0);
+    assert_int_equal(vxc_snapshot_unpacked_open(f.image, NULL, NULL, &before, &f.err), 0);
     assert_int_equal(vxc_snapshot_diff(before.store, f.d.store, &seen, note_difference, &f.err), 0);
     assert_int_equal(seen.count, 3);
     assert_int_equal(seen.items[0].object_id, 1);
@@ -773,7 +773,7 @@ static void differences_are_counted_per_object(void **state)
     assert_int_equal(seen.items[2].removed, 4);
     assert_null(seen.items[2].after_header.data);
     vxc_store_end_reads(f.d.store);
-    vxc_snapshot_state_close(&before);
+    vxc_snapshot_unpacked_close(&before);
     deinit(&f);
 }
 
@@ -942,7 +942,7 @@ static void compressions_have_names(void **state)
     enum vxc_snapshot_codec compression = VXC_SNAPSHOT_CODEC_PLAIN;
 
     (void)state;
-    for (unsigned i = 0; i < VXC_SNAPSHOT_CODECS; i++) {
+    for (unsigned i = 0; i < VXC_SNAPSHOT_CODEC_COUNT; i++) {
         const char *name = vxc_snapshot_codec_name((enum vxc_snapshot_codec)i);
         assert_int_equal(vxc_snapshot_codec_parse(name, &compression), 0);
         assert_int_equal(compression, i);

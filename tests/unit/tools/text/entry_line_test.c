@@ -30,7 +30,7 @@ static void what_is_written_is_read_back(void **state)
     for (size_t i = 0; i < sizeof entries / sizeof entries[0]; i++) {
         struct vxc_buffer line = {0};
         struct vxc_entry_line entry;
-        const struct vxc_entry written = {.of = VXC_ENTRY_OF_MAP,
+        const struct vxc_entry written = {.kind = VXC_ENTRY_OF_MAP,
                                           .key = entries[i].key,
                                           .value = entries[i].value,
                                           .ttl_ms = entries[i].ttl_ms};
@@ -89,8 +89,9 @@ static void what_is_wrong_is_named(void **state)
         assert_int_equal(
             vxc_entry_line_read(VXC_ENTRY_OF_MAP, vxc_slice_of_string(cases[i][0]), &entry),
             VXC_EINVAL);
-        if (strstr(entry.wrong, cases[i][1]) == NULL || strchr(entry.wrong, '\x1b') != NULL) {
-            fail_msg("%s", entry.wrong);
+        if (strstr(entry.error_text, cases[i][1]) == NULL ||
+            strchr(entry.error_text, '\x1b') != NULL) {
+            fail_msg("%s", entry.error_text);
         }
         vxc_entry_line_free(&entry);
     }
@@ -99,7 +100,7 @@ static void what_is_wrong_is_named(void **state)
 static void each_kind_has_its_members(void **state)
 {
     static const struct {
-        enum vxc_entry_of of;
+        enum vxc_entry_kind of;
         const char *line, *wrong;
     } cases[] = {
         {VXC_ENTRY_OF_SET, "{\"value\":\"a\"}", NULL},
@@ -125,8 +126,8 @@ static void each_kind_has_its_members(void **state)
         struct vxc_entry_line entry;
         const int rc = vxc_entry_line_read(cases[i].of, vxc_slice_of_string(cases[i].line), &entry);
         if (rc != (cases[i].wrong == NULL ? VXC_OK : VXC_EINVAL) ||
-            (cases[i].wrong != NULL && strstr(entry.wrong, cases[i].wrong) == NULL)) {
-            fail_msg("%s: %s", cases[i].line, entry.wrong);
+            (cases[i].wrong != NULL && strstr(entry.error_text, cases[i].wrong) == NULL)) {
+            fail_msg("%s: %s", cases[i].line, entry.error_text);
         }
         vxc_entry_line_free(&entry);
     }

@@ -162,7 +162,7 @@ static void what_a_terminal_obeys_never_stands_as_it_is(void **state)
         const struct vxc_slice bytes = vxc_slice_of_string(obeyed[i]);
         struct vxc_buffer shown = {0}, json = {0};
         assert_false(vxc_text_is_printable(bytes));
-        assert_int_equal(vxc_text_visible(&shown, bytes, VXC_TEXT_ESCAPES_SOME), 0);
+        assert_int_equal(vxc_text_escape_lines(&shown, bytes, VXC_TEXT_ESCAPES_CONTROLS), 0);
         assert_true(vxc_text_is_printable(vxc_buffer_slice(&shown)));
         if (vxc_utf8_is_valid(bytes)) {
             assert_int_equal(vxc_text_json_string(&json, bytes), 0);
@@ -175,7 +175,7 @@ static void what_a_terminal_obeys_never_stands_as_it_is(void **state)
         struct vxc_buffer shown = {0};
         assert_true(vxc_text_is_printable(vxc_slice_of_string(plain[i])));
         assert_int_equal(
-            vxc_text_visible(&shown, vxc_slice_of_string(plain[i]), VXC_TEXT_ESCAPES_ALL), 0);
+            vxc_text_escape_lines(&shown, vxc_slice_of_string(plain[i]), VXC_TEXT_ESCAPES_ALL), 0);
         assert_true(vxc_slice_equal(vxc_buffer_slice(&shown), vxc_slice_of_string(plain[i])));
         vxc_buffer_free(&shown);
     }
@@ -186,13 +186,14 @@ static void texts_of_several_lines_keep_them(void **state)
     struct vxc_buffer out = {0};
 
     (void)state;
-    assert_int_equal(vxc_text_visible(&out, S("a\tb\r\nc\\\rd\n"), VXC_TEXT_ESCAPES_SOME), 0);
+    assert_int_equal(vxc_text_escape_lines(&out, S("a\tb\r\nc\\\rd\n"), VXC_TEXT_ESCAPES_CONTROLS),
+                     0);
     assert_true(vxc_slice_equal(vxc_buffer_slice(&out), S("a\tb\r\nc\\\\0dd\n")));
     vxc_buffer_clear(&out);
-    assert_int_equal(vxc_text_visible(&out, S("\\\x1b"), VXC_TEXT_ESCAPES_ALL), 0);
+    assert_int_equal(vxc_text_escape_lines(&out, S("\\\x1b"), VXC_TEXT_ESCAPES_ALL), 0);
     assert_true(vxc_slice_equal(vxc_buffer_slice(&out), S("\\5c\\1b")));
     vxc_buffer_clear(&out);
-    assert_int_equal(vxc_text_visible(&out, S("[\"\xc2\x9b\"]\n"), VXC_TEXT_ESCAPES_JSON), 0);
+    assert_int_equal(vxc_text_escape_lines(&out, S("[\"\xc2\x9b\"]\n"), VXC_TEXT_ESCAPES_JSON), 0);
     assert_true(vxc_slice_equal(vxc_buffer_slice(&out), S("[\"\\u009b\"]\n")));
     vxc_buffer_free(&out);
 }
@@ -200,14 +201,14 @@ static void texts_of_several_lines_keep_them(void **state)
 static void what_is_not_whole_yet_is_known(void **state)
 {
     (void)state;
-    assert_int_equal(vxc_text_unfinished(S("")), 0);
-    assert_int_equal(vxc_text_unfinished(S("a")), 0);
-    assert_int_equal(vxc_text_unfinished(S("a\r")), 1);
-    assert_int_equal(vxc_text_unfinished(S("\xc3")), 1);
-    assert_int_equal(vxc_text_unfinished(S("\xc3\xa4")), 0);
-    assert_int_equal(vxc_text_unfinished(S("a\xf0\x9f\x98")), 3);
-    assert_int_equal(vxc_text_unfinished(S("\xf0\x9f\x98\x80")), 0);
-    assert_int_equal(vxc_text_unfinished(S("\x80\x80")), 0);
+    assert_int_equal(vxc_text_incomplete_size(S("")), 0);
+    assert_int_equal(vxc_text_incomplete_size(S("a")), 0);
+    assert_int_equal(vxc_text_incomplete_size(S("a\r")), 1);
+    assert_int_equal(vxc_text_incomplete_size(S("\xc3")), 1);
+    assert_int_equal(vxc_text_incomplete_size(S("\xc3\xa4")), 0);
+    assert_int_equal(vxc_text_incomplete_size(S("a\xf0\x9f\x98")), 3);
+    assert_int_equal(vxc_text_incomplete_size(S("\xf0\x9f\x98\x80")), 0);
+    assert_int_equal(vxc_text_incomplete_size(S("\x80\x80")), 0);
 }
 
 static void numbers_are_whole_and_within_64_bits(void **state)

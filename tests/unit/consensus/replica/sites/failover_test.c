@@ -232,7 +232,7 @@ static void entries_of_the_previous_epoch_stay_until_they_are_saved(void **state
     c.worlds[3].data = &discarded;
     c.worlds[3].on_discard = refuse_discard;
     start_node(&c, 3);
-    vxc_replica_disconnected(c.worlds[2].replica, 3); /* what it sent meanwhile is lost */
+    vxc_replica_on_disconnect(c.worlds[2].replica, 3); /* what it sent meanwhile is lost */
     last_index = status_of(&c, 3).last_index;
     for (int i = 0; discarded == 0 && status_of(&c, 3).last_index == last_index; i++) {
         assert_true(i < TURNS_MAX);
@@ -531,7 +531,7 @@ static void a_sole_voter_does_not_promise(void **state)
     assert_int_equal(vxc_replica_receive(c.worlds[1].replica, &message), 0);
     assert_int_equal(vxc_replica_epoch(c.worlds[1].replica), 1);
     while (message.type != VXC_PEER_SURVEY_RESULT) {
-        assert_true(vxc_replica_next(c.worlds[1].replica, 2, c.frame_bytes, &message));
+        assert_true(vxc_replica_next_message(c.worlds[1].replica, 2, c.frame_bytes, &message));
     }
     assert_false(message.survey_result.flags & VXC_SURVEY_PROMISED);
     assert_true(message.survey_result.flags & VXC_SURVEY_CANNOT_STORE);
@@ -660,14 +660,14 @@ static void a_member_that_awaits_a_snapshot_has_not_diverged(void **state)
     create(&c, "abb");
     c.worlds[3].on_install = never_finish_install;
     assert_int_equal(vxc_configuration_encode(&voters, &configuration), 0);
-    offer.engine =
-        (struct vxc_engine_message){.type = VXC_ENGINE_SNAPSHOT,
-                                    .peer = 2,
-                                    .term = term,
-                                    .image = {.index = 1000,
-                                              .term = term,
-                                              .configuration_index = 900,
-                                              .configuration = vxc_buffer_slice(&configuration)}};
+    offer.engine = (struct vxc_engine_message){
+        .type = VXC_ENGINE_SNAPSHOT,
+        .peer = 2,
+        .term = term,
+        .snapshot = {.index = 1000,
+                     .term = term,
+                     .configuration_index = 900,
+                     .configuration = vxc_buffer_slice(&configuration)}};
     heartbeat.engine = (struct vxc_engine_message){
         .type = VXC_ENGINE_APPEND,
         .peer = 2,

@@ -277,7 +277,7 @@ static void retention_yields_to_a_backup_and_to_a_snapshot(void **state)
     assert_true(status.headroom_bytes + VXC_DISK_FLOOR_BYTES + VXC_DISK_HYSTERESIS_BYTES >
                 disk_free + 2 * SEGMENT); /* it counts as free */
     vxc_replica_set_backup(c.worlds[1].replica, 0, 2 * disk_free);
-    vxc_replica_lack_snapshot(c.worlds[2].replica, VXC_ENOSPC);
+    vxc_replica_set_snapshot_shortage(c.worlds[2].replica, VXC_ENOSPC);
     turns(&c, 100);
     assert_int_equal(vxc_replica_retained_bytes(c.worlds[1].replica), 0);
     assert_int_equal(vxc_replica_retained_bytes(c.worlds[2].replica), 0);
@@ -348,7 +348,7 @@ static struct traffic observe(struct cluster *c, int count, bool writes)
 
         assert_true(!writes || vxc_replica_propose(c->worlds[id].replica, &noop, NULL) == 0);
         cluster_turn(c);
-        while (vxc_replica_next(c->worlds[id].replica, STANDBY, SIZE_MAX, &m)) {
+        while (vxc_replica_next_message(c->worlds[id].replica, STANDBY, SIZE_MAX, &m)) {
             if (m.type == VXC_PEER_ENGINE && m.engine.type == VXC_ENGINE_APPEND) {
                 sent.entries += m.engine.append.count;
             }
@@ -454,18 +454,18 @@ static void a_remote_heir_is_named_once_it_has_the_log(void **state)
     struct vxc_replica *replica = begin_transfer(&c, "b", &heir);
 
     (void)state;
-    assert_true(vxc_replica_prepares_successor(replica));
-    assert_int_equal(vxc_replica_successor(replica), 0);
-    for (int i = 0; vxc_replica_prepares_successor(replica); i++) {
+    assert_true(vxc_replica_prepares_remote_transfer(replica));
+    assert_int_equal(vxc_replica_remote_transferee(replica), 0);
+    for (int i = 0; vxc_replica_prepares_remote_transfer(replica); i++) {
         assert_true(i < TURNS_MAX);
         cluster_turn(&c);
     }
     assert_true(vxc_replica_is_primary(replica));
-    assert_int_equal(vxc_replica_successor(replica), heir);
+    assert_int_equal(vxc_replica_remote_transferee(replica), heir);
     assert_int_equal(vxc_replica_propose(replica, &checkpoint, NULL), VXC_ENOTPRIMARY);
     turns(&c, 100);
     assert_int_equal(primary(&c), heir);
-    assert_int_equal(vxc_replica_successor(replica), 0);
+    assert_int_equal(vxc_replica_remote_transferee(replica), 0);
     cluster_destroy(&c);
 }
 
@@ -478,8 +478,8 @@ static void a_local_heir_is_not_named_early(void **state)
     (void)state;
     for (int i = 0; vxc_replica_is_primary(replica); i++) {
         assert_true(i < TURNS_MAX);
-        assert_false(vxc_replica_prepares_successor(replica));
-        assert_int_equal(vxc_replica_successor(replica), 0);
+        assert_false(vxc_replica_prepares_remote_transfer(replica));
+        assert_int_equal(vxc_replica_remote_transferee(replica), 0);
         cluster_turn(&c);
     }
     cluster_destroy(&c);

@@ -216,11 +216,11 @@ static void a_reader_outlasts_a_program_that_destroyed_the_mutexes(void **state)
 static void the_file_of_an_ordinary_reader_is_kept(void **state)
 {
     const pid_t tool = start_tool(READS);
-    struct vxc_store_condition condition;
+    struct vxc_store_health condition;
 
     (void)state;
     assert_int_equal(try_open(false), 0);
-    vxc_store_condition(f.store, &condition);
+    vxc_store_health(f.store, &condition);
     assert_int_equal(condition.reader.pid, tool);
     assert_int_equal(vxc_store_lock_holder(f.store), 0);
     kill_tool(tool);

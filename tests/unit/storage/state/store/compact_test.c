@@ -50,7 +50,7 @@ static void on_compact(void *data, const struct vxc_store_compaction *news)
 static void open_store(struct fixture *f)
 {
     f->options.on_compact = on_compact;
-    f->options.data_of_compact = f;
+    f->options.on_compact_data = f;
     if (vxc_store_open(f->path, &f->options, &f->store, &f->err) != 0) {
         fail_msg("open: %s", f->err.text);
     }
@@ -185,11 +185,11 @@ static void opening_makes_a_file_smaller_and_loses_nothing(void **state)
     vxc_store_close(f.store);
     assert_int_equal(size_of_file(&f), before);
 
-    f.options.compacts = true;
+    f.options.compact_at_open = true;
     open_store(&f);
     assert_int_equal(f.told, 1);
-    assert_int_equal(f.news.before, before);
-    assert_int_equal(f.news.after, size_of_file(&f));
+    assert_int_equal(f.news.before_bytes, before);
+    assert_int_equal(f.news.after_bytes, size_of_file(&f));
     assert_true(size_of_file(&f) < VXC_MIB);
     assert_int_equal(vxc_store_digest(f.store), f.digest);
     commit(&f, MANY, 1, false); /* the same value again */
@@ -284,7 +284,7 @@ static void a_file_that_somebody_reads_stays(void **state)
     (void)state;
     init(&f);
     reader = start_reader(&f, f.path);
-    f.options.compacts = true;
+    f.options.compact_at_open = true;
     open_store(&f);
     assert_int_equal(f.told, 0);
     for (int i = 0; i < 10; i++) {
@@ -336,7 +336,7 @@ static void expect_no_belief(bool one_more)
     }
     run(&f, "cp -r $STATE $STATE.old");
     (void)snprintf(old, sizeof old, "%s.old", f.path);
-    f.options.compacts = true;
+    f.options.compact_at_open = true;
     open_store(&f);
     vxc_store_close(f.store);
     reader = start_reader(&f, old);
@@ -373,8 +373,8 @@ static void kill_at_step(const char *name)
 static _Noreturn void compact_until_killed(struct fixture *f, int steps, bool at_open)
 {
     steps_left = steps;
-    vxc_store_compact_watch = kill_at_step;
-    f->options.compacts = at_open;
+    vxc_store_compact_test_hook = kill_at_step;
+    f->options.compact_at_open = at_open;
     open_store(f);
     if (!at_open) {
         collect_until_smaller(f);
@@ -406,7 +406,7 @@ static void kill_at_each_step(bool at_open)
         steps += killed;
     }
     assert_int_equal(steps, 6);
-    f.options.compacts = true;
+    f.options.compact_at_open = true;
     open_store(&f);
     assert_true(size_of_file(&f) < VXC_MIB);
     deinit(&f);
@@ -457,7 +457,7 @@ static unsigned compactions_after_removing(size_t count, size_t step)
 static void rewriting_every_row_doubles_the_file_and_needs_no_compaction(void **state)
 {
     struct fixture f = {.folder = make_folder(),
-                        .options = {.synchronous = true, .compacts = true}};
+                        .options = {.synchronous = true, .compact_at_open = true}};
     struct vxc_store_stats stats;
 
     (void)state;
@@ -521,7 +521,7 @@ static bool is_renewal_due(struct vxc_store *store)
     bool due;
 
     (void)pthread_mutex_lock(&store->mutex);
-    due = store->renewal_due;
+    due = store->reopen_due;
     (void)pthread_mutex_unlock(&store->mutex);
     return due;
 }

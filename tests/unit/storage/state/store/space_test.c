@@ -94,8 +94,8 @@ static void expect_compaction(uint32_t page_size, bool at_open)
     if (at_open) {
         fill_disk(VALUES * VXC_MIB); /* most of the log's claim, but too little for a copy */
     }
-    f.store = open_state(f.path,
-                         (struct vxc_store_options){.reserve_bytes = RESERVE, .compacts = at_open});
+    f.store = open_state(
+        f.path, (struct vxc_store_options){.reserve_bytes = RESERVE, .compact_at_open = at_open});
     vxc_store_set_claimed(f.store, 0);
     for (const time_t start_s = test_now_s(); !at_open && compactions() == 0;
          test_check_hang(start_s)) {
@@ -124,8 +124,8 @@ static void a_compaction_does_not_give_the_only_free_pages_to_the_log(void **sta
     (void)state;
     init_emptied(4096);
     vxc_store_close(f.store);
-    f.store =
-        open_state(f.path, (struct vxc_store_options){.reserve_bytes = RESERVE, .compacts = true});
+    f.store = open_state(
+        f.path, (struct vxc_store_options){.reserve_bytes = RESERVE, .compact_at_open = true});
     assert_int_equal(compactions(), 0);
     assert_true(space().reusable >= (uint64_t)(VALUES - 1) * VXC_MIB);
     deinit();

@@ -603,7 +603,7 @@ static void wait_for_renewal(struct fixture *f, uint64_t count)
         (void)usleep(10000);
         (void)vxc_store_collect(f->store); /* as a loop does whose descriptor is readable */
         vxc_store_stats(f->store, &stats);
-    } while (stats.renewals_total < count);
+    } while (stats.reopens_total < count);
 }
 
 /* Its environment is another one then; whoever reads does not notice. */
@@ -632,9 +632,9 @@ static void memory_of_a_large_commit_is_given_back_when_nobody_reads(void **stat
         assert_int_equal(vxc_store_cursor_next(cursor, &key, &body, &f.err), 0);
     }
     vxc_store_stats(f.store, &stats);
-    assert_int_equal(stats.renewals_total, 0);
+    assert_int_equal(stats.reopens_total, 0);
     vxc_store_stats(loaded.store, &stats);
-    assert_int_equal(stats.renewals_total, 0);
+    assert_int_equal(stats.reopens_total, 0);
     vxc_store_expect_large_commit(loaded.store, false);
     vxc_store_end_reads(f.store);
     wait_for_renewal(&loaded, 1);

@@ -373,7 +373,7 @@ static void clean_rows_stay_within_their_bound(void **state)
     }
     vxc_table_freeze(d.table, &(struct vxc_store_meta){.applied_index = 1});
     assert_true(vxc_store_collect(d.store));
-    vxc_table_thaw(d.table);
+    vxc_table_finish_commit(d.table);
     for (int i = 0; i < 20; i++) {
         vxc_table_end_turn(d.table);
     }
@@ -398,7 +398,7 @@ static void preloaded_rows_are_found_without_the_store(void **state)
     }
     vxc_table_freeze(d.table, &(struct vxc_store_meta){.applied_index = 1});
     assert_true(vxc_store_collect(d.store));
-    vxc_table_thaw(d.table);
+    vxc_table_finish_commit(d.table);
     driver_close(&d);
     d.clean_bytes_max = VXC_MIB;
     driver_open(&d);
@@ -504,7 +504,7 @@ static void the_first_row_is_found_quickly_behind_many_deleted_ones(void **state
     }
     vxc_table_freeze(d.table, &(struct vxc_store_meta){.applied_index = 1});
     assert_true(vxc_store_collect(d.store));
-    vxc_table_thaw(d.table);
+    vxc_table_finish_commit(d.table);
     for (uint64_t i = 0; i < ROWS; i++) { /* quadratic without the remembered ranges: minutes */
         struct vxc_slice key;
         struct vxc_slice body;
@@ -533,12 +533,12 @@ static void freeze_without_changes_commits_only_when_meta_moved(void **state)
     (void)state;
     driver_init(&d, 1, true);
     vxc_table_freeze(d.table, &meta);
-    assert_true(vxc_table_freezing(d.table));
+    assert_true(vxc_table_has_frozen_batch(d.table));
     assert_true(vxc_store_collect(d.store));
-    vxc_table_thaw(d.table);
+    vxc_table_finish_commit(d.table);
     assert_int_equal(vxc_store_meta(d.store)->applied_index, 7);
     vxc_table_freeze(d.table, &meta);
-    assert_false(vxc_table_freezing(d.table));
+    assert_false(vxc_table_has_frozen_batch(d.table));
     driver_deinit(&d);
 }
 
