@@ -13,7 +13,7 @@ static uint64_t sum(const struct vxc_budget *b)
     return b->clean + b->dirty + b->commit + b->inflight + b->held + b->backlog;
 }
 
-static void the_parts_are_no_more_than_the_memory(void **state)
+static void the_budgets_sum_to_at_most_the_available_memory(void **state)
 {
     (void)state;
     for (uint64_t mib = 512; mib <= 64 * 1024; mib *= 2) {
@@ -24,7 +24,7 @@ static void the_parts_are_no_more_than_the_memory(void **state)
     }
 }
 
-static void little_memory_still_takes_the_largest_message(void **state)
+static void the_smallest_budget_still_fits_the_largest_frame(void **state)
 {
     const struct vxc_budget budget = vxc_budget_of(1);
 
@@ -34,7 +34,7 @@ static void little_memory_still_takes_the_largest_message(void **state)
     assert_true(budget.commit > 0 && budget.inflight > 0 && budget.clean > 0);
 }
 
-static void much_memory_has_the_usual_bounds(void **state)
+static void ample_memory_gives_the_default_limits(void **state)
 {
     struct vxc_budget budget = vxc_budget_of(64ull << 30);
 
@@ -47,9 +47,9 @@ static void much_memory_has_the_usual_bounds(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_parts_are_no_more_than_the_memory),
-        cmocka_unit_test(little_memory_still_takes_the_largest_message),
-        cmocka_unit_test(much_memory_has_the_usual_bounds),
+        cmocka_unit_test(the_budgets_sum_to_at_most_the_available_memory),
+        cmocka_unit_test(the_smallest_budget_still_fits_the_largest_frame),
+        cmocka_unit_test(ample_memory_gives_the_default_limits),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -34,7 +34,7 @@ static void slices_order_by_bytes_and_prefixes_come_first(void **state)
     assert_true(vxc_slice_compare(vxc_slice(NULL, 0), S("a")) < 0);
 }
 
-static void words_are_little_endian_and_sort_keys_big_endian(void **state)
+static void integers_are_little_endian_and_sort_keys_big_endian(void **state)
 {
     uint8_t p[8];
 
@@ -53,7 +53,7 @@ static void words_are_little_endian_and_sort_keys_big_endian(void **state)
     assert_true(vxc_load_be64(p) == UINT64_C(0x8102030405060708));
 }
 
-static void buffer_keeps_what_is_appended(void **state)
+static void buffer_grows_and_preserves_appended_bytes(void **state)
 {
     struct vxc_buffer b;
 
@@ -76,7 +76,7 @@ static void buffer_keeps_what_is_appended(void **state)
     vxc_buffer_free(&b);
 }
 
-static void buffer_refuses_what_cannot_be_allocated(void **state)
+static void buffer_rejects_oversized_growth_and_stays_unchanged(void **state)
 {
     struct vxc_buffer b = {0};
 
@@ -90,7 +90,7 @@ static void buffer_refuses_what_cannot_be_allocated(void **state)
     vxc_buffer_free(&b);
 }
 
-static void reader_gives_back_what_was_written(void **state)
+static void written_values_round_trip_through_the_reader(void **state)
 {
     struct vxc_buffer b = {0};
     struct vxc_reader r;
@@ -115,7 +115,7 @@ static void reader_gives_back_what_was_written(void **state)
     vxc_buffer_free(&b);
 }
 
-static void reader_stays_bad_after_a_short_read(void **state)
+static void reader_error_is_sticky_after_a_short_read(void **state)
 {
     struct vxc_reader r = vxc_reader(S("abc"));
 
@@ -133,7 +133,7 @@ static void reader_stays_bad_after_a_short_read(void **state)
     assert_false(vxc_reader_ok(&r));
 }
 
-static void reader_refuses_lengths_beyond_what_is_left(void **state)
+static void reader_rejects_a_length_beyond_the_remaining_bytes(void **state)
 {
     static const uint32_t lengths[] = {2, 0x7fffffff, 0x80000000, 0xffffffff};
 
@@ -162,12 +162,12 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(slices_order_by_bytes_and_prefixes_come_first),
         cmocka_unit_test(trimming_removes_only_the_given_bytes_at_both_ends),
-        cmocka_unit_test(words_are_little_endian_and_sort_keys_big_endian),
-        cmocka_unit_test(buffer_keeps_what_is_appended),
-        cmocka_unit_test(buffer_refuses_what_cannot_be_allocated),
-        cmocka_unit_test(reader_gives_back_what_was_written),
-        cmocka_unit_test(reader_stays_bad_after_a_short_read),
-        cmocka_unit_test(reader_refuses_lengths_beyond_what_is_left),
+        cmocka_unit_test(integers_are_little_endian_and_sort_keys_big_endian),
+        cmocka_unit_test(buffer_grows_and_preserves_appended_bytes),
+        cmocka_unit_test(buffer_rejects_oversized_growth_and_stays_unchanged),
+        cmocka_unit_test(written_values_round_trip_through_the_reader),
+        cmocka_unit_test(reader_error_is_sticky_after_a_short_read),
+        cmocka_unit_test(reader_rejects_a_length_beyond_the_remaining_bytes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -72,7 +72,7 @@ static void fail_with_wishes(void)
     vxc_fatal("flush failed");
 }
 
-static void broken_invariant_aborts_with_its_place(void **state)
+static void a_failed_check_aborts_and_prints_its_source_location(void **state)
 {
     char text[8192];
     int status = status_of(break_invariant, text, sizeof text);
@@ -85,7 +85,7 @@ static void broken_invariant_aborts_with_its_place(void **state)
     assert_non_null(strstr(text, "break_invariant"));
 }
 
-static void fatal_failure_ends_with_status_70_and_its_text(void **state)
+static void a_fatal_error_prints_its_message_and_exits_with_status_70(void **state)
 {
     char text[8192];
     int status = status_of(fail_a_flush, text, sizeof text);
@@ -96,7 +96,7 @@ static void fatal_failure_ends_with_status_70_and_its_text(void **state)
     assert_string_equal(text, "vxc: fatal: flush of log/0001 failed: No space\n");
 }
 
-static void last_wishes_are_done_unless_they_were_withdrawn(void **state)
+static void fatal_exit_hooks_run_in_reverse_order_unless_removed(void **state)
 {
     char text[8192];
     int status = status_of(fail_with_wishes, text, sizeof text);
@@ -119,9 +119,9 @@ static void true_condition_is_evaluated_once(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(broken_invariant_aborts_with_its_place),
-        cmocka_unit_test(fatal_failure_ends_with_status_70_and_its_text),
-        cmocka_unit_test(last_wishes_are_done_unless_they_were_withdrawn),
+        cmocka_unit_test(a_failed_check_aborts_and_prints_its_source_location),
+        cmocka_unit_test(a_fatal_error_prints_its_message_and_exits_with_status_70),
+        cmocka_unit_test(fatal_exit_hooks_run_in_reverse_order_unless_removed),
         cmocka_unit_test(true_condition_is_evaluated_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -22,7 +22,7 @@ static uint8_t *random_bytes(size_t size)
     return bytes;
 }
 
-static void known_values_hold(void **state)
+static void crc32_matches_known_test_vectors(void **state)
 {
     (void)state;
     assert_int_equal(vxc_crc32(0, "123456789", 9), 0xcbf43926);
@@ -31,7 +31,7 @@ static void known_values_hold(void **state)
     assert_int_equal(vxc_crc32(7, NULL, 0), 7);
 }
 
-static void random_input_gives_what_zlib_gives(void **state)
+static void crc32_of_random_input_matches_zlib(void **state)
 {
     uint8_t *bytes = random_bytes(SIZE_MAX_TESTED);
 
@@ -47,7 +47,7 @@ static void random_input_gives_what_zlib_gives(void **state)
     free(bytes);
 }
 
-static void input_may_come_in_pieces(void **state)
+static void incremental_crc32_equals_the_crc32_of_the_whole_input(void **state)
 {
     uint8_t *bytes = random_bytes(SIZE_MAX_TESTED);
     uint32_t whole = vxc_crc32(0, bytes, SIZE_MAX_TESTED);
@@ -63,9 +63,9 @@ static void input_may_come_in_pieces(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(known_values_hold),
-        cmocka_unit_test(random_input_gives_what_zlib_gives),
-        cmocka_unit_test(input_may_come_in_pieces),
+        cmocka_unit_test(crc32_matches_known_test_vectors),
+        cmocka_unit_test(crc32_of_random_input_matches_zlib),
+        cmocka_unit_test(incremental_crc32_equals_the_crc32_of_the_whole_input),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-static void numbers_are_those_of_the_protocol(void **state)
+static void error_codes_have_their_wire_protocol_values(void **state)
 {
     (void)state;
     assert_int_equal(VXC_OK, 0);
@@ -42,7 +42,7 @@ static void every_code_has_a_name_and_a_text(void **state)
     assert_string_equal(vxc_strerror(1), "unknown error");
 }
 
-static void layers_put_what_they_know_in_front(void **state)
+static void error_prefix_prepends_context_and_keeps_the_code(void **state)
 {
     struct vxc_error err = {0};
 
@@ -53,7 +53,7 @@ static void layers_put_what_they_know_in_front(void **state)
     assert_string_equal(err.text, "segment 0001: write of 4096 bytes failed");
 }
 
-static void a_text_may_be_part_of_the_one_that_replaces_it(void **state)
+static void error_set_accepts_the_current_message_as_an_argument(void **state)
 {
     struct vxc_error err = {0};
 
@@ -64,14 +64,14 @@ static void a_text_may_be_part_of_the_one_that_replaces_it(void **state)
     assert_string_equal(err.text, "vote-a: checksum mismatch. It comes back as node 4");
 }
 
-static void without_an_object_only_the_code_travels(void **state)
+static void error_set_and_prefix_accept_a_null_error(void **state)
 {
     (void)state;
     assert_int_equal(vxc_error_set(NULL, VXC_EBUSY, "not %s", "kept"), VXC_EBUSY);
     assert_int_equal(vxc_error_prefix(NULL, "not kept"), VXC_EINVAL);
 }
 
-static void texts_too_long_are_cut(void **state)
+static void overlong_error_messages_are_truncated(void **state)
 {
     struct vxc_error err;
     char text[2 * VXC_ERROR_TEXT_MAX];
@@ -104,12 +104,12 @@ static void errno_values_are_translated(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(numbers_are_those_of_the_protocol),
+        cmocka_unit_test(error_codes_have_their_wire_protocol_values),
         cmocka_unit_test(every_code_has_a_name_and_a_text),
-        cmocka_unit_test(layers_put_what_they_know_in_front),
-        cmocka_unit_test(a_text_may_be_part_of_the_one_that_replaces_it),
-        cmocka_unit_test(without_an_object_only_the_code_travels),
-        cmocka_unit_test(texts_too_long_are_cut),
+        cmocka_unit_test(error_prefix_prepends_context_and_keeps_the_code),
+        cmocka_unit_test(error_set_accepts_the_current_message_as_an_argument),
+        cmocka_unit_test(error_set_and_prefix_accept_a_null_error),
+        cmocka_unit_test(overlong_error_messages_are_truncated),
         cmocka_unit_test(errno_values_are_translated),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

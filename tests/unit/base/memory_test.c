@@ -27,7 +27,7 @@ static int uninstall(void **state)
     return 0;
 }
 
-static void every_function_asks_the_chosen_allocator(void **state)
+static void every_allocation_function_uses_the_custom_allocator(void **state)
 {
     void *memory[7];
 
@@ -47,7 +47,7 @@ static void every_function_asks_the_chosen_allocator(void **state)
     vxc_aligned_free(memory[6]);
 }
 
-static void nothing_of_the_caller_is_used_after_it_was_taken_back(void **state)
+static void a_custom_allocator_is_not_called_after_it_is_unset(void **state)
 {
     void *memory;
 
@@ -59,7 +59,7 @@ static void nothing_of_the_caller_is_used_after_it_was_taken_back(void **state)
     assert_int_equal(failing_heap_calls(), 0);
 }
 
-static void a_refusal_is_null_and_changes_nothing(void **state)
+static void a_failed_allocation_returns_null_and_keeps_the_old_block(void **state)
 {
     char *text = vxc_strdup("kept");
 
@@ -77,7 +77,7 @@ static void a_refusal_is_null_and_changes_nothing(void **state)
     vxc_free(text);
 }
 
-static void only_the_kth_call_fails_unless_all_after_it_do(void **state)
+static void one_shot_fault_injection_fails_only_the_kth_allocation(void **state)
 {
     void *first;
     void *third;
@@ -93,7 +93,7 @@ static void only_the_kth_call_fails_unless_all_after_it_do(void **state)
     vxc_free(third);
 }
 
-static void calloc_gives_zeros_and_sees_an_overflow(void **state)
+static void calloc_zeroes_memory_and_detects_overflow(void **state)
 {
     const uint8_t zeros[64] = {0};
     void *memory = vxc_calloc(8, 8);
@@ -105,7 +105,7 @@ static void calloc_gives_zeros_and_sees_an_overflow(void **state)
     assert_null(vxc_calloc(3, SIZE_MAX / 2));
 }
 
-static void realloc_keeps_what_was_there(void **state)
+static void realloc_preserves_the_contents(void **state)
 {
     char *memory = vxc_realloc(NULL, 5);
 
@@ -133,7 +133,7 @@ static void aligned_memory_is_aligned_and_wholly_usable(void **state)
     assert_null(vxc_aligned_malloc(4096, SIZE_MAX - 4096));
 }
 
-static void free_of_null_is_fine(void **state)
+static void free_of_null_is_a_no_op(void **state)
 {
     (void)state;
     vxc_free(NULL);
@@ -141,7 +141,7 @@ static void free_of_null_is_fine(void **state)
     assert_int_equal(failing_heap_balance(), 0);
 }
 
-static void texts_are_copied_and_formatted(void **state)
+static void strndup_and_format_allocate_the_expected_strings(void **state)
 {
     char *copy = vxc_strndup("abc", 2);
     char *whole = vxc_strndup("abc", 100);
@@ -173,15 +173,15 @@ static void the_version_has_three_numbers(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        with_heap(every_function_asks_the_chosen_allocator),
-        with_heap(nothing_of_the_caller_is_used_after_it_was_taken_back),
-        with_heap(a_refusal_is_null_and_changes_nothing),
-        with_heap(only_the_kth_call_fails_unless_all_after_it_do),
-        with_heap(calloc_gives_zeros_and_sees_an_overflow),
-        with_heap(realloc_keeps_what_was_there),
+        with_heap(every_allocation_function_uses_the_custom_allocator),
+        with_heap(a_custom_allocator_is_not_called_after_it_is_unset),
+        with_heap(a_failed_allocation_returns_null_and_keeps_the_old_block),
+        with_heap(one_shot_fault_injection_fails_only_the_kth_allocation),
+        with_heap(calloc_zeroes_memory_and_detects_overflow),
+        with_heap(realloc_preserves_the_contents),
         with_heap(aligned_memory_is_aligned_and_wholly_usable),
-        with_heap(free_of_null_is_fine),
-        with_heap(texts_are_copied_and_formatted),
+        with_heap(free_of_null_is_a_no_op),
+        with_heap(strndup_and_format_allocate_the_expected_strings),
         with_heap(the_version_has_three_numbers),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

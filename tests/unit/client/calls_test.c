@@ -18,7 +18,7 @@ static struct vxc_client *connected(void)
     return client;
 }
 
-static void maps(void **state)
+static void map_calls_put_get_replace_remove_and_expire_entries(void **state)
 {
     struct vxc_client *client = connected();
     const struct vxc_bytes key = vxc_bytes("\0k", 2);
@@ -64,7 +64,7 @@ static void maps(void **state)
     vxc_client_free(client);
 }
 
-static void sets_and_counters(void **state)
+static void set_and_counter_calls_update_and_return_their_values(void **state)
 {
     struct vxc_client *client = connected();
     int64_t value = -1;
@@ -128,7 +128,7 @@ static void a_lock_opens_the_session_that_it_needs(void **state)
     vxc_client_free(other);
 }
 
-static void what_is_missing_is_said(void **state)
+static void null_arguments_are_rejected_with_einval(void **state)
 {
     struct vxc_client *client = connected();
     struct vxc_reply reply;
@@ -149,7 +149,7 @@ static void what_is_missing_is_said(void **state)
     vxc_client_free(client);
 }
 
-static void nobody_has_to_listen_to_an_answer(void **state)
+static void a_request_without_a_callback_still_takes_effect(void **state)
 {
     struct vxc_client *client = connected();
     struct vxc_request add = vxc_request(VXC_CALL_COUNTER_ADD);
@@ -169,7 +169,7 @@ static void nobody_has_to_listen_to_an_answer(void **state)
 
 /* ---- birth ---- */
 
-static void the_environment_says_where_the_cluster_is(void **state)
+static void endpoints_default_to_the_environment_variable(void **state)
 {
     struct vxc_client *client = NULL;
 
@@ -186,12 +186,12 @@ static void the_environment_says_where_the_cluster_is(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(maps),
-        cmocka_unit_test(sets_and_counters),
+        cmocka_unit_test(map_calls_put_get_replace_remove_and_expire_entries),
+        cmocka_unit_test(set_and_counter_calls_update_and_return_their_values),
         cmocka_unit_test(a_lock_opens_the_session_that_it_needs),
-        cmocka_unit_test(what_is_missing_is_said),
-        cmocka_unit_test(nobody_has_to_listen_to_an_answer),
-        cmocka_unit_test(the_environment_says_where_the_cluster_is),
+        cmocka_unit_test(null_arguments_are_rejected_with_einval),
+        cmocka_unit_test(a_request_without_a_callback_still_takes_effect),
+        cmocka_unit_test(endpoints_default_to_the_environment_variable),
     };
     return cmocka_run_group_tests(tests, make_server, unmake_server);
 }

@@ -44,7 +44,7 @@ static struct vxc_client *client_of(const char *endpoints, uint64_t timeout_ms)
     return client;
 }
 
-static void nobody_at_the_port_is_told_as_not_reached(void **state)
+static void a_refused_connection_is_reported_as_not_reached(void **state)
 {
     struct vxc_request get = vxc_request(VXC_CALL_MAP_GET);
     struct vxc_client *client;
@@ -70,7 +70,7 @@ static void nobody_at_the_port_is_told_as_not_reached(void **state)
     (void)close(fd);
 }
 
-static void a_server_that_never_answers_costs_no_more_than_the_timeout(void **state)
+static void calls_to_an_unresponsive_server_time_out(void **state)
 {
     struct vxc_request put = vxc_request(VXC_CALL_MAP_PUT);
     struct vxc_client *client;
@@ -100,7 +100,7 @@ static void on_canceled(void *data, const struct vxc_reply *reply)
     ++*(int *)data;
 }
 
-static void freeing_ends_what_is_under_way(void **state)
+static void freeing_the_client_cancels_pending_requests(void **state)
 {
     struct vxc_request get = vxc_request(VXC_CALL_MAP_GET);
     struct vxc_client *client;
@@ -120,7 +120,7 @@ static void freeing_ends_what_is_under_way(void **state)
     (void)close(fd);
 }
 
-static void endpoints_that_cannot_be_read_are_refused(void **state)
+static void invalid_endpoints_and_options_are_rejected(void **state)
 {
     struct vxc_client_options options = vxc_client_options();
     struct vxc_client *client = NULL;
@@ -150,10 +150,10 @@ static void endpoints_that_cannot_be_read_are_refused(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(nobody_at_the_port_is_told_as_not_reached),
-        cmocka_unit_test(a_server_that_never_answers_costs_no_more_than_the_timeout),
-        cmocka_unit_test(freeing_ends_what_is_under_way),
-        cmocka_unit_test(endpoints_that_cannot_be_read_are_refused),
+        cmocka_unit_test(a_refused_connection_is_reported_as_not_reached),
+        cmocka_unit_test(calls_to_an_unresponsive_server_time_out),
+        cmocka_unit_test(freeing_the_client_cancels_pending_requests),
+        cmocka_unit_test(invalid_endpoints_and_options_are_rejected),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

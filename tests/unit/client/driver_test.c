@@ -233,7 +233,7 @@ static struct vxc_client *holder_of_gate(void)
     return a.client;
 }
 
-static void a_thread_that_waits_for_a_lock_drives_for_the_others_and_they_for_it(void **state)
+static void a_thread_waiting_for_a_lock_does_not_block_other_threads(void **state)
 {
     struct vxc_client *holder = holder_of_gate();
     struct acquiring waiting;
@@ -256,7 +256,7 @@ static void a_thread_that_waits_for_a_lock_drives_for_the_others_and_they_for_it
     vxc_client_free(holder);
 }
 
-static void the_role_goes_on_when_the_librarys_thread_stops(void **state)
+static void a_blocked_call_survives_starting_or_stopping_the_io_thread(void **state)
 {
     struct vxc_client *holder = holder_of_gate();
     struct acquiring waiting;
@@ -349,7 +349,7 @@ static void await_count(atomic_uint *count, unsigned least)
     assert_true(atomic_load(count) >= least);
 }
 
-static void callbacks_run_on_the_librarys_thread_and_others_call_beside_it(void **state)
+static void callbacks_run_on_the_io_thread_while_other_threads_make_calls(void **state)
 {
     struct counting c = {.client = client_of(NULL)};
     pthread_t threads[2];
@@ -419,7 +419,7 @@ static void check_tried(struct tried *t)
     assert_int_equal(t->pending, 0);
 }
 
-static void a_callback_that_would_wait_for_itself_is_refused(void **state)
+static void blocking_calls_from_a_callback_are_rejected(void **state)
 {
     const struct vxc_request status = vxc_request(VXC_CALL_STATUS);
     struct tried own = {.client = client_of(NULL)}, loop = {.client = client_of(NULL)};
@@ -454,7 +454,7 @@ static void on_reply_linger(void *data, const struct vxc_reply *reply)
     await_count(&slow->leave, 1);
 }
 
-static void no_lock_is_held_while_a_callback_runs(void **state)
+static void no_mutex_is_held_while_a_callback_runs(void **state)
 {
     const struct vxc_request status = vxc_request(VXC_CALL_STATUS);
     struct counting c = {.client = client_of(NULL)};
@@ -575,21 +575,21 @@ static void lose(void (*end)(struct vxc_client *other, struct vxc_client *client
     vxc_client_free(other);
 }
 
-static void the_locks_of_an_expired_session_are_told_whoever_drives(void **state)
+static void expiry_reports_lost_locks_with_or_without_the_io_thread(void **state)
 {
     (void)state;
     lose(end_by_expiry, false);
     lose(end_by_expiry, true);
 }
 
-static void the_locks_of_a_session_that_another_connection_closed_are_told(void **state)
+static void a_session_closed_by_another_connection_reports_its_lost_locks(void **state)
 {
     (void)state;
     lose(end_by_close, false);
     lose(end_by_close, true);
 }
 
-static void a_session_is_doubtful_while_the_server_is_away_and_not_when_it_is_back(void **state)
+static void a_session_is_in_doubt_while_the_server_is_down_and_then_recovers(void **state)
 {
     struct vxc_client *client;
     struct heard heard;
@@ -616,15 +616,15 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(threads_share_one_connection_and_each_gets_its_own_answers),
         cmocka_unit_test(a_session_serves_several_threads),
-        cmocka_unit_test(a_thread_that_waits_for_a_lock_drives_for_the_others_and_they_for_it),
-        cmocka_unit_test(the_role_goes_on_when_the_librarys_thread_stops),
-        cmocka_unit_test(callbacks_run_on_the_librarys_thread_and_others_call_beside_it),
-        cmocka_unit_test(a_callback_that_would_wait_for_itself_is_refused),
-        cmocka_unit_test(no_lock_is_held_while_a_callback_runs),
+        cmocka_unit_test(a_thread_waiting_for_a_lock_does_not_block_other_threads),
+        cmocka_unit_test(a_blocked_call_survives_starting_or_stopping_the_io_thread),
+        cmocka_unit_test(callbacks_run_on_the_io_thread_while_other_threads_make_calls),
+        cmocka_unit_test(blocking_calls_from_a_callback_are_rejected),
+        cmocka_unit_test(no_mutex_is_held_while_a_callback_runs),
         cmocka_unit_test(writes_of_a_session_take_effect_once_although_the_server_is_killed),
-        cmocka_unit_test(the_locks_of_an_expired_session_are_told_whoever_drives),
-        cmocka_unit_test(the_locks_of_a_session_that_another_connection_closed_are_told),
-        cmocka_unit_test(a_session_is_doubtful_while_the_server_is_away_and_not_when_it_is_back),
+        cmocka_unit_test(expiry_reports_lost_locks_with_or_without_the_io_thread),
+        cmocka_unit_test(a_session_closed_by_another_connection_reports_its_lost_locks),
+        cmocka_unit_test(a_session_is_in_doubt_while_the_server_is_down_and_then_recovers),
     };
     return cmocka_run_group_tests(tests, make_server, unmake_server);
 }

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-static void codes_of_the_public_header_have_the_names_of_our_own(void **state)
+static void public_error_codes_match_the_internal_ones(void **state)
 {
     static const struct {
         int code;
@@ -61,7 +61,7 @@ static void codes_of_the_public_header_have_the_names_of_our_own(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(codes_of_the_public_header_have_the_names_of_our_own),
+        cmocka_unit_test(public_error_codes_match_the_internal_ones),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -78,7 +78,7 @@ static void work(void)
     vxc_client_free(judge);
 }
 
-static void a_session_lives_while_the_program_works(void **state)
+static void a_session_stays_alive_while_the_program_makes_no_calls(void **state)
 {
     struct told told;
     struct vxc_client *client = client_with_session(&told, LEASE_MS);
@@ -101,7 +101,7 @@ static void a_session_lives_while_the_program_works(void **state)
     vxc_client_free(client);
 }
 
-static void callbacks_wait_for_the_programs_own_thread(void **state)
+static void callbacks_never_run_on_the_keepalive_thread(void **state)
 {
     struct told told;
     struct vxc_client *client = client_with_session(&told, LEASE_MS);
@@ -135,7 +135,7 @@ static void callbacks_wait_for_the_programs_own_thread(void **state)
     vxc_client_free(client);
 }
 
-static void a_broken_connection_is_made_again_meanwhile(void **state)
+static void the_keepalive_thread_reconnects_and_resumes_the_session(void **state)
 {
     struct told told;
     struct vxc_client *client = client_with_session(&told, 3600000);
@@ -171,7 +171,7 @@ static void a_broken_connection_is_made_again_meanwhile(void **state)
 }
 
 /* Whoever gave its session away and does nothing does not take it back. */
-static void a_session_that_was_given_away_is_left_alone(void **state)
+static void the_keepalive_thread_does_not_reclaim_a_handed_over_session(void **state)
 {
     struct told told, other;
     struct vxc_client *giver = client_with_session(&told, LEASE_MS);
@@ -198,7 +198,7 @@ static void a_session_that_was_given_away_is_left_alone(void **state)
 #ifndef __SANITIZE_THREAD__ /* whose own threads do not outlive a fork */
 /* As daemon(3) does it: the parent ends without a word, and the child goes on with all that it
  * had. */
-static void a_child_can_take_the_client_over(void **state)
+static void a_forked_child_can_take_over_the_client(void **state)
 {
     char closed = 0;
     int ends[2];
@@ -235,12 +235,12 @@ static void a_child_can_take_the_client_over(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_session_lives_while_the_program_works),
-        cmocka_unit_test(callbacks_wait_for_the_programs_own_thread),
-        cmocka_unit_test(a_broken_connection_is_made_again_meanwhile),
-        cmocka_unit_test(a_session_that_was_given_away_is_left_alone),
+        cmocka_unit_test(a_session_stays_alive_while_the_program_makes_no_calls),
+        cmocka_unit_test(callbacks_never_run_on_the_keepalive_thread),
+        cmocka_unit_test(the_keepalive_thread_reconnects_and_resumes_the_session),
+        cmocka_unit_test(the_keepalive_thread_does_not_reclaim_a_handed_over_session),
 #ifndef __SANITIZE_THREAD__
-        cmocka_unit_test(a_child_can_take_the_client_over),
+        cmocka_unit_test(a_forked_child_can_take_over_the_client),
 #endif
     };
     return cmocka_run_group_tests(tests, make_server, unmake_server);

@@ -3,7 +3,7 @@
 
 #include <sys/socket.h>
 
-static void a_member_is_welcome(void **state)
+static void the_handshake_of_a_member_is_accepted(void **state)
 {
     struct person p;
     (void)state;
@@ -75,7 +75,7 @@ static void without_a_secret_proofs_are_empty(void **state)
     end_world();
 }
 
-static void who_is_not_meant_or_does_not_fit_is_told_why(void **state)
+static void a_wrong_id_version_secret_or_cluster_is_refused_with_a_reason(void **state)
 {
     struct person p;
     (void)state;
@@ -112,7 +112,7 @@ static void who_is_not_meant_or_does_not_fit_is_told_why(void **state)
 }
 
 /* Versions to come only ever add behind the fields that there are. */
-static void a_hello_of_versions_to_come_can_be_read(void **state)
+static void a_hello_with_future_versions_and_extra_fields_is_parsed(void **state)
 {
     static const struct {
         uint8_t min, max;
@@ -145,7 +145,7 @@ static void a_hello_of_versions_to_come_can_be_read(void **state)
 
 /* It may be one by a configuration that this node was cut off from: the one who can tell is not to
  * be kept out. */
-static void who_knows_the_cluster_may_be_a_member_that_is_not_known_yet(void **state)
+static void an_unknown_node_is_accepted_if_it_presents_the_cluster_id(void **state)
 {
     struct person p;
     (void)state;
@@ -206,7 +206,7 @@ static void a_wiped_or_rolled_back_disk_is_recognised(void **state)
     end_world();
 }
 
-static void a_second_node_of_the_same_id_does_not_get_in_beside_the_first(void **state)
+static void a_second_node_with_the_id_of_a_connected_one_is_refused(void **state)
 {
     struct person p;
     struct caller first;
@@ -220,7 +220,7 @@ static void a_second_node_of_the_same_id_does_not_get_in_beside_the_first(void *
     end_world();
 }
 
-static void a_new_connection_ends_the_old_one(void **state)
+static void a_new_connection_from_a_peer_closes_its_old_one(void **state)
 {
     struct person p;
     struct vxc_message m;
@@ -241,15 +241,15 @@ static void a_new_connection_ends_the_old_one(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_member_is_welcome),
+        cmocka_unit_test(the_handshake_of_a_member_is_accepted),
         cmocka_unit_test(the_newest_common_version_is_spoken),
         cmocka_unit_test(without_a_secret_proofs_are_empty),
-        cmocka_unit_test(who_is_not_meant_or_does_not_fit_is_told_why),
-        cmocka_unit_test(a_hello_of_versions_to_come_can_be_read),
-        cmocka_unit_test(who_knows_the_cluster_may_be_a_member_that_is_not_known_yet),
+        cmocka_unit_test(a_wrong_id_version_secret_or_cluster_is_refused_with_a_reason),
+        cmocka_unit_test(a_hello_with_future_versions_and_extra_fields_is_parsed),
+        cmocka_unit_test(an_unknown_node_is_accepted_if_it_presents_the_cluster_id),
         cmocka_unit_test(a_wiped_or_rolled_back_disk_is_recognised),
-        cmocka_unit_test(a_second_node_of_the_same_id_does_not_get_in_beside_the_first),
-        cmocka_unit_test(a_new_connection_ends_the_old_one),
+        cmocka_unit_test(a_second_node_with_the_id_of_a_connected_one_is_refused),
+        cmocka_unit_test(a_new_connection_from_a_peer_closes_its_old_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

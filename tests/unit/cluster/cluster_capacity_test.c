@@ -29,7 +29,7 @@ static bool none_is_connected(void)
     return stats_of(&world.members[0]).peers_connected == 0;
 }
 
-static void a_node_full_of_clients_lets_members_in(void **state)
+static void members_can_connect_to_a_node_at_its_client_limit(void **state)
 {
     static struct caller strangers[STRANGERS];
     struct caller clients[PLACES];
@@ -75,7 +75,7 @@ static void a_node_full_of_clients_lets_members_in(void **state)
 }
 
 /* A process that may open few files has fewer clients, but still a log. */
-static void connections_are_bounded_by_the_descriptors_that_there_are(void **state)
+static void the_connection_limit_is_capped_by_the_file_descriptor_limit(void **state)
 {
     const struct vxc_message question = caller_message(VXC_KIND_STATUS);
     struct vxc_message m;
@@ -105,8 +105,8 @@ static void connections_are_bounded_by_the_descriptors_that_there_are(void **sta
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_node_full_of_clients_lets_members_in),
-        cmocka_unit_test(connections_are_bounded_by_the_descriptors_that_there_are),
+        cmocka_unit_test(members_can_connect_to_a_node_at_its_client_limit),
+        cmocka_unit_test(the_connection_limit_is_capped_by_the_file_descriptor_limit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

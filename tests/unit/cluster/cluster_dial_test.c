@@ -48,7 +48,7 @@ static struct vxc_message challenge_of(struct person *p, const char *secret,
     return m;
 }
 
-static void only_a_member_that_proved_itself_can_send_a_node_away(void **state)
+static void only_a_refusal_by_an_authenticated_member_stops_a_node(void **state)
 {
     struct person p = third_person(0);
     struct vxc_message refusal = for_ever_refused();
@@ -90,7 +90,7 @@ static void only_a_member_that_proved_itself_can_send_a_node_away(void **state)
     end_world();
 }
 
-static void a_refusal_that_may_pass_is_tried_again(void **state)
+static void a_transient_refusal_is_retried(void **state)
 {
     struct person p = third_person(0);
     struct vxc_message refusal = for_ever_refused();
@@ -118,7 +118,7 @@ static void a_refusal_that_may_pass_is_tried_again(void **state)
 
 /* Somebody stands between two nodes and changes what they say of their versions. He would have to
  * prove it. */
-static void nobody_makes_two_nodes_fall_back(void **state)
+static void a_version_downgrade_attack_fails_the_handshake(void **state)
 {
     struct person p;
     struct vxc_message hello, m, challenge;
@@ -160,7 +160,7 @@ static void nobody_makes_two_nodes_fall_back(void **state)
     end_world();
 }
 
-static void a_node_that_dials_speaks_version_2(void **state)
+static void a_dialing_node_sends_a_valid_version_2_proof(void **state)
 {
     const struct vxc_configuration three = {
         3, {{1, VXC_MEMBER_VOTER}, {2, VXC_MEMBER_VOTER}, {3, VXC_MEMBER_VOTER}}};
@@ -228,7 +228,7 @@ static void welcome(uint64_t node, struct caller *c)
 }
 
 /* Its machine takes what fits its buffers, and no more: nobody reads there. */
-static void a_member_that_takes_nothing_is_left_and_dialed_anew(void **state)
+static void a_member_that_stops_reading_is_disconnected_and_redialed(void **state)
 {
     enum { PUTS = 24, VALUE = 512 * 1024 };
     static uint8_t value[VALUE];
@@ -275,11 +275,11 @@ static void a_member_that_takes_nothing_is_left_and_dialed_anew(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_a_member_that_proved_itself_can_send_a_node_away),
-        cmocka_unit_test(a_refusal_that_may_pass_is_tried_again),
-        cmocka_unit_test(nobody_makes_two_nodes_fall_back),
-        cmocka_unit_test(a_node_that_dials_speaks_version_2),
-        cmocka_unit_test(a_member_that_takes_nothing_is_left_and_dialed_anew),
+        cmocka_unit_test(only_a_refusal_by_an_authenticated_member_stops_a_node),
+        cmocka_unit_test(a_transient_refusal_is_retried),
+        cmocka_unit_test(a_version_downgrade_attack_fails_the_handshake),
+        cmocka_unit_test(a_dialing_node_sends_a_valid_version_2_proof),
+        cmocka_unit_test(a_member_that_stops_reading_is_disconnected_and_redialed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

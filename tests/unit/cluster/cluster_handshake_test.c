@@ -211,7 +211,7 @@ static bool meet(void)
 
 /* ---- the tests ---- */
 
-static void two_ends_of_one_connection_open_it(void **state)
+static void the_handshake_succeeds_with_matching_channel_bindings(void **state)
 {
     (void)state;
     for (unsigned binding = 0; binding < 3; binding++) {
@@ -224,7 +224,7 @@ static void two_ends_of_one_connection_open_it(void **state)
 }
 
 /* Somebody has a connection with each of them and passes on all that they say. */
-static void proofs_of_another_connection_are_refused(void **state)
+static void proofs_relayed_from_another_connection_are_rejected(void **state)
 {
     static const uint8_t cases[][2] = {{1, 2}, {0, 1}, {1, 0}};
     (void)state;
@@ -268,7 +268,7 @@ static void version_1_is_not_spoken_on_an_encrypted_connection(void **state)
 }
 
 /* The steps of a change: nodes that are one step apart open connections in both directions. */
-static void nodes_one_step_apart_understand_each_other(void **state)
+static void nodes_one_step_apart_in_a_secret_rotation_can_connect(void **state)
 {
     static const char *const steps[][VXC_SECRET_COUNT] = {
         {OLD, ""}, {OLD, NEW}, {NEW, OLD}, {NEW, ""}};
@@ -321,7 +321,7 @@ static void earlier_versions_prove_the_untrimmed_secret(void **state)
     end();
 }
 
-static void a_refusal_before_any_proof_raises_no_conflict(void **state)
+static void an_unauthenticated_refusal_raises_no_cluster_conflict(void **state)
 {
     struct vxc_message m = {.kind = VXC_KIND_ERROR_REPLY, .error_reply.code = VXC_EFOREIGN};
     const char *reason;
@@ -341,13 +341,13 @@ static void a_refusal_before_any_proof_raises_no_conflict(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(two_ends_of_one_connection_open_it),
-        cmocka_unit_test(proofs_of_another_connection_are_refused),
+        cmocka_unit_test(the_handshake_succeeds_with_matching_channel_bindings),
+        cmocka_unit_test(proofs_relayed_from_another_connection_are_rejected),
         cmocka_unit_test(version_1_is_not_spoken_on_an_encrypted_connection),
-        cmocka_unit_test(nodes_one_step_apart_understand_each_other),
+        cmocka_unit_test(nodes_one_step_apart_in_a_secret_rotation_can_connect),
         cmocka_unit_test(a_byte_order_mark_and_white_space_are_not_part_of_the_secret),
         cmocka_unit_test(earlier_versions_prove_the_untrimmed_secret),
-        cmocka_unit_test(a_refusal_before_any_proof_raises_no_conflict),
+        cmocka_unit_test(an_unauthenticated_refusal_raises_no_cluster_conflict),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -224,7 +224,7 @@ static void open_links_never_serve_two_clusters(void **state)
     assert_int_equal(conflicts(), 2);
 }
 
-static void without_entry_1_only_members_may_be_founders(void **state)
+static void without_the_first_log_entry_founders_are_checked_against_members(void **state)
 {
     const struct peer_identity who = {.id = 2};
 
@@ -253,7 +253,7 @@ int main(void)
         TEST(an_empty_founder_cannot_win_against_a_member_with_data),
         TEST(a_pinned_node_votes_only_for_its_cluster),
         TEST(open_links_never_serve_two_clusters),
-        TEST(without_entry_1_only_members_may_be_founders),
+        TEST(without_the_first_log_entry_founders_are_checked_against_members),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

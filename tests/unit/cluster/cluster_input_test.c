@@ -138,7 +138,7 @@ static void throw_at(struct caller *c, const struct vxc_buffer *bytes)
     caller_hang_up(c);
 }
 
-static void a_stranger_changes_nothing(void **state)
+static void frames_from_an_unauthenticated_peer_change_no_state(void **state)
 {
     struct person p;
     (void)state;
@@ -167,7 +167,7 @@ static void a_stranger_changes_nothing(void **state)
 }
 
 /* What a member sends is looked at no less: it loses its connection, and no more. */
-static void nonsense_of_a_member_ends_its_connection(void **state)
+static void an_invalid_frame_from_a_member_only_closes_its_connection(void **state)
 {
     (void)state;
     make_world(SECRET, NODES);
@@ -196,7 +196,7 @@ static bool has_term_1000(void)
 }
 
 /* A newer release may say what this one does not know: what comes behind it counts. */
-static void a_word_of_a_later_release_is_passed_over(void **state)
+static void an_unknown_peer_message_kind_is_skipped(void **state)
 {
     struct vxc_buffer bytes = {0};
     struct person p;
@@ -218,7 +218,7 @@ static void a_word_of_a_later_release_is_passed_over(void **state)
     end_world();
 }
 
-static void frames_that_end_anywhere_change_nothing(void **state)
+static void truncated_frames_change_no_state(void **state)
 {
     struct vxc_buffer bytes = {0};
     struct person p;
@@ -257,10 +257,10 @@ static void frames_that_end_anywhere_change_nothing(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_stranger_changes_nothing),
-        cmocka_unit_test(nonsense_of_a_member_ends_its_connection),
-        cmocka_unit_test(a_word_of_a_later_release_is_passed_over),
-        cmocka_unit_test(frames_that_end_anywhere_change_nothing),
+        cmocka_unit_test(frames_from_an_unauthenticated_peer_change_no_state),
+        cmocka_unit_test(an_invalid_frame_from_a_member_only_closes_its_connection),
+        cmocka_unit_test(an_unknown_peer_message_kind_is_skipped),
+        cmocka_unit_test(truncated_frames_change_no_state),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -37,7 +37,7 @@ static struct vxc_peer_message engine_message(enum vxc_engine_message_type type)
                                      .engine = {.type = type, .term = 1000000000007}};
 }
 
-static void every_message_arrives_as_it_was_sent(void **state)
+static void every_peer_message_round_trips(void **state)
 {
     struct vxc_buffer out = {0};
     struct vxc_peer_message m = engine_message(VXC_ENGINE_APPEND_RESULT);
@@ -132,7 +132,7 @@ static struct vxc_peer_message append_of(const struct vxc_engine_entry *entries,
     return m;
 }
 
-static void entries_arrive_as_they_were_sent(void **state)
+static void append_entries_round_trip(void **state)
 {
     static struct vxc_engine_entry entries[VXC_PEER_ENTRIES_MAX];
     struct vxc_buffer out = {0};
@@ -162,7 +162,7 @@ static void entries_arrive_as_they_were_sent(void **state)
     vxc_buffer_free(&out);
 }
 
-static void the_largest_entry_fits_a_frame_and_a_larger_one_leaves_nothing(void **state)
+static void the_largest_entry_fits_a_frame_and_an_oversized_one_is_rejected(void **state)
 {
     uint8_t *bytes = calloc(1, VXC_PEER_FRAME_SIZE_MAX);
     struct vxc_engine_entry entry = {
@@ -200,7 +200,7 @@ static int decoded(const struct vxc_buffer *payload, size_t size)
     return rv;
 }
 
-static void an_append_that_ends_anywhere_else_is_refused(void **state)
+static void a_truncated_append_is_rejected(void **state)
 {
     struct vxc_engine_entry entries[3] = {{1, 1, vxc_slice("abc", 3)},
                                           {1, 2, vxc_slice("", 0)},
@@ -223,7 +223,7 @@ static void an_append_that_ends_anywhere_else_is_refused(void **state)
 }
 
 /* count at 32, the size of all entries at 36, the first entry's term at 40, type 48, size 50. */
-static void numbers_that_promise_more_than_there_is_are_refused(void **state)
+static void an_append_with_an_invalid_count_size_type_or_term_is_rejected(void **state)
 {
     static const struct {
         size_t at;
@@ -256,7 +256,7 @@ static void numbers_that_promise_more_than_there_is_are_refused(void **state)
     vxc_buffer_free(&out);
 }
 
-static void other_kinds_are_not_for_the_replica(void **state)
+static void non_replication_message_kinds_are_rejected(void **state)
 {
     static const uint16_t kinds[] = {1, 21, 300, 303, 318, 321, 323, 324, 65535};
     struct vxc_peer_message back;
@@ -271,12 +271,12 @@ static void other_kinds_are_not_for_the_replica(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_message_arrives_as_it_was_sent),
-        cmocka_unit_test(entries_arrive_as_they_were_sent),
-        cmocka_unit_test(the_largest_entry_fits_a_frame_and_a_larger_one_leaves_nothing),
-        cmocka_unit_test(an_append_that_ends_anywhere_else_is_refused),
-        cmocka_unit_test(numbers_that_promise_more_than_there_is_are_refused),
-        cmocka_unit_test(other_kinds_are_not_for_the_replica),
+        cmocka_unit_test(every_peer_message_round_trips),
+        cmocka_unit_test(append_entries_round_trip),
+        cmocka_unit_test(the_largest_entry_fits_a_frame_and_an_oversized_one_is_rejected),
+        cmocka_unit_test(a_truncated_append_is_rejected),
+        cmocka_unit_test(an_append_with_an_invalid_count_size_type_or_term_is_rejected),
+        cmocka_unit_test(non_replication_message_kinds_are_rejected),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -53,7 +53,7 @@ static int end(void **state)
 
 /* A member that is down is looked for at each place where it may be, and each has its own
  * answer. */
-static void answers_that_take_turns_are_told_once_each(void **state)
+static void alternating_refusals_are_each_logged_once_per_interval(void **state)
 {
     struct vxc_cluster *c = *state;
     struct peer *peer = &c->peers[0];
@@ -72,7 +72,7 @@ static void answers_that_take_turns_are_told_once_each(void **state)
     assert_non_null(strstr(last_line, "kept_back=49"));
 }
 
-static void members_and_strangers_are_told_apart(void **state)
+static void refusal_logs_are_limited_per_member_and_jointly_for_unknown_peers(void **state)
 {
     struct vxc_cluster *c = *state;
 
@@ -85,7 +85,7 @@ static void members_and_strangers_are_told_apart(void **state)
 }
 
 /* More kinds than are remembered: the oldest gives way, and nothing is lost but its count. */
-static void every_new_code_is_told(void **state)
+static void every_new_error_code_is_logged(void **state)
 {
     struct vxc_cluster *c = *state;
 
@@ -99,9 +99,11 @@ static void every_new_code_is_told(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(answers_that_take_turns_are_told_once_each, begin, end),
-        cmocka_unit_test_setup_teardown(members_and_strangers_are_told_apart, begin, end),
-        cmocka_unit_test_setup_teardown(every_new_code_is_told, begin, end),
+        cmocka_unit_test_setup_teardown(alternating_refusals_are_each_logged_once_per_interval,
+                                        begin, end),
+        cmocka_unit_test_setup_teardown(
+            refusal_logs_are_limited_per_member_and_jointly_for_unknown_peers, begin, end),
+        cmocka_unit_test_setup_teardown(every_new_error_code_is_logged, begin, end),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

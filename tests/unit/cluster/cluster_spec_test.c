@@ -43,7 +43,7 @@ static struct vxc_cluster_spec parsed(const char *text)
     return spec;
 }
 
-static void ids_and_addresses_come_in_the_order_written(void **state)
+static void members_are_parsed_in_the_order_written(void **state)
 {
     struct vxc_cluster_spec spec =
         parsed("2=127.0.0.1:7402,1=node-a.example:65535,4294967295=[fd00::3]:1");
@@ -58,7 +58,7 @@ static void ids_and_addresses_come_in_the_order_written(void **state)
     assert_string_equal(spec.members[2].address, "[fd00::3]:1");
 }
 
-static void one_member_and_sixteen_are_clusters(void **state)
+static void a_list_may_have_one_to_sixteen_members(void **state)
 {
     char text[512] = "";
     size_t used = 0;
@@ -74,7 +74,7 @@ static void one_member_and_sixteen_are_clusters(void **state)
     expect_initial(text, "at most 16");
 }
 
-static void a_name_may_be_as_long_as_names_are(void **state)
+static void host_names_are_accepted_up_to_the_dns_length_limits(void **state)
 {
     char name[254], text[300];
 
@@ -94,7 +94,7 @@ static void a_name_may_be_as_long_as_names_are(void **state)
     expect_initial(text, "invalid host");
 }
 
-static void ids_stand_once_and_are_numbers(void **state)
+static void ids_must_be_unique_positive_integers(void **state)
 {
     (void)state;
     expect_initial("1=a:1,2=b:1,1=c:1", "item 3, \"1=c:1\": duplicate id");
@@ -113,7 +113,7 @@ static void ids_stand_once_and_are_numbers(void **state)
     expect_initial("1=", "expected ID=HOST:PORT");
 }
 
-static void addresses_stand_once(void **state)
+static void duplicate_addresses_are_rejected(void **state)
 {
     (void)state;
     expect_initial("1=a:1,2=a:1", "item 2, \"2=a:1\": duplicate address");
@@ -136,7 +136,7 @@ static void ports_are_from_1_to_65535(void **state)
     expect_initial("1=a:http", "the port must be a number");
 }
 
-static void hosts_are_names_or_addresses(void **state)
+static void hosts_must_be_valid_names_or_ip_addresses(void **state)
 {
     (void)state;
     expect_initial("1=:1", "invalid host");
@@ -158,7 +158,7 @@ static void hosts_are_names_or_addresses(void **state)
     assert_int_equal(parsed("1=node_1.a-b:1,2=[::ffff:1.2.3.4]:1,3=1.2.3.4:1,4=n1:1").count, 4);
 }
 
-static void no_part_is_empty(void **state)
+static void empty_list_items_are_rejected(void **state)
 {
     (void)state;
     expect_initial("", "item 1 is empty");
@@ -169,7 +169,7 @@ static void no_part_is_empty(void **state)
     expect_join("a:1,", "item 2 is empty");
 }
 
-static void a_long_wrong_part_is_shown_in_part(void **state)
+static void a_long_invalid_item_is_truncated_in_the_error_message(void **state)
 {
     struct vxc_cluster_spec spec;
     struct vxc_error err = {0};
@@ -183,7 +183,7 @@ static void a_long_wrong_part_is_shown_in_part(void **state)
     assert_true(strlen(err.text) < 200);
 }
 
-static void whom_to_ask_has_no_id(void **state)
+static void a_join_list_has_addresses_without_ids(void **state)
 {
     struct vxc_cluster_spec spec;
 
@@ -222,7 +222,7 @@ static void refuse_advertised(const char *text, const char *message)
     }
 }
 
-static void what_is_advertised_may_do_without_a_port(void **state)
+static void an_advertised_address_needs_a_valid_host_but_no_port(void **state)
 {
     (void)state;
     expect_advertised("node-a.example", "node-a.example", 0);
@@ -248,17 +248,17 @@ static void what_is_advertised_may_do_without_a_port(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(ids_and_addresses_come_in_the_order_written),
-        cmocka_unit_test(one_member_and_sixteen_are_clusters),
-        cmocka_unit_test(a_name_may_be_as_long_as_names_are),
-        cmocka_unit_test(ids_stand_once_and_are_numbers),
-        cmocka_unit_test(addresses_stand_once),
+        cmocka_unit_test(members_are_parsed_in_the_order_written),
+        cmocka_unit_test(a_list_may_have_one_to_sixteen_members),
+        cmocka_unit_test(host_names_are_accepted_up_to_the_dns_length_limits),
+        cmocka_unit_test(ids_must_be_unique_positive_integers),
+        cmocka_unit_test(duplicate_addresses_are_rejected),
         cmocka_unit_test(ports_are_from_1_to_65535),
-        cmocka_unit_test(hosts_are_names_or_addresses),
-        cmocka_unit_test(no_part_is_empty),
-        cmocka_unit_test(a_long_wrong_part_is_shown_in_part),
-        cmocka_unit_test(whom_to_ask_has_no_id),
-        cmocka_unit_test(what_is_advertised_may_do_without_a_port),
+        cmocka_unit_test(hosts_must_be_valid_names_or_ip_addresses),
+        cmocka_unit_test(empty_list_items_are_rejected),
+        cmocka_unit_test(a_long_invalid_item_is_truncated_in_the_error_message),
+        cmocka_unit_test(a_join_list_has_addresses_without_ids),
+        cmocka_unit_test(an_advertised_address_needs_a_valid_host_but_no_port),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -3,7 +3,7 @@
 
 #include <unistd.h>
 
-static void options_that_contradict_the_data_are_refused(void **state)
+static void an_initial_cluster_that_contradicts_the_stored_one_is_refused(void **state)
 {
     struct member *m = &world.members[0];
     struct vxc_error err = {0};
@@ -76,7 +76,7 @@ static void start_alone(struct member *m, const char *name)
 
 /* A node that began a cluster in an empty directory may be a member whose disk is not there.
  * Whoever misses it has to mean it, and to prove that it knows the secret. */
-static void only_a_cluster_that_misses_it_ends_a_node_alone(void **state)
+static void a_new_single_node_stops_only_if_an_authenticated_cluster_claims_it(void **state)
 {
     struct member *m = &world.members[0];
     struct vxc_error err = {0};
@@ -113,7 +113,7 @@ static void only_a_cluster_that_misses_it_ends_a_node_alone(void **state)
 }
 
 /* It belongs to nobody: it waits, asks, and is told to be added. */
-static void a_node_that_joins_waits_for_being_added(void **state)
+static void a_joining_node_retries_while_it_has_not_been_added(void **state)
 {
     struct member *m = &world.members[0];
     struct vxc_error err = {0};
@@ -152,10 +152,10 @@ static void a_node_that_joins_waits_for_being_added(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(options_that_contradict_the_data_are_refused),
+        cmocka_unit_test(an_initial_cluster_that_contradicts_the_stored_one_is_refused),
         cmocka_unit_test(a_node_with_a_cluster_of_its_own_cannot_join),
-        cmocka_unit_test(only_a_cluster_that_misses_it_ends_a_node_alone),
-        cmocka_unit_test(a_node_that_joins_waits_for_being_added),
+        cmocka_unit_test(a_new_single_node_stops_only_if_an_authenticated_cluster_claims_it),
+        cmocka_unit_test(a_joining_node_retries_while_it_has_not_been_added),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -20,7 +20,7 @@ static void member(struct vxc_cluster *c, uint64_t id, uint8_t version)
     }
 }
 
-static void the_oldest_member_decides(void **state)
+static void the_cluster_version_is_the_lowest_member_version(void **state)
 {
     static const struct {
         uint8_t of_2, of_3; /* 0: not heard yet */
@@ -42,7 +42,7 @@ static void the_oldest_member_decides(void **state)
 }
 
 /* Who is no member, or none any more, is not asked. */
-static void only_members_count(void **state)
+static void non_members_do_not_lower_the_cluster_version(void **state)
 {
     struct vxc_cluster *c = calloc(1, sizeof *c);
     (void)state;
@@ -58,8 +58,8 @@ static void only_members_count(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_oldest_member_decides),
-        cmocka_unit_test(only_members_count),
+        cmocka_unit_test(the_cluster_version_is_the_lowest_member_version),
+        cmocka_unit_test(non_members_do_not_lower_the_cluster_version),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

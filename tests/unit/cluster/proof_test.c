@@ -117,7 +117,7 @@ static void expect(const struct talk *t, int count, const char *hex)
     assert_string_equal(text, hex);
 }
 
-static void proofs_are_what_they_were(void **state)
+static void proofs_match_their_golden_values(void **state)
 {
     struct talk one = talk(1);
     struct talk two = talk(2);
@@ -148,7 +148,7 @@ static bool covers(struct talk *t, int count, int message, size_t at)
 }
 
 /* Their first bytes, the last ones before a proof, and fields that only a later release knows. */
-static void version_2_covers_whole_messages(void **state)
+static void a_version_2_proof_covers_whole_messages(void **state)
 {
     struct talk t = talk(2);
     const size_t before_proof = t.said[1].size - VXC_PROOF_SIZE - 4 - 1;
@@ -170,7 +170,7 @@ static void version_2_covers_whole_messages(void **state)
 }
 
 /* The end of one message cannot become the beginning of the next. */
-static void version_2_covers_where_messages_end(void **state)
+static void a_version_2_proof_covers_message_boundaries(void **state)
 {
     uint8_t one[VXC_PROOF_SIZE];
     uint8_t other[VXC_PROOF_SIZE];
@@ -184,7 +184,7 @@ static void version_2_covers_where_messages_end(void **state)
     end_talk(&t);
 }
 
-static void a_proof_is_of_one_secret_connection_and_version(void **state)
+static void a_proof_depends_on_secret_channel_binding_and_version(void **state)
 {
     uint8_t proofs[4][VXC_PROOF_SIZE];
     struct talk t = talk(2);
@@ -204,7 +204,7 @@ static void a_proof_is_of_one_secret_connection_and_version(void **state)
     end_talk(&t);
 }
 
-static void only_a_handshake_can_be_proved(void **state)
+static void a_transcript_rejects_foreign_malformed_and_excess_messages(void **state)
 {
     struct vxc_transcript t = {0};
     struct vxc_buffer said = hello();
@@ -224,11 +224,11 @@ static void only_a_handshake_can_be_proved(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(proofs_are_what_they_were),
-        cmocka_unit_test(version_2_covers_whole_messages),
-        cmocka_unit_test(version_2_covers_where_messages_end),
-        cmocka_unit_test(a_proof_is_of_one_secret_connection_and_version),
-        cmocka_unit_test(only_a_handshake_can_be_proved),
+        cmocka_unit_test(proofs_match_their_golden_values),
+        cmocka_unit_test(a_version_2_proof_covers_whole_messages),
+        cmocka_unit_test(a_version_2_proof_covers_message_boundaries),
+        cmocka_unit_test(a_proof_depends_on_secret_channel_binding_and_version),
+        cmocka_unit_test(a_transcript_rejects_foreign_malformed_and_excess_messages),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

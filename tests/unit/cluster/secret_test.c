@@ -71,7 +71,7 @@ static void expect(enum vxc_secret_slot which, bool is_new, const char *text)
         vxc_slice_equal(vxc_buffer_slice(&secrets.slots[which].bytes), vxc_slice_of_string(text)));
 }
 
-static void the_files_are_followed(void **state)
+static void secrets_are_reloaded_when_their_files_change(void **state)
 {
     (void)state;
     put(file, OLD "\n", 0600);
@@ -93,7 +93,7 @@ static void the_files_are_followed(void **state)
     expect(VXC_SECRET_OTHER, false, "");
 }
 
-static void a_file_that_does_not_fit_changes_nothing_and_is_told_once(void **state)
+static void an_invalid_file_keeps_the_old_secret_and_is_reported_once(void **state)
 {
     (void)state;
     put(file, OLD, 0600);
@@ -127,7 +127,7 @@ static void a_file_that_does_not_fit_changes_nothing_and_is_told_once(void **sta
     expect(VXC_SECRET_OWN, true, OLD);
 }
 
-static void without_a_path_they_stay(void **state)
+static void secrets_are_not_reloaded_without_a_path(void **state)
 {
     (void)state;
     put(file, OLD, 0600);
@@ -140,10 +140,10 @@ static void without_a_path_they_stay(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(the_files_are_followed, begin, end),
-        cmocka_unit_test_setup_teardown(a_file_that_does_not_fit_changes_nothing_and_is_told_once,
+        cmocka_unit_test_setup_teardown(secrets_are_reloaded_when_their_files_change, begin, end),
+        cmocka_unit_test_setup_teardown(an_invalid_file_keeps_the_old_secret_and_is_reported_once,
                                         begin, end),
-        cmocka_unit_test_setup_teardown(without_a_path_they_stay, begin, end),
+        cmocka_unit_test_setup_teardown(secrets_are_not_reloaded_without_a_path, begin, end),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -405,7 +405,7 @@ static void check_variants(const struct bounds_case *c)
 
 /* ---- tests ---- */
 
-static void a_write_does_not_grow_with_the_state(void **state)
+static void the_cost_of_a_write_does_not_grow_with_the_state(void **state)
 {
     const struct bounds_case *c = *state;
 
@@ -415,7 +415,7 @@ static void a_write_does_not_grow_with_the_state(void **state)
     }
 }
 
-static void every_write_has_a_case(void **state)
+static void every_write_operation_has_a_bounds_test_case(void **state)
 {
     bool has_case[VXC_OP_NUMBERS] = {false};
 
@@ -432,7 +432,7 @@ static void every_write_has_a_case(void **state)
 }
 
 /* Also shows that the measurement detects growth. */
-static void removals_grow_in_the_format_before_marks(void **state)
+static void removal_cost_grows_with_the_state_in_formats_without_marks(void **state)
 {
     static const struct bounds_case unbounded[] = {
         CASE(NODE_JOIN, OBJECTS | OBSERVED, .queue = join_with_all),
@@ -450,7 +450,7 @@ static void removals_grow_in_the_format_before_marks(void **state)
 }
 
 /* Each command alone fits the allowance. */
-static void the_commands_of_an_entry_share_one_allowance(void **state)
+static void the_commands_of_an_entry_share_one_removal_allowance(void **state)
 {
     enum { ITEMS = 200, PAIRS = 30, ROWS_PER_ITEM = 3, ROWS_PER_COMMAND = 4 };
     uint64_t sessions[PAIRS];
@@ -507,7 +507,7 @@ static uint64_t rows_to_drop_events(unsigned namespaces)
 }
 
 /* VXC_EVENT_ROWS_MAX bounds them only per namespace. */
-static void dropped_events_do_not_grow_with_the_namespaces(void **state)
+static void the_cost_of_dropping_events_does_not_grow_with_the_namespace_count(void **state)
 {
     const uint64_t small = rows_to_drop_events(6), large = rows_to_drop_events(60);
 
@@ -582,10 +582,10 @@ static void a_read_changes_no_row(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_write_has_a_case),
-        cmocka_unit_test(removals_grow_in_the_format_before_marks),
-        cmocka_unit_test(the_commands_of_an_entry_share_one_allowance),
-        cmocka_unit_test(dropped_events_do_not_grow_with_the_namespaces),
+        cmocka_unit_test(every_write_operation_has_a_bounds_test_case),
+        cmocka_unit_test(removal_cost_grows_with_the_state_in_formats_without_marks),
+        cmocka_unit_test(the_commands_of_an_entry_share_one_removal_allowance),
+        cmocka_unit_test(the_cost_of_dropping_events_does_not_grow_with_the_namespace_count),
         cmocka_unit_test(a_read_changes_no_row),
     };
     struct CMUnitTest writes[CASES];
@@ -593,9 +593,10 @@ int main(void)
 
     for (size_t i = 0; i < CASES; i++) {
         (void)snprintf(names[i], sizeof names[i], "case %zu: %s", i, vxc_op_name(cases[i].op));
-        writes[i] = (struct CMUnitTest){.name = names[i],
-                                        .test_func = a_write_does_not_grow_with_the_state,
-                                        .initial_state = (void *)(uintptr_t)&cases[i]};
+        writes[i] =
+            (struct CMUnitTest){.name = names[i],
+                                .test_func = the_cost_of_a_write_does_not_grow_with_the_state,
+                                .initial_state = (void *)(uintptr_t)&cases[i]};
     }
     return (cmocka_run_group_tests(tests, NULL, NULL) |
             cmocka_run_group_tests(writes, NULL, NULL)) != 0;

@@ -589,7 +589,7 @@ static void check_churn(const struct churn *churn, uint64_t limit_bytes)
     bulk_close(&b);
 }
 
-static void every_database_returns_to_its_row_count(void **state)
+static void creating_and_removing_objects_leaks_no_rows(void **state)
 {
     check_churn(*state, 0);
     check_churn(*state, 1024 * VXC_MIB);
@@ -601,7 +601,7 @@ int main(void)
 
     for (size_t i = 0; i < CHURNS; i++) {
         tests[i] = (struct CMUnitTest){.name = churns[i].name,
-                                       .test_func = every_database_returns_to_its_row_count,
+                                       .test_func = creating_and_removing_objects_leaks_no_rows,
                                        .initial_state = (void *)(uintptr_t)&churns[i]};
     }
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -69,7 +69,7 @@ static void a_command_survives_the_round_trip(void **state)
     vxc_buffer_free(&out);
 }
 
-static void the_encoding_is_the_documented_one(void **state)
+static void the_encoding_matches_the_documented_bytes(void **state)
 {
     const uint8_t expected[] = {21, 0, 0x82, 0x03, 7, 0, 0, 0, 0,   0, 0, 0, 1,
                                 0,  0, 0,    'm',  1, 0, 0, 0, 'k', 0, 0, 0, 0};
@@ -87,7 +87,7 @@ static void the_encoding_is_the_documented_one(void **state)
     vxc_buffer_free(&out);
 }
 
-static void every_truncation_is_refused(void **state)
+static void decode_rejects_truncated_commands_and_trailing_bytes(void **state)
 {
     struct vxc_command command = full_command(), decoded;
     struct vxc_buffer out = {0};
@@ -102,7 +102,7 @@ static void every_truncation_is_refused(void **state)
     vxc_buffer_free(&out);
 }
 
-static void what_encode_would_not_write_is_refused(void **state)
+static void decode_rejects_unknown_operations_and_non_canonical_fields(void **state)
 {
     const uint8_t unknown_op[] = {0x0f, 0x27, 0, 0};
     const uint8_t unknown_field[] = {27, 0, 0, 0x80};
@@ -115,7 +115,7 @@ static void what_encode_would_not_write_is_refused(void **state)
     assert_int_equal(vxc_command_decode(vxc_slice(zero_word, 12), &decoded), VXC_ECORRUPT);
 }
 
-static void bounds_are_held_when_encoding(void **state)
+static void encode_enforces_the_size_limits(void **state)
 {
     uint8_t *large = calloc(1, VXC_VALUE_SIZE_MAX + 1);
     struct vxc_command command = {.op = VXC_OP_MAP_PUT};
@@ -155,7 +155,7 @@ static struct vxc_slice list_of(struct vxc_buffer *list, const struct vxc_comman
     return vxc_buffer_slice(list);
 }
 
-static void nested_lists_are_checked_at_the_gate(void **state)
+static void encode_and_decode_validate_nested_command_lists(void **state)
 {
     struct vxc_command put = {.op = VXC_OP_MAP_PUT, .name = text("m")};
     struct vxc_command transaction = {.op = VXC_OP_TRANSACTION}, nesting = transaction, decoded;
@@ -180,7 +180,7 @@ static void nested_lists_are_checked_at_the_gate(void **state)
     vxc_buffer_free(&out);
 }
 
-static void an_entry_gives_back_its_commands(void **state)
+static void the_commands_of_an_entry_survive_the_round_trip(void **state)
 {
     struct vxc_command command = full_command(), decoded;
     struct vxc_entry_head head;
@@ -247,12 +247,12 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_command_survives_the_round_trip),
-        cmocka_unit_test(the_encoding_is_the_documented_one),
-        cmocka_unit_test(every_truncation_is_refused),
-        cmocka_unit_test(what_encode_would_not_write_is_refused),
-        cmocka_unit_test(bounds_are_held_when_encoding),
-        cmocka_unit_test(nested_lists_are_checked_at_the_gate),
-        cmocka_unit_test(an_entry_gives_back_its_commands),
+        cmocka_unit_test(the_encoding_matches_the_documented_bytes),
+        cmocka_unit_test(decode_rejects_truncated_commands_and_trailing_bytes),
+        cmocka_unit_test(decode_rejects_unknown_operations_and_non_canonical_fields),
+        cmocka_unit_test(encode_enforces_the_size_limits),
+        cmocka_unit_test(encode_and_decode_validate_nested_command_lists),
+        cmocka_unit_test(the_commands_of_an_entry_survive_the_round_trip),
         cmocka_unit_test(results_survive_the_round_trip),
     };
 

@@ -30,7 +30,7 @@ static int apply(struct fixture *f, struct vxc_error *err)
                          err);
 }
 
-static void an_entry_of_a_newer_version_is_left_alone_as_a_whole(void **state)
+static void an_entry_from_a_newer_release_is_rejected_without_any_effect(void **state)
 {
     struct fixture *f = *state;
     struct vxc_command put = fixture_command(VXC_OP_MAP_PUT, "m", "k", "v");
@@ -58,7 +58,7 @@ static void an_entry_of_a_newer_version_is_left_alone_as_a_whole(void **state)
 }
 
 /* An operation of a newer version inside a list counts like one that stands alone. */
-static void a_newer_operation_in_a_list_is_one_too(void **state)
+static void a_nested_operation_from_a_newer_release_rejects_the_entry(void **state)
 {
     struct fixture *f = *state;
     static const uint16_t ops[] = {VXC_OP_TRANSACTION, VXC_OP_STATE_SYNC,
@@ -88,7 +88,7 @@ static void a_newer_operation_in_a_list_is_one_too(void **state)
     vxc_buffer_free(&list);
 }
 
-static void a_query_is_no_command_and_a_command_no_query(void **state)
+static void apply_rejects_queries_and_query_rejects_writes(void **state)
 {
     struct fixture *f = *state;
     struct vxc_command get = fixture_command(VXC_OP_MAP_GET, "m", "k", NULL);
@@ -132,7 +132,7 @@ static void a_command_sent_again_takes_effect_once(void **state)
     assert_int_equal(stats.replayed_total, 1);
 }
 
-static void entries_of_the_engine_move_the_index_only(void **state)
+static void raft_internal_entries_advance_only_the_applied_index(void **state)
 {
     struct fixture *f = *state;
 
@@ -175,7 +175,7 @@ static void a_checkpoint_changes_nothing(void **state)
     assert_int_equal(f->event_count, 0);
 }
 
-static void a_row_that_nobody_wrote_stops_the_apply(void **state)
+static void a_corrupt_row_fails_the_apply(void **state)
 {
     struct fixture *f = *state;
     struct vxc_command add = fixture_command(VXC_OP_COUNTER_ADD, "c", NULL, NULL);
@@ -198,14 +198,14 @@ int main(void)
 #define T(name) cmocka_unit_test_setup_teardown(name, fixture_setup, fixture_teardown)
     const struct CMUnitTest tests[] = {
         T(a_cluster_is_bootstrapped_once),
-        T(an_entry_of_a_newer_version_is_left_alone_as_a_whole),
-        T(a_newer_operation_in_a_list_is_one_too),
-        T(a_query_is_no_command_and_a_command_no_query),
+        T(an_entry_from_a_newer_release_is_rejected_without_any_effect),
+        T(a_nested_operation_from_a_newer_release_rejects_the_entry),
+        T(apply_rejects_queries_and_query_rejects_writes),
         T(a_command_of_an_unknown_session_is_refused),
         T(a_command_sent_again_takes_effect_once),
-        T(entries_of_the_engine_move_the_index_only),
+        T(raft_internal_entries_advance_only_the_applied_index),
         T(a_checkpoint_changes_nothing),
-        T(a_row_that_nobody_wrote_stops_the_apply),
+        T(a_corrupt_row_fails_the_apply),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1089,7 +1089,7 @@ static uint64_t from_environment(const char *name, uint64_t otherwise)
     return text == NULL ? otherwise : strtoull(text, NULL, 10);
 }
 
-static void all_answer_as_the_model_and_agree(void **state)
+static void state_machines_match_the_model_and_each_other_on_random_commands(void **state)
 {
     const uint64_t first_seed = test_seed(1);
     uint64_t steps = from_environment("VXC_MODEL_STEPS", STEPS_DEFAULT);
@@ -1104,7 +1104,7 @@ static void all_answer_as_the_model_and_agree(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(all_answer_as_the_model_and_agree),
+        cmocka_unit_test(state_machines_match_the_model_and_each_other_on_random_commands),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -21,7 +21,7 @@ static void every_operation_is_implemented(void **state)
 
 /* A member of an earlier release exits on a write that it does not know. When a release is made,
  * add its writes here. */
-static void a_new_write_needs_an_unreleased_format(void **state)
+static void a_new_write_operation_requires_an_unreleased_state_format(void **state)
 {
     enum { LAST_RELEASED_FORMAT = VXC_FORMAT_EXPIRY };
     static const uint16_t released[][2] = {{1, 18},  {20, 28}, {30, 34}, {40, 45}, {50, 53},
@@ -68,7 +68,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(every_operation_is_implemented, fixture_setup,
                                         fixture_teardown),
-        cmocka_unit_test(a_new_write_needs_an_unreleased_format),
+        cmocka_unit_test(a_new_write_operation_requires_an_unreleased_state_format),
         cmocka_unit_test(a_write_is_rejected_below_its_format),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

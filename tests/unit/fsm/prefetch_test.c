@@ -148,7 +148,7 @@ static void a_cached_range_is_prefetched_in_steps_too(void **state)
     assert_in_range(steps, 4, 10);
 }
 
-static void pages_are_short_but_complete_together(void **state)
+static void slow_reads_shorten_pages_without_losing_rows(void **state)
 {
     struct harness *h = *state;
     const struct vxc_command scan = {.op = VXC_OP_MAP_SCAN, .name = text("m"), .a = VXC_SCAN_KEYS};
@@ -186,7 +186,7 @@ static void a_dump_does_not_read_cleared_rows(void **state)
     assert_int_equal(read_in_short_pages(h, dump), rows - ROWS + 1);
 }
 
-static void a_scan_passes_expired_entries_in_steps(void **state)
+static void a_scan_skips_expired_entries_in_steps(void **state)
 {
     struct harness *h = *state;
     const struct vxc_command scan = {.op = VXC_OP_MAP_SCAN, .name = text("m"), .a = VXC_SCAN_KEYS};
@@ -247,7 +247,7 @@ static bool search_in_short_calls(struct harness *h, struct vxc_slice value)
     return h->f.result.found;
 }
 
-static void a_search_for_a_value_takes_steps(void **state)
+static void a_multimap_value_search_runs_in_bounded_steps(void **state)
 {
     struct harness *h = *state;
 
@@ -257,7 +257,7 @@ static void a_search_for_a_value_takes_steps(void **state)
     assert_true(search_in_short_calls(h, value_of(0)));
 }
 
-static void a_search_sees_writes_behind_its_position(void **state)
+static void a_search_sees_writes_to_rows_it_has_already_scanned(void **state)
 {
     struct harness *h = *state;
     const struct vxc_command query =
@@ -284,13 +284,13 @@ int main(void)
         test(a_transaction_reads_its_rows_in_steps),
         test(a_multimap_key_is_removed_in_steps),
         test(a_cached_range_is_prefetched_in_steps_too),
-        test(pages_are_short_but_complete_together),
+        test(slow_reads_shorten_pages_without_losing_rows),
         test(the_application_nodes_stay_on_one_page),
         test(a_dump_does_not_read_cleared_rows),
-        test(a_scan_passes_expired_entries_in_steps),
+        test(a_scan_skips_expired_entries_in_steps),
         test(expiry_events_are_prefetched_and_can_be_slowed),
-        test(a_search_for_a_value_takes_steps),
-        test(a_search_sees_writes_behind_its_position),
+        test(a_multimap_value_search_runs_in_bounded_steps),
+        test(a_search_sees_writes_to_rows_it_has_already_scanned),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

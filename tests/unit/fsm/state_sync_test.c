@@ -62,7 +62,7 @@ static uint64_t digest(struct harness *h)
     return vxc_store_digest(h->f.store);
 }
 
-static void all_kinds_of_writes_are_one_unit(void **state)
+static void a_sync_applies_writes_of_all_kinds_at_one_index(void **state)
 {
     struct harness *h = *state;
     struct list list = {0};
@@ -150,14 +150,14 @@ static void expect_refused(struct harness *h, struct vxc_command operation, int 
     assert_true(send_list(h, 9, &empty)->found); /* the id counts as not seen */
 }
 
-static void what_has_no_place_in_it_refuses_all_of_it(void **state)
+static void a_read_operation_rejects_the_whole_sync(void **state)
 {
     struct harness *h = *state;
 
     expect_refused(h, fixture_command(VXC_OP_MAP_GET, "m", "k", NULL), VXC_EINVAL);
 }
 
-static void sessions_and_members_have_no_place_in_it(void **state)
+static void session_and_cluster_operations_are_rejected_in_a_sync(void **state)
 {
     struct harness *h = *state;
     static const uint16_t ops[] = {
@@ -174,7 +174,7 @@ static void sessions_and_members_have_no_place_in_it(void **state)
     assert_true(digest(h) == before);
 }
 
-static void a_held_lock_that_should_go_refuses_all_of_it(void **state)
+static void destroying_a_held_lock_rejects_the_whole_sync(void **state)
 {
     struct harness *h = *state;
 
@@ -182,7 +182,7 @@ static void a_held_lock_that_should_go_refuses_all_of_it(void **state)
     expect_refused(h, fixture_command(VXC_OP_LOCK_DESTROY, "lock", NULL, NULL), VXC_EBUSY);
 }
 
-static void a_used_up_quota_refuses_all_of_it(void **state)
+static void exceeding_the_quota_rejects_the_whole_sync(void **state)
 {
     struct harness *h = *state;
 
@@ -196,7 +196,7 @@ static void a_used_up_quota_refuses_all_of_it(void **state)
     assert_false(has(h, VXC_OP_LOCK_INFO, "lock", NULL, NULL));
 }
 
-static void a_wrong_time_to_live_refuses_all_of_it(void **state)
+static void an_invalid_ttl_rejects_the_whole_sync(void **state)
 {
     struct harness *h = *state;
     struct vxc_command put = fixture_command(VXC_OP_MAP_PUT, "m", "k", "v");
@@ -221,7 +221,7 @@ static void too_many_operations_are_refused(void **state)
     assert_int_equal(count_of(h, "c"), VXC_TRANSACTION_OPS_MAX);
 }
 
-static void lists_do_not_nest(void **state)
+static void a_sync_cannot_be_nested_in_a_sync_or_transaction(void **state)
 {
     struct harness *h = *state;
     struct list list = {0};
@@ -239,7 +239,7 @@ static void lists_do_not_nest(void **state)
     vxc_buffer_free(&list.bytes);
 }
 
-static void the_last_ids_are_kept_and_the_oldest_go(void **state)
+static void only_the_most_recent_sync_ids_are_kept_for_deduplication(void **state)
 {
     struct harness *h = *state;
     struct list list = {0};
@@ -260,7 +260,7 @@ static void the_last_ids_are_kept_and_the_oldest_go(void **state)
     assert_int_equal(count_rows(h, VXC_DB_CLUSTER, "s"), VXC_STATE_SYNC_IDS_MAX);
 }
 
-static void operations_are_of_the_namespace_of_the_sync(void **state)
+static void nested_operations_use_the_namespace_of_the_sync(void **state)
 {
     struct harness *h = *state;
     struct list list = {0};
@@ -282,7 +282,7 @@ static void operations_are_of_the_namespace_of_the_sync(void **state)
     vxc_buffer_free(&list.bytes);
 }
 
-static void the_row_of_a_sync_is_shown(void **state)
+static void a_dump_shows_the_row_of_a_sync(void **state)
 {
     struct harness *h = *state;
     struct list list = {0};
@@ -303,18 +303,18 @@ static void the_row_of_a_sync_is_shown(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(all_kinds_of_writes_are_one_unit),
+        TEST(a_sync_applies_writes_of_all_kinds_at_one_index),
         TEST(a_sync_is_applied_once_also_after_a_restart),
-        TEST(what_has_no_place_in_it_refuses_all_of_it),
-        TEST(sessions_and_members_have_no_place_in_it),
-        TEST(a_held_lock_that_should_go_refuses_all_of_it),
-        TEST(a_used_up_quota_refuses_all_of_it),
-        TEST(a_wrong_time_to_live_refuses_all_of_it),
+        TEST(a_read_operation_rejects_the_whole_sync),
+        TEST(session_and_cluster_operations_are_rejected_in_a_sync),
+        TEST(destroying_a_held_lock_rejects_the_whole_sync),
+        TEST(exceeding_the_quota_rejects_the_whole_sync),
+        TEST(an_invalid_ttl_rejects_the_whole_sync),
         TEST(too_many_operations_are_refused),
-        TEST(lists_do_not_nest),
-        TEST(the_last_ids_are_kept_and_the_oldest_go),
-        TEST(operations_are_of_the_namespace_of_the_sync),
-        TEST(the_row_of_a_sync_is_shown),
+        TEST(a_sync_cannot_be_nested_in_a_sync_or_transaction),
+        TEST(only_the_most_recent_sync_ids_are_kept_for_deduplication),
+        TEST(nested_operations_use_the_namespace_of_the_sync),
+        TEST(a_dump_shows_the_row_of_a_sync),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

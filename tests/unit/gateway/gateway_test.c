@@ -8,7 +8,7 @@
 
 /* ---- no state for a while ---- */
 
-static void while_there_is_no_state_everything_is_busy(void **state)
+static void data_requests_fail_with_busy_while_a_snapshot_is_installed(void **state)
 {
     static const uint16_t kinds[] = {
         VXC_KIND_MAP_GET,    VXC_KIND_MAP_PUT,    VXC_KIND_SESSION_OPEN, VXC_KIND_MEMBER_LIST,
@@ -58,7 +58,7 @@ static void while_there_is_no_state_everything_is_busy(void **state)
 
 /* ---- between nodes ---- */
 
-static void a_first_frame_of_a_node_hands_the_connection_over(void **state)
+static void a_peer_hello_as_first_frame_hands_the_connection_to_the_peer_layer(void **state)
 {
     struct world *w = *state;
     struct vxc_message m = message_of(VXC_KIND_PEER_HELLO);
@@ -79,7 +79,7 @@ static void a_first_frame_of_a_node_hands_the_connection_over(void **state)
     assert_null(w->peer);
 }
 
-static void a_client_that_speaks_as_a_node_is_cut(void **state)
+static void a_peer_message_on_a_client_connection_closes_it(void **state)
 {
     struct world *w = *state;
     struct vxc_message m;
@@ -107,9 +107,9 @@ static void a_client_that_speaks_as_a_node_is_cut(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(while_there_is_no_state_everything_is_busy),
-        TEST(a_first_frame_of_a_node_hands_the_connection_over),
-        TEST(a_client_that_speaks_as_a_node_is_cut),
+        TEST(data_requests_fail_with_busy_while_a_snapshot_is_installed),
+        TEST(a_peer_hello_as_first_frame_hands_the_connection_to_the_peer_layer),
+        TEST(a_peer_message_on_a_client_connection_closes_it),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

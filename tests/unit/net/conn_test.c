@@ -210,7 +210,7 @@ static void *client_byte_by_byte(void *data)
     return NULL;
 }
 
-static void frames_that_arrive_byte_by_byte_are_whole(void **state)
+static void frames_that_arrive_byte_by_byte_are_reassembled(void **state)
 {
     struct server s = {.client = client_byte_by_byte};
     (void)state;
@@ -245,7 +245,7 @@ static void a_burst_keeps_its_order(void **state)
     assert_true(s.in_order);
 }
 
-static void pausing_and_resuming_loses_and_swaps_nothing(void **state)
+static void pausing_and_resuming_neither_loses_nor_reorders_frames(void **state)
 {
     struct server s = {.client = client_burst, .pause_every = 37};
     (void)state;
@@ -307,7 +307,7 @@ static void *client_garbage(void *data)
     return NULL;
 }
 
-static void bytes_that_are_no_frame_end_the_connection_with_a_reason(void **state)
+static void an_invalid_frame_closes_the_connection_with_an_error(void **state)
 {
     struct server s = {.client = client_garbage};
     (void)state;
@@ -338,7 +338,7 @@ static void *client_crowd(void *data)
     return NULL;
 }
 
-static void connections_over_the_bound_are_closed_and_counted(void **state)
+static void connections_over_the_limit_are_closed(void **state)
 {
     struct server s = {.client = client_crowd};
     (void)state;
@@ -417,7 +417,7 @@ static void *client_of_a_full_server(void *data)
     return NULL;
 }
 
-static void members_come_in_when_clients_have_all_places(void **state)
+static void members_can_connect_when_clients_fill_the_connection_limit(void **state)
 {
     struct server s = {.client = client_of_a_full_server, .guests_max = GUESTS};
     (void)state;
@@ -516,7 +516,7 @@ static void attach(struct peer *p, uint32_t connections_max)
     vxc_buffer_free(&p->out);
 }
 
-static void a_peer_is_served_as_a_socket_is(void **state)
+static void an_in_process_connection_is_served_like_a_socket(void **state)
 {
     static const size_t pieces[] = {1, 7, 16, 1000, 1 << 20};
 
@@ -536,7 +536,7 @@ static void a_peer_is_served_as_a_socket_is(void **state)
     }
 }
 
-static void a_peer_that_feeds_no_frames_is_cut(void **state)
+static void an_invalid_frame_closes_an_in_process_connection(void **state)
 {
     static const uint8_t nonsense[32];
     struct peer p = {.piece = 1 << 20, .expected = UINT32_MAX};
@@ -579,7 +579,7 @@ static void *client_without_memory(void *data)
     return NULL;
 }
 
-static void a_connection_without_memory_does_not_stop_those_after_it(void **state)
+static void an_allocation_failure_on_accept_does_not_block_later_connections(void **state)
 {
     struct server s = {.client = client_without_memory};
     (void)state;
@@ -590,7 +590,7 @@ static void a_connection_without_memory_does_not_stop_those_after_it(void **stat
     failing_heap_uninstall();
 }
 
-static void a_port_in_use_is_told_by_name(void **state)
+static void a_port_in_use_and_an_invalid_host_give_distinct_errors(void **state)
 {
     struct vxc_listener_options options = {.host = "127.0.0.1", .connections_max = 1};
     struct vxc_listener *first;
@@ -653,18 +653,18 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_tcp_timeout_is_not_a_close_by_the_peer),
-        cmocka_unit_test(frames_that_arrive_byte_by_byte_are_whole),
+        cmocka_unit_test(frames_that_arrive_byte_by_byte_are_reassembled),
         cmocka_unit_test(a_burst_keeps_its_order),
-        cmocka_unit_test(pausing_and_resuming_loses_and_swaps_nothing),
+        cmocka_unit_test(pausing_and_resuming_neither_loses_nor_reorders_frames),
         cmocka_unit_test(the_largest_frame_passes_between_small_ones),
         cmocka_unit_test(frames_that_are_put_back_arrive_again),
-        cmocka_unit_test(bytes_that_are_no_frame_end_the_connection_with_a_reason),
-        cmocka_unit_test(connections_over_the_bound_are_closed_and_counted),
-        cmocka_unit_test(members_come_in_when_clients_have_all_places),
-        cmocka_unit_test(a_peer_is_served_as_a_socket_is),
-        cmocka_unit_test(a_peer_that_feeds_no_frames_is_cut),
-        cmocka_unit_test(a_connection_without_memory_does_not_stop_those_after_it),
-        cmocka_unit_test(a_port_in_use_is_told_by_name),
+        cmocka_unit_test(an_invalid_frame_closes_the_connection_with_an_error),
+        cmocka_unit_test(connections_over_the_limit_are_closed),
+        cmocka_unit_test(members_can_connect_when_clients_fill_the_connection_limit),
+        cmocka_unit_test(an_in_process_connection_is_served_like_a_socket),
+        cmocka_unit_test(an_invalid_frame_closes_an_in_process_connection),
+        cmocka_unit_test(an_allocation_failure_on_accept_does_not_block_later_connections),
+        cmocka_unit_test(a_port_in_use_and_an_invalid_host_give_distinct_errors),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -177,7 +177,7 @@ static void frames_go_both_ways(struct world *w)
     assert_string_equal(w->dialed.reason, "done");
 }
 
-static void a_dialed_connection_is_as_any_other(void **state)
+static void a_dialed_connection_carries_frames_in_both_directions(void **state)
 {
     struct world w = {0};
     (void)state;
@@ -189,7 +189,7 @@ static void a_dialed_connection_is_as_any_other(void **state)
 }
 
 /* The first address of the name refuses the connection, so the second is tried. */
-static void a_name_is_looked_up(void **state)
+static void dialing_a_host_name_falls_back_to_its_second_address(void **state)
 {
     struct world w = {0};
     char address[64];
@@ -202,7 +202,7 @@ static void a_name_is_looked_up(void **state)
     end(&w);
 }
 
-static void a_name_that_is_none_fails_once(void **state)
+static void an_unresolvable_name_fails_exactly_once(void **state)
 {
     struct world w = {0};
     (void)state;
@@ -216,7 +216,7 @@ static void a_name_that_is_none_fails_once(void **state)
     assert_int_equal(w.dialed.closes, 1);
 }
 
-static void a_port_where_nobody_listens_fails_once(void **state)
+static void a_refused_connection_fails_exactly_once(void **state)
 {
     static const char *const hosts[] = {"127.0.0.1", "localhost"};
 
@@ -240,7 +240,7 @@ static void a_port_where_nobody_listens_fails_once(void **state)
     }
 }
 
-static void a_connection_that_is_cut_before_it_is_there_ends_once(void **state)
+static void a_dial_canceled_before_it_connects_closes_exactly_once(void **state)
 {
     (void)state;
     for (int by_name = 0; by_name < 2; by_name++) {
@@ -260,7 +260,7 @@ static void a_connection_that_is_cut_before_it_is_there_ends_once(void **state)
     }
 }
 
-static void closing_the_listener_ends_what_it_dials_once(void **state)
+static void closing_the_listener_closes_a_pending_dial_exactly_once(void **state)
 {
     static const char *const hosts[] = {"127.0.0.1", "localhost", "none.invalid"};
 
@@ -279,7 +279,7 @@ static void closing_the_listener_ends_what_it_dials_once(void **state)
     }
 }
 
-static void an_owner_that_does_not_want_it_any_more_hears_of_its_end(void **state)
+static void a_connection_declined_by_its_owner_still_reports_its_close(void **state)
 {
     struct world w = {.dialed = {.unwanted = true}};
     (void)state;
@@ -324,19 +324,19 @@ static void dial_the_deaf(uint32_t patience_ms, int code, const char *reason)
     (void)close(deaf);
 }
 
-static void nobody_who_answers_is_given_up_in_time(void **state)
+static void an_unanswered_dial_times_out(void **state)
 {
     (void)state;
     dial_the_deaf(0, VXC_ETIMEOUT, "connection attempt timed out");
 }
 
-static void who_dials_may_have_less_patience(void **state)
+static void the_caller_can_set_a_shorter_dial_timeout(void **state)
 {
     (void)state;
     dial_the_deaf(500, VXC_ECLOSED, "timed out");
 }
 
-static void what_is_no_address_is_refused_at_once(void **state)
+static void a_malformed_address_is_rejected_immediately(void **state)
 {
     static const char *const texts[] = {"",    "localhost", "localhost:", ":7400",
                                         "h:0", "h:65536",   "::1:7400",   "h:7400x"};
@@ -354,7 +354,7 @@ static void what_is_no_address_is_refused_at_once(void **state)
     end(&w);
 }
 
-static void without_memory_nothing_is_left_behind(void **state)
+static void an_allocation_failure_during_a_dial_leaks_nothing(void **state)
 {
     struct vxc_conn *conn;
     struct world w = {0};
@@ -381,7 +381,7 @@ static bool heir_has_two(struct world *w)
     return w->heir.frames == 2;
 }
 
-static void what_is_handed_over_has_another_owner_from_the_next_frame_on(void **state)
+static void a_connection_handover_takes_effect_from_the_next_frame(void **state)
 {
     struct world w = {0};
     (void)state;
@@ -402,7 +402,7 @@ static void what_is_handed_over_has_another_owner_from_the_next_frame_on(void **
     assert_int_equal(w.heir.closes, 1);
 }
 
-static void an_heir_says_how_large_a_frame_may_be(void **state)
+static void the_frame_size_limit_of_the_new_owner_applies_after_a_handover(void **state)
 {
     struct world w = {0};
     (void)state;
@@ -426,7 +426,7 @@ static bool dialed_has_one(struct world *w)
 }
 
 /* Clients wait while the node has enough to do; what other nodes say is how it gets done. */
-static void clients_that_are_not_admitted_do_not_stop_who_was_dialed(void **state)
+static void pausing_client_reads_does_not_pause_peer_connections(void **state)
 {
     struct world w = {0};
     (void)state;
@@ -448,20 +448,20 @@ static void clients_that_are_not_admitted_do_not_stop_who_was_dialed(void **stat
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_dialed_connection_is_as_any_other),
-        cmocka_unit_test(a_name_is_looked_up),
-        cmocka_unit_test(a_name_that_is_none_fails_once),
-        cmocka_unit_test(a_port_where_nobody_listens_fails_once),
-        cmocka_unit_test(a_connection_that_is_cut_before_it_is_there_ends_once),
-        cmocka_unit_test(closing_the_listener_ends_what_it_dials_once),
-        cmocka_unit_test(an_owner_that_does_not_want_it_any_more_hears_of_its_end),
-        cmocka_unit_test(nobody_who_answers_is_given_up_in_time),
-        cmocka_unit_test(who_dials_may_have_less_patience),
-        cmocka_unit_test(what_is_no_address_is_refused_at_once),
-        cmocka_unit_test(without_memory_nothing_is_left_behind),
-        cmocka_unit_test(what_is_handed_over_has_another_owner_from_the_next_frame_on),
-        cmocka_unit_test(an_heir_says_how_large_a_frame_may_be),
-        cmocka_unit_test(clients_that_are_not_admitted_do_not_stop_who_was_dialed),
+        cmocka_unit_test(a_dialed_connection_carries_frames_in_both_directions),
+        cmocka_unit_test(dialing_a_host_name_falls_back_to_its_second_address),
+        cmocka_unit_test(an_unresolvable_name_fails_exactly_once),
+        cmocka_unit_test(a_refused_connection_fails_exactly_once),
+        cmocka_unit_test(a_dial_canceled_before_it_connects_closes_exactly_once),
+        cmocka_unit_test(closing_the_listener_closes_a_pending_dial_exactly_once),
+        cmocka_unit_test(a_connection_declined_by_its_owner_still_reports_its_close),
+        cmocka_unit_test(an_unanswered_dial_times_out),
+        cmocka_unit_test(the_caller_can_set_a_shorter_dial_timeout),
+        cmocka_unit_test(a_malformed_address_is_rejected_immediately),
+        cmocka_unit_test(an_allocation_failure_during_a_dial_leaks_nothing),
+        cmocka_unit_test(a_connection_handover_takes_effect_from_the_next_frame),
+        cmocka_unit_test(the_frame_size_limit_of_the_new_owner_applies_after_a_handover),
+        cmocka_unit_test(pausing_client_reads_does_not_pause_peer_connections),
     };
     atomic_store(&names_are_known, true);
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -168,7 +168,7 @@ static int world_teardown(void **state)
     return sem_destroy(&w->released);
 }
 
-static void a_begun_handshake_overtakes_new_ones(void **state)
+static void a_handshake_in_progress_has_priority_over_new_ones(void **state)
 {
     struct world *w = *state;
 
@@ -189,7 +189,7 @@ static void members_alternate_with_a_crowd_of_clients(void **state)
     expect_order(w, "cmcmcmcc");
 }
 
-static void a_closed_connection_costs_no_step(void **state)
+static void the_queued_handshake_of_a_closed_connection_is_skipped(void **state)
 {
     struct world *w = *state;
 
@@ -199,7 +199,7 @@ static void a_closed_connection_costs_no_step(void **state)
     expect_order(w, "ac");
 }
 
-static void the_time_in_the_queue_does_not_count_as_silence(void **state)
+static void time_in_the_queue_does_not_count_toward_the_handshake_timeout(void **state)
 {
     struct world *w = *state;
 
@@ -218,10 +218,10 @@ static void the_time_in_the_queue_does_not_count_as_silence(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(a_begun_handshake_overtakes_new_ones),
+        TEST(a_handshake_in_progress_has_priority_over_new_ones),
         TEST(members_alternate_with_a_crowd_of_clients),
-        TEST(a_closed_connection_costs_no_step),
-        TEST(the_time_in_the_queue_does_not_count_as_silence),
+        TEST(the_queued_handshake_of_a_closed_connection_is_skipped),
+        TEST(time_in_the_queue_does_not_count_toward_the_handshake_timeout),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

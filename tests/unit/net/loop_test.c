@@ -32,7 +32,7 @@ static uint64_t count_turn(void *data)
     return 0;
 }
 
-static void a_turn_that_asks_for_no_wait_comes_again_at_once(void **state)
+static void a_turn_that_requests_no_wait_is_repeated_immediately(void **state)
 {
     struct seen s = {.stop_after = 5};
     (void)state;
@@ -95,7 +95,7 @@ static uint64_t exchange_descriptor(void *data)
     return UINT64_MAX;
 }
 
-static void a_descriptor_is_exchanged_for_another_one(void **state)
+static void a_watched_descriptor_can_be_replaced(void **state)
 {
     struct seen s = {.descriptor = eventfd(0, EFD_CLOEXEC)};
     (void)state;
@@ -147,7 +147,7 @@ static void an_interval_repeats(void **state)
     vxc_loop_free(s.loop);
 }
 
-static void a_loop_of_somebody_elses_knows_when_to_dispatch(void **state)
+static void an_external_event_loop_can_poll_and_dispatch_the_loop(void **state)
 {
     struct seen s = {.descriptor = eventfd(0, EFD_CLOEXEC)};
     uint64_t one = 1;
@@ -178,7 +178,7 @@ static void a_loop_of_somebody_elses_knows_when_to_dispatch(void **state)
 
 /* A program that was started without them may embed a node: libuv ends it when it is to close
  * one. */
-static void closed_standard_streams_become_nothing_of_ours(void **state)
+static void a_closed_standard_stream_is_reopened_on_dev_null(void **state)
 {
     const int before = dup(STDIN_FILENO);
     struct vxc_loop *loop = NULL;
@@ -199,13 +199,13 @@ static void closed_standard_streams_become_nothing_of_ours(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(closed_standard_streams_become_nothing_of_ours),
-        cmocka_unit_test(a_turn_that_asks_for_no_wait_comes_again_at_once),
+        cmocka_unit_test(a_closed_standard_stream_is_reopened_on_dev_null),
+        cmocka_unit_test(a_turn_that_requests_no_wait_is_repeated_immediately),
         cmocka_unit_test(a_readable_descriptor_is_followed_by_a_turn),
-        cmocka_unit_test(a_descriptor_is_exchanged_for_another_one),
+        cmocka_unit_test(a_watched_descriptor_can_be_replaced),
         cmocka_unit_test(a_signal_calls_back_instead_of_killing),
         cmocka_unit_test(an_interval_repeats),
-        cmocka_unit_test(a_loop_of_somebody_elses_knows_when_to_dispatch),
+        cmocka_unit_test(an_external_event_loop_can_poll_and_dispatch_the_loop),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

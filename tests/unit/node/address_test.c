@@ -18,7 +18,7 @@ static void expect_try(struct peer *peer, const char *address, uint64_t now_ms)
     vxc_peer_record_dial_result(peer, VXC_ETIMEOUT, now_ms);
 }
 
-static void every_place_is_tried_and_the_newest_word_first(void **state)
+static void peer_addresses_are_tried_in_rotation_newest_first(void **state)
 {
     struct peer peer = {.used = true, .id = 2};
 
@@ -44,7 +44,7 @@ static void say(struct peer *peer, const char *address, const char *from)
     vxc_peer_record_hello_address(peer, from);
 }
 
-static void a_name_comes_before_a_number_of_the_same_port(void **state)
+static void a_host_name_is_preferred_to_an_ip_address_with_the_same_port(void **state)
 {
     struct peer peer = {.used = true, .id = 2};
 
@@ -63,7 +63,7 @@ static void a_name_comes_before_a_number_of_the_same_port(void **state)
     assert_string_equal(vxc_peer_next_address(&peer), "10.0.0.2:7500");
 }
 
-static void who_says_that_it_moved_is_followed(void **state)
+static void a_peer_that_advertises_a_new_address_is_detected_as_moved(void **state)
 {
     struct peer peer = {.used = true, .id = 2, .address = "10.0.0.2:7400"};
 
@@ -81,7 +81,7 @@ static void who_says_that_it_moved_is_followed(void **state)
     assert_false(vxc_peer_has_moved(&peer));
 }
 
-static void where_a_connection_comes_from_is_a_place_too(void **state)
+static void the_source_ip_of_a_peer_connection_is_also_tried(void **state)
 {
     struct peer peer = {.used = true, .id = 2};
 
@@ -98,7 +98,7 @@ static void where_a_connection_comes_from_is_a_place_too(void **state)
     assert_true(vxc_address_is_loopback("[::ffff:127.0.0.1]:7400"));
 }
 
-static void one_place_has_several_spellings(void **state)
+static void equivalent_spellings_of_an_address_compare_equal(void **state)
 {
     (void)state;
     assert_true(vxc_address_is_same("Node-A:7400", "node-a:7400"));
@@ -111,7 +111,7 @@ static void one_place_has_several_spellings(void **state)
 
 /* ---- this node ---- */
 
-static void an_address_is_advertised_before_the_start(void **state)
+static void the_advertised_address_can_be_set_only_before_the_start(void **state)
 {
     struct place p;
     struct vxc_error err = {0};
@@ -132,12 +132,12 @@ static void an_address_is_advertised_before_the_start(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_place_is_tried_and_the_newest_word_first),
-        cmocka_unit_test(a_name_comes_before_a_number_of_the_same_port),
-        cmocka_unit_test(who_says_that_it_moved_is_followed),
-        cmocka_unit_test(where_a_connection_comes_from_is_a_place_too),
-        cmocka_unit_test(one_place_has_several_spellings),
-        cmocka_unit_test(an_address_is_advertised_before_the_start),
+        cmocka_unit_test(peer_addresses_are_tried_in_rotation_newest_first),
+        cmocka_unit_test(a_host_name_is_preferred_to_an_ip_address_with_the_same_port),
+        cmocka_unit_test(a_peer_that_advertises_a_new_address_is_detected_as_moved),
+        cmocka_unit_test(the_source_ip_of_a_peer_connection_is_also_tried),
+        cmocka_unit_test(equivalent_spellings_of_an_address_compare_equal),
+        cmocka_unit_test(the_advertised_address_can_be_set_only_before_the_start),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

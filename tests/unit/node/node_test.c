@@ -203,7 +203,7 @@ static bool status_says(struct caller *c, const char *fragment)
 
 /* ---- the tests ---- */
 
-static void what_was_acknowledged_is_there_after_a_restart(void **state)
+static void an_acknowledged_write_survives_a_restart(void **state)
 {
     struct server s;
     struct caller c;
@@ -221,7 +221,7 @@ static void what_was_acknowledged_is_there_after_a_restart(void **state)
     unmake(&s);
 }
 
-static void two_nodes_in_one_process_keep_apart(void **state)
+static void two_nodes_in_one_process_share_no_state(void **state)
 {
     struct server a;
     struct server b;
@@ -243,7 +243,7 @@ static void two_nodes_in_one_process_keep_apart(void **state)
     unmake(&b);
 }
 
-static void a_silent_session_ends_and_its_lock_goes_to_the_next(void **state)
+static void a_silent_session_expires_and_its_lock_passes_to_the_next_waiter(void **state)
 {
     struct server s;
     struct caller silent;
@@ -313,7 +313,7 @@ static void frames_of_any_kind_keep_a_session_alive(void **state)
 
 /* As a process that was stopped: what the kernel keeps for it is full, and the node waits for it to
  * read. */
-static void a_client_that_takes_nothing_any_more_is_silent_too(void **state)
+static void the_session_of_a_client_that_stops_reading_expires(void **state)
 {
     enum { VALUE = 1024 * 1024, PUTS = 24 }; /* beyond what the kernel takes, below what cuts */
     struct server s;
@@ -396,7 +396,7 @@ static void a_session_moves_to_the_connection_that_resumes_it(void **state)
     unmake(&s);
 }
 
-static void a_legacy_node_is_one_node_on_two_connections(void **state)
+static void a_legacy_node_with_two_connections_is_counted_once(void **state)
 {
     struct server s;
     struct caller a;
@@ -552,7 +552,7 @@ static void fetch_snapshot(struct caller *c, uint64_t id, uint64_t size, const c
     assert_int_equal(fclose(file), 0);
 }
 
-static void a_snapshot_holds_what_was_acknowledged(void **state)
+static void a_snapshot_contains_all_acknowledged_writes(void **state)
 {
     struct server s;
     struct caller c;
@@ -626,7 +626,7 @@ static void a_snapshot_belongs_to_its_connection(void **state)
 }
 
 /* Given up by a client that ends it, by one that goes, and by the node itself. */
-static void a_snapshot_under_way_is_given_up(void **state)
+static void a_snapshot_in_progress_is_aborted_on_cancel_disconnect_or_stop(void **state)
 {
     struct server s;
     struct caller c;
@@ -671,17 +671,17 @@ static void a_snapshot_under_way_is_given_up(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(what_was_acknowledged_is_there_after_a_restart),
-        cmocka_unit_test(two_nodes_in_one_process_keep_apart),
-        cmocka_unit_test(a_silent_session_ends_and_its_lock_goes_to_the_next),
+        cmocka_unit_test(an_acknowledged_write_survives_a_restart),
+        cmocka_unit_test(two_nodes_in_one_process_share_no_state),
+        cmocka_unit_test(a_silent_session_expires_and_its_lock_passes_to_the_next_waiter),
         cmocka_unit_test(frames_of_any_kind_keep_a_session_alive),
-        cmocka_unit_test(a_client_that_takes_nothing_any_more_is_silent_too),
+        cmocka_unit_test(the_session_of_a_client_that_stops_reading_expires),
         cmocka_unit_test(a_session_moves_to_the_connection_that_resumes_it),
-        cmocka_unit_test(a_legacy_node_is_one_node_on_two_connections),
+        cmocka_unit_test(a_legacy_node_with_two_connections_is_counted_once),
         cmocka_unit_test(replies_keep_the_order_of_requests),
-        cmocka_unit_test(a_snapshot_holds_what_was_acknowledged),
+        cmocka_unit_test(a_snapshot_contains_all_acknowledged_writes),
         cmocka_unit_test(a_snapshot_belongs_to_its_connection),
-        cmocka_unit_test(a_snapshot_under_way_is_given_up),
+        cmocka_unit_test(a_snapshot_in_progress_is_aborted_on_cancel_disconnect_or_stop),
         cmocka_unit_test(a_busy_port_and_a_foreign_directory_are_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

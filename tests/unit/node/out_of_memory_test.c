@@ -475,7 +475,7 @@ static void sweep(struct world *w)
     assert_int_equal(rmdir(w->root), 0);
 }
 
-static void no_failed_allocation_loses_what_was_acknowledged(void **state)
+static void no_failed_allocation_loses_an_acknowledged_write(void **state)
 {
     struct world w;
 
@@ -484,7 +484,7 @@ static void no_failed_allocation_loses_what_was_acknowledged(void **state)
     sweep(&w);
 }
 
-static void the_reference_mode_survives_as_well(void **state)
+static void no_failed_allocation_loses_a_write_in_apply_each_mode(void **state)
 {
     struct world w;
 
@@ -494,7 +494,7 @@ static void the_reference_mode_survives_as_well(void **state)
     sweep(&w);
 }
 
-static void no_kind_of_request_is_left_without_an_answer(void **state)
+static void no_failed_allocation_leaves_any_request_kind_hanging(void **state)
 {
     struct world w;
 
@@ -507,10 +507,11 @@ static void no_kind_of_request_is_left_without_an_answer(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_teardown(no_failed_allocation_loses_what_was_acknowledged,
+        cmocka_unit_test_teardown(no_failed_allocation_loses_an_acknowledged_write,
                                   failing_heap_give_up),
-        cmocka_unit_test_teardown(the_reference_mode_survives_as_well, failing_heap_give_up),
-        cmocka_unit_test_teardown(no_kind_of_request_is_left_without_an_answer,
+        cmocka_unit_test_teardown(no_failed_allocation_loses_a_write_in_apply_each_mode,
+                                  failing_heap_give_up),
+        cmocka_unit_test_teardown(no_failed_allocation_leaves_any_request_kind_hanging,
                                   failing_heap_give_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

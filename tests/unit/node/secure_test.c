@@ -86,7 +86,7 @@ static int put_and_get(struct vxc_client *client)
     return rv;
 }
 
-static void a_program_has_both(void **state)
+static void a_client_and_an_embedded_node_use_tls_in_one_process(void **state)
 {
     struct vxc_client *client = NULL;
     struct vxc_node *node = NULL;
@@ -117,7 +117,7 @@ static void a_program_has_both(void **state)
     vxc_node_free(node);
 }
 
-static void a_folder_that_does_not_fit_is_refused(void **state)
+static void a_tls_directory_without_certificates_is_rejected(void **state)
 {
     struct vxc_node_options options = vxc_node_options();
     struct vxc_node *node = NULL;
@@ -187,7 +187,7 @@ static void remove_data(void *data)
     }
 }
 
-static void memory_runs_out(void **state)
+static void a_tls_node_and_client_handle_every_allocation_failure(void **state)
 {
     static const int codes[] = {VXC_ECLOSED, VXC_ETIMEOUT, VXC_EUNKNOWN, VXC_EIO, 0};
     const struct failing_heap_story story = {
@@ -201,10 +201,10 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, make, clean)
     const struct CMUnitTest tests[] = {
-        TEST(a_program_has_both),
-        TEST(a_folder_that_does_not_fit_is_refused),
+        TEST(a_client_and_an_embedded_node_use_tls_in_one_process),
+        TEST(a_tls_directory_without_certificates_is_rejected),
         TEST(tls_from_the_environment_is_never_dropped),
-        TEST(memory_runs_out),
+        TEST(a_tls_node_and_client_handle_every_allocation_failure),
     };
 #undef TEST
 

@@ -92,7 +92,7 @@ static void check_log(void *data)
     vxc_log_close(log);
 }
 
-static void the_log_keeps_what_was_durable(void **state)
+static void durable_log_entries_survive_any_allocation_failure(void **state)
 {
     static const int codes[] = {VXC_ENOSPC, 0}; /* no memory for a segment: no place for entries */
     struct log_world w;
@@ -139,7 +139,7 @@ static void check_vote(void *data)
     vxc_vote_close(file);
 }
 
-static void the_vote_is_opened_or_not(void **state)
+static void the_vote_file_stays_usable_after_any_allocation_failure(void **state)
 {
     char folder[PATH_SIZE];
     const struct failing_heap_story story = {
@@ -268,13 +268,13 @@ static void sweep_images(int (*run)(void *data))
     driver_deinit(&w.d); /* fails when anything else is left in the folder */
 }
 
-static void an_image_is_whole_or_not_there(void **state)
+static void an_allocation_failure_leaves_no_partial_snapshot(void **state)
 {
     (void)state;
     sweep_images(write_and_verify);
 }
 
-static void images_are_compared_or_not(void **state)
+static void snapshot_diff_fails_cleanly_on_any_allocation_failure(void **state)
 {
     (void)state;
     sweep_images(compare);
@@ -285,10 +285,10 @@ static void images_are_compared_or_not(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        sweep(the_log_keeps_what_was_durable),
-        sweep(the_vote_is_opened_or_not),
-        sweep(an_image_is_whole_or_not_there),
-        sweep(images_are_compared_or_not),
+        sweep(durable_log_entries_survive_any_allocation_failure),
+        sweep(the_vote_file_stays_usable_after_any_allocation_failure),
+        sweep(an_allocation_failure_leaves_no_partial_snapshot),
+        sweep(snapshot_diff_fails_cleanly_on_any_allocation_failure),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

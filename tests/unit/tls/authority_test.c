@@ -40,7 +40,7 @@ static void says(const char *text)
     }
 }
 
-static void all_folders_can_be_used(void **state)
+static void every_generated_directory_loads_as_a_tls_context(void **state)
 {
     struct stat key;
 
@@ -55,7 +55,7 @@ static void all_folders_can_be_used(void **state)
     assert_int_equal(key.st_mode & 0777, 0600);
 }
 
-static void what_is_there_stays(void **state)
+static void an_existing_ca_is_not_overwritten(void **state)
 {
     (void)state;
     assert_int_equal(vxc_tls_authority_create(folder.path, 30, &err), VXC_EEXISTS);
@@ -63,7 +63,7 @@ static void what_is_there_stays(void **state)
     assert_int_equal(open_as("node", VXC_TLS_SERVER), 0);
 }
 
-static void a_name_is_issued_and_renewed(void **state)
+static void a_certificate_is_issued_and_renewed_by_name(void **state)
 {
     struct vxc_tls_context *before = NULL;
 
@@ -87,7 +87,7 @@ static void a_name_is_issued_and_renewed(void **state)
     assert_int_equal(open_as("node", VXC_TLS_SERVER), 0);
 }
 
-static void names_that_are_none(void **state)
+static void invalid_certificate_names_are_rejected(void **state)
 {
     static const char *const names[] = {"", "ca", "..", "a/b", "-a", "a.", "a b", "a,DNS:b", "é"};
 
@@ -100,7 +100,7 @@ static void names_that_are_none(void **state)
     }
 }
 
-static void files_that_do_not_fit_are_named(void **state)
+static void errors_name_the_mismatched_or_invalid_pem_file(void **state)
 {
     struct folder other;
 
@@ -124,7 +124,7 @@ static void files_that_do_not_fit_are_named(void **state)
     says("admin/tls.key: no PEM private key found");
 }
 
-static void half_an_identity_is_an_error(void **state)
+static void a_key_without_a_certificate_or_a_dangling_link_is_an_error(void **state)
 {
     (void)state;
     assert_int_equal(unlink(folder_at(&folder, "admin/tls.crt")), 0);
@@ -137,7 +137,7 @@ static void half_an_identity_is_an_error(void **state)
     says("admin/tls.crt: the target of the link does not exist");
 }
 
-static void a_key_that_everybody_may_write_is_refused(void **state)
+static void a_world_writable_key_is_rejected(void **state)
 {
     struct vxc_tls_context *context = NULL;
 
@@ -162,7 +162,7 @@ static void note(void *data, const struct vxc_tls_certificate *one)
     assert_true(one->from_s < (int64_t)time(NULL) - 23 * 3600);
 }
 
-static void certificates_are_described(void **state)
+static void describe_lists_the_subject_and_issuer_of_certificates(void **state)
 {
     char text[1000] = "";
 
@@ -182,10 +182,14 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, make, clean)
     const struct CMUnitTest tests[] = {
-        TEST(all_folders_can_be_used),         TEST(what_is_there_stays),
-        TEST(a_name_is_issued_and_renewed),    TEST(names_that_are_none),
-        TEST(files_that_do_not_fit_are_named), TEST(a_key_that_everybody_may_write_is_refused),
-        TEST(certificates_are_described),      TEST(half_an_identity_is_an_error),
+        TEST(every_generated_directory_loads_as_a_tls_context),
+        TEST(an_existing_ca_is_not_overwritten),
+        TEST(a_certificate_is_issued_and_renewed_by_name),
+        TEST(invalid_certificate_names_are_rejected),
+        TEST(errors_name_the_mismatched_or_invalid_pem_file),
+        TEST(a_world_writable_key_is_rejected),
+        TEST(describe_lists_the_subject_and_issuer_of_certificates),
+        TEST(a_key_without_a_certificate_or_a_dangling_link_is_an_error),
     };
 #undef TEST
 

@@ -228,7 +228,7 @@ static void a_client_reloads_only_valid_files(void **state)
     run_all("reload-client", run_reload);
 }
 
-static void expiry_covers_the_chain_and_nothing_else(void **state)
+static void expiry_considers_only_the_own_certificate_chain(void **state)
 {
     static const struct {
         struct row row;
@@ -256,7 +256,7 @@ static void expiry_covers_the_chain_and_nothing_else(void **state)
 }
 
 /* The node of the case dials a node that trusts the root. */
-static void peers_follow_the_rules_of_clients_except_for_dates(void **state)
+static void peer_certificates_are_verified_except_for_expiry(void **state)
 {
     static const struct {
         const char *id;
@@ -302,8 +302,8 @@ int main(void)
         cmocka_unit_test(a_node_accepts_the_listed_client_certificates),
         cmocka_unit_test(a_node_reloads_only_valid_files),
         cmocka_unit_test(a_client_reloads_only_valid_files),
-        cmocka_unit_test(peers_follow_the_rules_of_clients_except_for_dates),
-        cmocka_unit_test(expiry_covers_the_chain_and_nothing_else),
+        cmocka_unit_test(peer_certificates_are_verified_except_for_expiry),
+        cmocka_unit_test(expiry_considers_only_the_own_certificate_chain),
     };
 
     return cmocka_run_group_tests(tests, generate, clean);

@@ -29,7 +29,7 @@ static size_t read_frame(const char *line, uint8_t *frame, size_t room)
     return size;
 }
 
-static void golden_frames_are_frames(void **state)
+static void golden_frames_are_not_mistaken_for_tls(void **state)
 {
     FILE *file = fopen(VECTORS_FOLDER "/v1.txt", "re");
     char *line = NULL;
@@ -53,7 +53,7 @@ static void golden_frames_are_frames(void **state)
 }
 
 /* Those whose checksum and size look most like a record. */
-static void frames_that_begin_like_a_record_are_frames(void **state)
+static void frames_that_resemble_a_tls_record_are_not_mistaken_for_tls(void **state)
 {
     uint8_t payload[256] = {0};
 
@@ -75,7 +75,7 @@ static void frames_that_begin_like_a_record_are_frames(void **state)
     }
 }
 
-static void hellos_are_hellos_and_no_frames(void **state)
+static void a_client_hello_is_detected_and_does_not_decode_as_a_frame(void **state)
 {
     static const uint8_t heads[][16] = {
         {0x16, 0x03, 0x01, 0x01, 0x2a, 0x01, 0x00, 0x01, 0x26, 0x03, 0x03}, /* OpenSSL 3.0 */
@@ -98,7 +98,7 @@ static void hellos_are_hellos_and_no_frames(void **state)
     }
 }
 
-static void records_are_counted_when_they_are_whole(void **state)
+static void only_bytes_of_complete_tls_records_are_counted(void **state)
 {
     static const uint8_t bytes[] = {0x16, 3, 3, 0, 2, 1, 2, 0x14, 3, 3, 0, 1, 1, 0x17, 3};
     static const size_t whole[sizeof bytes + 1] = {0, 0, 0, 0, 0, 0,  0,  7,
@@ -113,10 +113,10 @@ static void records_are_counted_when_they_are_whole(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(golden_frames_are_frames),
-        cmocka_unit_test(frames_that_begin_like_a_record_are_frames),
-        cmocka_unit_test(hellos_are_hellos_and_no_frames),
-        cmocka_unit_test(records_are_counted_when_they_are_whole),
+        cmocka_unit_test(golden_frames_are_not_mistaken_for_tls),
+        cmocka_unit_test(frames_that_resemble_a_tls_record_are_not_mistaken_for_tls),
+        cmocka_unit_test(a_client_hello_is_detected_and_does_not_decode_as_a_frame),
+        cmocka_unit_test(only_bytes_of_complete_tls_records_are_counted),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -78,7 +78,7 @@ static void carry(struct vxc_tls_stream *from, struct vxc_tls_stream *to, size_t
     vxc_buffer_free(&opened);
 }
 
-static void both_talk(void **state)
+static void a_mutual_tls_stream_carries_data_in_both_directions(void **state)
 {
     struct pair p = pair_of("client", "node", VXC_TLS_NODE_NAME);
     uint8_t one[VXC_TLS_BINDING_SIZE];
@@ -115,7 +115,7 @@ static void a_client_needs_no_certificate(void **state)
     free_pair(&p);
 }
 
-static void a_node_of_another_name_is_refused(void **state)
+static void a_node_certificate_with_the_wrong_name_is_rejected(void **state)
 {
     struct pair p = pair_of("client", "admin", VXC_TLS_NODE_NAME);
 
@@ -131,7 +131,7 @@ static void a_node_of_another_name_is_refused(void **state)
 }
 
 /* Its handshake succeeds, and the server knows what to say. */
-static void a_strange_client_is_told_later(void **state)
+static void an_unknown_client_ca_is_reported_without_failing_the_handshake(void **state)
 {
     struct folder other;
     struct pair p = {0};
@@ -158,7 +158,7 @@ static void a_strange_client_is_told_later(void **state)
 }
 
 /* Its owner goes on, and the other side judges. */
-static void what_has_expired_is_named_with_its_date(void **state)
+static void an_expired_certificate_is_reported_with_its_name_and_date(void **state)
 {
     struct pair p;
 
@@ -186,7 +186,7 @@ static void what_has_expired_is_named_with_its_date(void **state)
     free_pair(&p);
 }
 
-static void keys_are_renewed(void **state)
+static void data_keeps_flowing_across_key_updates(void **state)
 {
     struct pair p = pair_of("client", "node", VXC_TLS_NODE_NAME);
 
@@ -200,7 +200,7 @@ static void keys_are_renewed(void **state)
     free_pair(&p);
 }
 
-static void what_is_no_tls_has_a_reason(void **state)
+static void a_plaintext_server_fails_the_handshake_with_a_clear_error(void **state)
 {
     static const char frame[] = "\x01\x02\x03\x04\x18\x00\x00\x00\x01\x02\x01\x00........";
     struct vxc_tls_stream *client = stream_of("client", VXC_TLS_CLIENT, VXC_TLS_NODE_NAME);
@@ -277,13 +277,13 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, make, clean)
     const struct CMUnitTest tests[] = {
-        TEST(both_talk),
+        TEST(a_mutual_tls_stream_carries_data_in_both_directions),
         TEST(a_client_needs_no_certificate),
-        TEST(a_node_of_another_name_is_refused),
-        TEST(a_strange_client_is_told_later),
-        TEST(what_has_expired_is_named_with_its_date),
-        TEST(keys_are_renewed),
-        TEST(what_is_no_tls_has_a_reason),
+        TEST(a_node_certificate_with_the_wrong_name_is_rejected),
+        TEST(an_unknown_client_ca_is_reported_without_failing_the_handshake),
+        TEST(an_expired_certificate_is_reported_with_its_name_and_date),
+        TEST(data_keeps_flowing_across_key_updates),
+        TEST(a_plaintext_server_fails_the_handshake_with_a_clear_error),
         TEST(a_host_name_is_sent_as_sni_and_an_address_is_not),
         TEST(buffers_are_released_only_between_records),
     };

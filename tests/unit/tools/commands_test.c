@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-static void every_command_can_be_found_and_run(void **state)
+static void every_command_is_found_by_name_and_fully_defined(void **state)
 {
     (void)state;
     for (const struct vxc_family *f = vxc_families; f->name != NULL; f++) {
@@ -26,7 +26,7 @@ static void every_command_can_be_found_and_run(void **state)
 }
 
 /* Each argument of a simple command has its field, and a missing last one can only be a value. */
-static void fields_match_the_arguments(void **state)
+static void each_argument_of_a_simple_command_maps_to_a_request_field(void **state)
 {
     (void)state;
     for (const struct vxc_family *f = vxc_families; f->name != NULL; f++) {
@@ -44,7 +44,7 @@ static void fields_match_the_arguments(void **state)
     }
 }
 
-static void options_have_names_of_their_own(void **state)
+static void option_names_and_letters_are_unique(void **state)
 {
     (void)state;
     for (size_t i = 0; i < VXC_OPTIONS_COUNT; i++) {
@@ -56,7 +56,7 @@ static void options_have_names_of_their_own(void **state)
     }
 }
 
-static void the_families_of_a_group_are_adjacent(void **state)
+static void command_families_are_sorted_by_group(void **state)
 {
     (void)state;
     for (const struct vxc_family *f = vxc_families + 1; f->name != NULL; f++) {
@@ -134,10 +134,10 @@ static void every_command_has_a_valid_example(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_command_can_be_found_and_run),
-        cmocka_unit_test(fields_match_the_arguments),
-        cmocka_unit_test(options_have_names_of_their_own),
-        cmocka_unit_test(the_families_of_a_group_are_adjacent),
+        cmocka_unit_test(every_command_is_found_by_name_and_fully_defined),
+        cmocka_unit_test(each_argument_of_a_simple_command_maps_to_a_request_field),
+        cmocka_unit_test(option_names_and_letters_are_unique),
+        cmocka_unit_test(command_families_are_sorted_by_group),
         cmocka_unit_test(a_command_describes_only_options_that_it_accepts),
         cmocka_unit_test(every_command_has_a_valid_example),
     };

@@ -126,7 +126,7 @@ static void locks_are_acquired_and_released_in_turn_under_rising_sequences(void 
     vxc_load_ops_deinit(&ops);
 }
 
-static void mixed_has_seven_gets_two_puts_and_an_add_of_ten(void **state)
+static void the_mixed_workload_is_70_percent_gets_20_puts_and_10_adds(void **state)
 {
     const struct vxc_load_options options = options_for(VXC_LOAD_MIXED);
     struct vxc_load_ops ops;
@@ -210,7 +210,7 @@ static void writes_need_the_reply_of_their_kind(void **state)
     assert_int_equal(judge(VXC_LOAD_PING, 0, &number, VXC_FRAME_RESPONSE), VXC_EPROTO);
 }
 
-static void locks_need_to_be_had(void **state)
+static void a_failed_acquire_or_release_counts_as_an_error(void **state)
 {
     struct vxc_message lock = {.kind = VXC_KIND_LOCK_REPLY};
     struct vxc_message truth = {.kind = VXC_KIND_TRUTH_REPLY};
@@ -243,10 +243,10 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(puts_gets_and_adds_are_uniform_over_the_keys),
         cmocka_unit_test(locks_are_acquired_and_released_in_turn_under_rising_sequences),
-        cmocka_unit_test(mixed_has_seven_gets_two_puts_and_an_add_of_ten),
+        cmocka_unit_test(the_mixed_workload_is_70_percent_gets_20_puts_and_10_adds),
         cmocka_unit_test(gets_need_a_value_of_the_right_size),
         cmocka_unit_test(writes_need_the_reply_of_their_kind),
-        cmocka_unit_test(locks_need_to_be_had),
+        cmocka_unit_test(a_failed_acquire_or_release_counts_as_an_error),
         cmocka_unit_test(errors_of_the_server_keep_their_code),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -55,7 +55,7 @@ static void has(const char *text, const char *line)
     }
 }
 
-static void the_page_has_each_metric(void **state)
+static void the_manual_lists_exactly_the_exported_metrics(void **state)
 {
     char *metrics = metrics_of(everything);
     char *page = read_page();
@@ -150,7 +150,7 @@ static void a_failover_does_not_count_as_many_elections(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_page_has_each_metric),
+        cmocka_unit_test(the_manual_lists_exactly_the_exported_metrics),
         cmocka_unit_test(numbers_have_the_units_of_their_names),
         cmocka_unit_test(an_unknown_lag_is_infinite),
         cmocka_unit_test(a_failover_does_not_count_as_many_elections),

@@ -17,7 +17,7 @@ static void expect(const char *name, size_t size, const char *shown)
     json_decref(text);
 }
 
-static void what_is_no_text_is_shown_by_its_bytes(void **state)
+static void invalid_utf8_is_shown_as_hex_escapes(void **state)
 {
     (void)state;
     expect("", 0, "");
@@ -29,7 +29,7 @@ static void what_is_no_text_is_shown_by_its_bytes(void **state)
     expect("\xf4\x90\x80\x80", 4, "\\xf4\\x90\\x80\\x80"); /* above U+10FFFF */
 }
 
-static void what_is_too_long_ends_between_characters(void **state)
+static void long_text_is_truncated_at_a_character_boundary(void **state)
 {
     static char name[65536], shown[PAGE_TEXT_MAX + 8];
 
@@ -46,8 +46,8 @@ static void what_is_too_long_ends_between_characters(void **state)
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
-        cmocka_unit_test(what_is_no_text_is_shown_by_its_bytes),
-        cmocka_unit_test(what_is_too_long_ends_between_characters),
+        cmocka_unit_test(invalid_utf8_is_shown_as_hex_escapes),
+        cmocka_unit_test(long_text_is_truncated_at_a_character_boundary),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

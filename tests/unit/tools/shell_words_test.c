@@ -27,7 +27,7 @@ static void check_words(const char *line, enum vxc_words_result end, const char 
     vxc_words_free(&words);
 }
 
-static void words_are_those_of_sh(void **state)
+static void a_line_is_split_into_words_as_in_sh(void **state)
 {
     (void)state;
     check_words("", VXC_WORDS_COMPLETE, "|");
@@ -40,7 +40,7 @@ static void words_are_those_of_sh(void **state)
     check_words("a \\", VXC_WORDS_INCOMPLETE, "|a||");
 }
 
-static void what_sh_would_do_is_refused(void **state)
+static void shell_operators_and_expansions_are_rejected(void **state)
 {
     static const char *const lines[] = {"a | b",    "a > b", "a; b",    "a &",   "$a",
                                         "\"${a}\"", "`a`",   "\"`a`\"", "a$(b)", "$'a'"};
@@ -89,7 +89,7 @@ static void check_hint(const char *line, const char *expected)
     vxc_words_free(&words);
 }
 
-static void a_hint_is_what_is_still_to_be_typed(void **state)
+static void the_hint_shows_the_remaining_arguments(void **state)
 {
     (void)state;
     check_hint("", "");
@@ -103,7 +103,7 @@ static void a_hint_is_what_is_still_to_be_typed(void **state)
     check_hint("nothing get ", "");
 }
 
-static void secrets_stay_off_the_disk(void **state)
+static void lines_that_may_hold_secrets_are_excluded_from_the_history(void **state)
 {
     (void)state;
     assert_false(vxc_history_is_secret("map put config timeout 5"));
@@ -116,11 +116,11 @@ static void secrets_stay_off_the_disk(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(words_are_those_of_sh),
-        cmocka_unit_test(what_sh_would_do_is_refused),
+        cmocka_unit_test(a_line_is_split_into_words_as_in_sh),
+        cmocka_unit_test(shell_operators_and_expansions_are_rejected),
         cmocka_unit_test(any_text_that_is_quoted_is_one_word),
-        cmocka_unit_test(a_hint_is_what_is_still_to_be_typed),
-        cmocka_unit_test(secrets_stay_off_the_disk),
+        cmocka_unit_test(the_hint_shows_the_remaining_arguments),
+        cmocka_unit_test(lines_that_may_hold_secrets_are_excluded_from_the_history),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

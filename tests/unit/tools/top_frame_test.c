@@ -32,7 +32,7 @@ static void fill(struct vxc_top_frame *frame)
 }
 
 /* Whatever is in it and however narrow it is: lines that fit, and text. */
-static void a_frame_holds_text_that_fits(void **state)
+static void every_line_is_printable_and_fits_the_terminal_width(void **state)
 {
     (void)state;
     for (size_t width = 2; width < 120; width++) {
@@ -53,7 +53,7 @@ static void a_frame_holds_text_that_fits(void **state)
     }
 }
 
-static void columns_go_in_their_order(void **state)
+static void columns_are_dropped_by_priority_as_the_terminal_narrows(void **state)
 {
     struct vxc_top_frame frame = {.columns = 120, .lines = SIZE_MAX};
 
@@ -74,8 +74,8 @@ static void columns_go_in_their_order(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_frame_holds_text_that_fits),
-        cmocka_unit_test(columns_go_in_their_order),
+        cmocka_unit_test(every_line_is_printable_and_fits_the_terminal_width),
+        cmocka_unit_test(columns_are_dropped_by_priority_as_the_terminal_narrows),
     };
     (void)setlocale(LC_CTYPE, "C.UTF-8");
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -79,7 +79,7 @@ static void assert_lag(struct fixture *f, uint64_t lag_ms)
     assert_in_range(reported_ms, lag_ms, lag_ms + (vxc_clock_now_ms() - f->began_ms));
 }
 
-static void lag_is_that_of_the_majority(void **state)
+static void site_lag_is_the_lag_of_a_majority_of_its_members(void **state)
 {
     struct fixture *f = *state;
 
@@ -92,7 +92,7 @@ static void lag_is_that_of_the_majority(void **state)
     assert_int_equal(f->problems[0].severity, VXC_WARNING);
 }
 
-static void lag_is_the_smaller_of_both_bounds(void **state)
+static void lag_is_the_smaller_of_the_primary_and_standby_estimates(void **state)
 {
     struct fixture *f = *state;
 
@@ -111,7 +111,7 @@ static void lag_includes_the_age_of_the_response(void **state)
     assert_lag(f, 9000700);
 }
 
-static void a_deposed_primary_is_not_the_source(void **state)
+static void the_topology_is_not_taken_from_a_deposed_primary(void **state)
 {
     struct fixture *f = *state;
 
@@ -184,7 +184,7 @@ static void an_incomplete_failover_must_be_repeated(void **state)
     assert_string_equal(f->problems[0].command, "vxc site failover b");
 }
 
-static void an_older_primary_knows_no_sites(void **state)
+static void a_primary_without_site_support_gives_an_unknown_site_lag(void **state)
 {
     struct fixture *f = *state;
     const struct vxc_status_poll_row *old = respond(
@@ -197,7 +197,7 @@ static void an_older_primary_knows_no_sites(void **state)
     assert_int_equal(f->problems_count, 0);
 }
 
-static void trouble_keeps_its_released_words(void **state)
+static void member_problem_texts_keep_their_released_wording(void **state)
 {
     struct fixture *f = *state;
 
@@ -239,19 +239,19 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
     const struct CMUnitTest tests[] = {
-        TEST(trouble_keeps_its_released_words),
+        TEST(member_problem_texts_keep_their_released_wording),
         TEST(a_full_list_of_findings_keeps_the_critical_ones),
-        TEST(lag_is_that_of_the_majority),
-        TEST(lag_is_the_smaller_of_both_bounds),
+        TEST(site_lag_is_the_lag_of_a_majority_of_its_members),
+        TEST(lag_is_the_smaller_of_the_primary_and_standby_estimates),
         TEST(lag_includes_the_age_of_the_response),
-        TEST(a_deposed_primary_is_not_the_source),
+        TEST(the_topology_is_not_taken_from_a_deposed_primary),
         TEST(the_highest_epoch_wins_even_without_a_primary),
         TEST(members_that_missed_a_failover_should_be_promoted),
-        TEST(an_older_primary_knows_no_sites),
+        TEST(a_primary_without_site_support_gives_an_unknown_site_lag),
         TEST(split_voters_without_a_primary_need_a_failover),
-        TEST(an_older_primary_knows_no_sites),
+        TEST(a_primary_without_site_support_gives_an_unknown_site_lag),
         TEST(an_incomplete_failover_must_be_repeated),
-        TEST(an_older_primary_knows_no_sites),
+        TEST(a_primary_without_site_support_gives_an_unknown_site_lag),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

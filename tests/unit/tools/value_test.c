@@ -53,7 +53,7 @@ static bool vector_holds(const struct vxc_slice *fields, struct vxc_buffer *out)
            is(fields[2], vxc_value_type(&value, type)) && (value.problem != NULL) == invalid;
 }
 
-static void the_vectors_shared_with_java_hold(void **state)
+static void values_match_the_test_vectors_shared_with_java(void **state)
 {
     FILE *file = fopen(VALUE_VECTORS, "r");
     struct vxc_buffer out = {0};
@@ -146,7 +146,7 @@ static void json_is_valid_up_to_the_depth_that_jackson_allows(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_vectors_shared_with_java_hold),
+        cmocka_unit_test(values_match_the_test_vectors_shared_with_java),
         cmocka_unit_test(long_text_is_cut_between_characters),
         cmocka_unit_test(a_typed_key_has_a_candidate_for_each_type_that_can_hold_it),
         cmocka_unit_test(json_is_valid_up_to_the_depth_that_jackson_allows),

@@ -43,7 +43,7 @@ static void frame_has_the_documented_bytes(void **state)
     vxc_buffer_free(&out);
 }
 
-static void decoding_gives_back_what_was_encoded(void **state)
+static void a_frame_round_trips(void **state)
 {
     struct vxc_buffer out = make_frame(VXC_FRAME_RESPONSE | VXC_FRAME_MORE, 0xabcd, 0xdeadbeef);
     struct vxc_frame frame;
@@ -61,7 +61,7 @@ static void decoding_gives_back_what_was_encoded(void **state)
     vxc_buffer_free(&out);
 }
 
-static void sequence_head_is_taken_off_the_payload(void **state)
+static void the_sequence_header_is_stripped_from_the_payload(void **state)
 {
     struct vxc_buffer out = {0};
     size_t at = vxc_frame_begin_sequenced(&out, VXC_FRAME_REQUEST, 132, 9, UINT64_MAX, 41);
@@ -80,7 +80,7 @@ static void sequence_head_is_taken_off_the_payload(void **state)
     vxc_buffer_free(&out);
 }
 
-static void frames_follow_one_another_in_one_buffer(void **state)
+static void consecutive_frames_in_one_buffer_decode_in_order(void **state)
 {
     struct vxc_buffer out = {0};
     struct vxc_slice rest;
@@ -104,7 +104,7 @@ static void frames_follow_one_another_in_one_buffer(void **state)
     vxc_buffer_free(&out);
 }
 
-static void truncated_frame_asks_for_the_rest(void **state)
+static void a_truncated_frame_reports_the_bytes_needed(void **state)
 {
     struct vxc_buffer out = make_frame(VXC_FRAME_REQUEST, 130, 7);
     struct vxc_frame frame;
@@ -129,7 +129,7 @@ static int decode_size(uint32_t size, uint32_t size_max)
     return vxc_frame_decode(vxc_slice(head, sizeof head), size_max, &frame, &need);
 }
 
-static void peeking_finds_whole_frames_only_and_trusts_nothing(void **state)
+static void peek_requires_a_complete_frame_but_skips_the_checksum(void **state)
 {
     struct vxc_buffer out = make_frame(VXC_FRAME_REQUEST, 130, 7);
     struct vxc_frame frame;
@@ -152,7 +152,7 @@ static void peeking_finds_whole_frames_only_and_trusts_nothing(void **state)
     vxc_buffer_free(&out);
 }
 
-static void size_is_judged_as_soon_as_it_is_there(void **state)
+static void an_invalid_size_is_rejected_before_the_frame_is_complete(void **state)
 {
     (void)state;
     for (uint32_t size = 0; size < 16; size++) {
@@ -168,7 +168,7 @@ static void size_is_judged_as_soon_as_it_is_there(void **state)
     assert_int_equal(decode_size(100, 100), VXC_EBUSY);
 }
 
-static void largest_frame_passes_and_a_larger_one_is_taken_back(void **state)
+static void the_largest_frame_is_encoded_and_a_larger_one_is_rolled_back(void **state)
 {
     struct vxc_buffer out = {0};
     uint8_t *bytes = calloc(1, VXC_FRAME_SIZE_MAX);
@@ -230,7 +230,7 @@ static void every_flipped_bit_is_noticed(void **state)
     vxc_buffer_free(&out);
 }
 
-static void sequenced_frame_without_its_head_is_refused(void **state)
+static void a_sequenced_frame_without_a_sequence_header_is_rejected(void **state)
 {
     struct vxc_frame frame;
     uint32_t need;
@@ -249,7 +249,7 @@ static void sequenced_frame_without_its_head_is_refused(void **state)
     }
 }
 
-static void refused_frame_leaves_the_result_alone(void **state)
+static void a_failed_decode_leaves_the_output_unchanged(void **state)
 {
     struct vxc_buffer out = make_frame(VXC_FRAME_REQUEST, 130, 7);
     struct vxc_frame frame = {.kind = 4711, .size = 4711};
@@ -263,7 +263,7 @@ static void refused_frame_leaves_the_result_alone(void **state)
     vxc_buffer_free(&out);
 }
 
-static void frame_that_found_no_room_is_taken_back(void **state)
+static void a_frame_is_rolled_back_if_the_buffer_cannot_grow(void **state)
 {
     /* A buffer so full that no 16 bytes can be added; its data is never touched. */
     struct vxc_buffer out = {.size = SIZE_MAX / 2 - 8, .capacity = SIZE_MAX / 2 - 8};
@@ -275,7 +275,7 @@ static void frame_that_found_no_room_is_taken_back(void **state)
     assert_true(out.size == at);
 }
 
-static void canceled_frame_leaves_those_before_it(void **state)
+static void canceling_a_frame_keeps_earlier_frames(void **state)
 {
     struct vxc_buffer out = make_frame(VXC_FRAME_REQUEST, 130, 7);
     size_t size = out.size;
@@ -288,7 +288,7 @@ static void canceled_frame_leaves_those_before_it(void **state)
     vxc_buffer_free(&out);
 }
 
-static void a_frame_around_a_hole_is_the_frame_with_the_bytes_in_it(void **state)
+static void a_frame_with_an_external_payload_part_equals_the_contiguous_one(void **state)
 {
     const size_t split = 4; /* of the payload: these stay, three go their own way, the rest stays */
     struct vxc_buffer whole = make_frame(VXC_FRAME_REQUEST, 130, 7);
@@ -318,7 +318,7 @@ static void a_frame_around_a_hole_is_the_frame_with_the_bytes_in_it(void **state
     vxc_buffer_free(&filled);
 }
 
-static void copy_of_a_frame_is_sealed_under_its_own_id(void **state)
+static void sealing_a_frame_sets_its_request_id_and_checksum(void **state)
 {
     struct vxc_buffer out = make_frame(VXC_FRAME_REQUEST, 130, 7);
     struct vxc_frame frame;
@@ -334,7 +334,7 @@ static void copy_of_a_frame_is_sealed_under_its_own_id(void **state)
     vxc_buffer_free(&out);
 }
 
-static void frame_in_pieces_tells_its_head_and_checksum(void **state)
+static void header_and_checksum_are_decoded_from_a_partial_frame(void **state)
 {
     static uint8_t large[100000];
     struct vxc_buffer out = {0};
@@ -369,22 +369,22 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(frame_has_the_documented_bytes),
-        cmocka_unit_test(decoding_gives_back_what_was_encoded),
-        cmocka_unit_test(a_frame_around_a_hole_is_the_frame_with_the_bytes_in_it),
-        cmocka_unit_test(sequence_head_is_taken_off_the_payload),
-        cmocka_unit_test(frames_follow_one_another_in_one_buffer),
-        cmocka_unit_test(truncated_frame_asks_for_the_rest),
-        cmocka_unit_test(size_is_judged_as_soon_as_it_is_there),
-        cmocka_unit_test(peeking_finds_whole_frames_only_and_trusts_nothing),
-        cmocka_unit_test(largest_frame_passes_and_a_larger_one_is_taken_back),
+        cmocka_unit_test(a_frame_round_trips),
+        cmocka_unit_test(a_frame_with_an_external_payload_part_equals_the_contiguous_one),
+        cmocka_unit_test(the_sequence_header_is_stripped_from_the_payload),
+        cmocka_unit_test(consecutive_frames_in_one_buffer_decode_in_order),
+        cmocka_unit_test(a_truncated_frame_reports_the_bytes_needed),
+        cmocka_unit_test(an_invalid_size_is_rejected_before_the_frame_is_complete),
+        cmocka_unit_test(peek_requires_a_complete_frame_but_skips_the_checksum),
+        cmocka_unit_test(the_largest_frame_is_encoded_and_a_larger_one_is_rolled_back),
         cmocka_unit_test(every_other_version_is_refused),
         cmocka_unit_test(every_flipped_bit_is_noticed),
-        cmocka_unit_test(sequenced_frame_without_its_head_is_refused),
-        cmocka_unit_test(refused_frame_leaves_the_result_alone),
-        cmocka_unit_test(frame_that_found_no_room_is_taken_back),
-        cmocka_unit_test(canceled_frame_leaves_those_before_it),
-        cmocka_unit_test(copy_of_a_frame_is_sealed_under_its_own_id),
-        cmocka_unit_test(frame_in_pieces_tells_its_head_and_checksum),
+        cmocka_unit_test(a_sequenced_frame_without_a_sequence_header_is_rejected),
+        cmocka_unit_test(a_failed_decode_leaves_the_output_unchanged),
+        cmocka_unit_test(a_frame_is_rolled_back_if_the_buffer_cannot_grow),
+        cmocka_unit_test(canceling_a_frame_keeps_earlier_frames),
+        cmocka_unit_test(sealing_a_frame_sets_its_request_id_and_checksum),
+        cmocka_unit_test(header_and_checksum_are_decoded_from_a_partial_frame),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -60,7 +60,7 @@ static void unknown_kinds_are_refused(void **state)
     assert_null(vxc_message_schema(UINT16_MAX));
 }
 
-static void schema_names_kinds_and_replies(void **state)
+static void schemas_are_sorted_by_kind_and_every_request_has_a_reply(void **state)
 {
     size_t count;
     const struct vxc_message_schema *all = vxc_message_schemas(&count);
@@ -112,7 +112,7 @@ static void legacy_messages_need_all_their_fields(void **state)
     assert_int_equal(vxc_message_decode(VXC_KIND_PING, vxc_slice(NULL, 0), &m), 0);
 }
 
-static void bytes_behind_the_last_field_are_skipped(void **state)
+static void bytes_after_the_last_field_are_ignored(void **state)
 {
     struct vxc_message m;
 
@@ -244,7 +244,7 @@ static void lists_are_walked_item_by_item(void **state)
     assert_false(vxc_list_next_message(&m.transaction.then_operations, &kind, &a));
 }
 
-static void encoded_lists_are_read_whole_or_not_at_all(void **state)
+static void a_malformed_list_is_rejected_and_leaves_the_output_unchanged(void **state)
 {
     struct vxc_list list = {.count = 4711};
 
@@ -259,7 +259,7 @@ static void encoded_lists_are_read_whole_or_not_at_all(void **state)
     assert_int_equal(list.count, 4711);
 }
 
-static void payload_that_no_frame_carries_is_refused(void **state)
+static void a_payload_too_large_for_a_frame_is_rejected(void **state)
 {
     struct vxc_message m = {.kind = VXC_KIND_MAP_PUT};
     struct vxc_buffer out = {0};
@@ -285,7 +285,7 @@ static void payload_that_no_frame_carries_is_refused(void **state)
     vxc_buffer_free(&out);
 }
 
-static void no_room_leaves_the_buffer_as_it_was(void **state)
+static void a_failed_allocation_leaves_the_buffer_unchanged(void **state)
 {
     struct vxc_message m = {.kind = VXC_KIND_MAP_GET};
     struct vxc_buffer out = {.size = SIZE_MAX / 2 - 4, .capacity = SIZE_MAX / 2 - 4};
@@ -308,7 +308,7 @@ static size_t random_payload(uint64_t *seed, uint8_t *bytes, size_t size_max)
     return size;
 }
 
-static void random_payloads_decode_to_what_encodes_the_same(void **state)
+static void decodable_random_payloads_reencode_to_the_same_bytes(void **state)
 {
     enum { ROUNDS = 1500, SIZE_MAX_RANDOM = 96 };
     uint64_t seed = test_seed(20261123);
@@ -345,7 +345,7 @@ static void random_payloads_decode_to_what_encodes_the_same(void **state)
 }
 
 /* What encode writes is what encode_around writes with the bytes put where it says. */
-static void a_message_is_encoded_around_bytes_that_stay_where_they_are(void **state)
+static void zero_copy_encoding_of_a_field_matches_normal_encoding(void **state)
 {
     struct vxc_message m = {.kind = VXC_KIND_MAP_REPLACE_IF};
     struct vxc_buffer whole = {0}, around = {0}, filled = {0};
@@ -379,22 +379,22 @@ static void a_message_is_encoded_around_bytes_that_stay_where_they_are(void **st
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_message_is_encoded_around_bytes_that_stay_where_they_are),
+        cmocka_unit_test(zero_copy_encoding_of_a_field_matches_normal_encoding),
         cmocka_unit_test(map_get_round_trip_borrows_from_the_payload),
         cmocka_unit_test(unknown_kinds_are_refused),
-        cmocka_unit_test(schema_names_kinds_and_replies),
+        cmocka_unit_test(schemas_are_sorted_by_kind_and_every_request_has_a_reply),
         cmocka_unit_test(extensions_read_missing_fields_as_absent),
         cmocka_unit_test(legacy_messages_need_all_their_fields),
-        cmocka_unit_test(bytes_behind_the_last_field_are_skipped),
+        cmocka_unit_test(bytes_after_the_last_field_are_ignored),
         cmocka_unit_test(empty_and_absent_bytes_differ),
         cmocka_unit_test(flags_and_codes_other_than_0_and_1_are_refused),
         cmocka_unit_test(lengths_beyond_the_payload_are_refused),
         cmocka_unit_test(huge_counts_are_refused_at_once),
         cmocka_unit_test(lists_are_walked_item_by_item),
-        cmocka_unit_test(encoded_lists_are_read_whole_or_not_at_all),
-        cmocka_unit_test(payload_that_no_frame_carries_is_refused),
-        cmocka_unit_test(no_room_leaves_the_buffer_as_it_was),
-        cmocka_unit_test(random_payloads_decode_to_what_encodes_the_same),
+        cmocka_unit_test(a_malformed_list_is_rejected_and_leaves_the_output_unchanged),
+        cmocka_unit_test(a_payload_too_large_for_a_frame_is_rejected),
+        cmocka_unit_test(a_failed_allocation_leaves_the_buffer_unchanged),
+        cmocka_unit_test(decodable_random_payloads_reencode_to_the_same_bytes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

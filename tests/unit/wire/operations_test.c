@@ -40,7 +40,7 @@ static struct vxc_buffer one_of(uint8_t tag)
     return out;
 }
 
-static void there_are_21_tags_in_order(void **state)
+static void the_21_sync_operations_have_consecutive_tags(void **state)
 {
     size_t count;
     const struct vxc_sync_schema *all = vxc_sync_schemas(&count);
@@ -54,7 +54,7 @@ static void there_are_21_tags_in_order(void **state)
     assert_string_equal(all[10].name, "multimap_updated");
 }
 
-static void every_tag_comes_back_as_it_was(void **state)
+static void every_sync_operation_round_trips(void **state)
 {
     (void)state;
     for (uint8_t tag = 0; tag <= 20; tag++) {
@@ -72,7 +72,7 @@ static void every_tag_comes_back_as_it_was(void **state)
     }
 }
 
-static void fields_are_where_the_original_has_them(void **state)
+static void fields_decode_from_the_legacy_byte_layout(void **state)
 {
     struct vxc_slice rest = S("\1\1\0\0\0m\1\0\0\0k\0"
                               "\7\1\0\0\0c\376\377\377\377\377\377\377\377"
@@ -94,7 +94,7 @@ static void fields_are_where_the_original_has_them(void **state)
     assert_int_equal(rest.size, 0);
 }
 
-static void every_truncation_is_refused_and_takes_nothing(void **state)
+static void a_truncated_operation_is_rejected_and_consumes_no_input(void **state)
 {
     (void)state;
     for (uint8_t tag = 0; tag <= 20; tag++) {
@@ -126,7 +126,7 @@ static void unknown_tags_are_refused(void **state)
     assert_int_equal(out.size, 0);
 }
 
-static void operations_that_fit_nowhere_are_refused(void **state)
+static void encoding_fails_cleanly_if_oversized_or_out_of_memory(void **state)
 {
     struct vxc_sync_operation o = {.tag = VXC_SYNC_NODE_LEFT};
     struct vxc_buffer out = {0};
@@ -141,7 +141,7 @@ static void operations_that_fit_nowhere_are_refused(void **state)
     assert_true(full.size == SIZE_MAX / 2 - 4);
 }
 
-static void list_of_all_tags_is_walked(void **state)
+static void a_state_sync_message_iterates_over_every_operation_type(void **state)
 {
     struct vxc_buffer payload = {0};
     struct vxc_sync_operation o;
@@ -173,13 +173,13 @@ static void list_of_all_tags_is_walked(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(there_are_21_tags_in_order),
-        cmocka_unit_test(every_tag_comes_back_as_it_was),
-        cmocka_unit_test(fields_are_where_the_original_has_them),
-        cmocka_unit_test(every_truncation_is_refused_and_takes_nothing),
+        cmocka_unit_test(the_21_sync_operations_have_consecutive_tags),
+        cmocka_unit_test(every_sync_operation_round_trips),
+        cmocka_unit_test(fields_decode_from_the_legacy_byte_layout),
+        cmocka_unit_test(a_truncated_operation_is_rejected_and_consumes_no_input),
         cmocka_unit_test(unknown_tags_are_refused),
-        cmocka_unit_test(operations_that_fit_nowhere_are_refused),
-        cmocka_unit_test(list_of_all_tags_is_walked),
+        cmocka_unit_test(encoding_fails_cleanly_if_oversized_or_out_of_memory),
+        cmocka_unit_test(a_state_sync_message_iterates_over_every_operation_type),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

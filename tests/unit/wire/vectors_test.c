@@ -111,7 +111,7 @@ static void assert_fields(const struct vxc_message *m, const char *expected)
     free(text);
 }
 
-static void every_vector_says_what_its_columns_say(void **state)
+static void every_vector_decodes_to_its_listed_fields(void **state)
 {
     struct lines lines = read_vectors();
 
@@ -174,7 +174,7 @@ static void every_kind_has_a_vector(void **state)
     free_lines(lines);
 }
 
-static void every_truncated_vector_asks_for_more(void **state)
+static void every_truncated_vector_reports_the_bytes_needed(void **state)
 {
     struct lines lines = read_vectors();
 
@@ -265,7 +265,7 @@ static void every_flipped_bit_of_every_vector_is_noticed(void **state)
     free_lines(lines);
 }
 
-static void every_edge_gives_the_result_that_it_names(void **state)
+static void every_edge_case_vector_gives_its_expected_result(void **state)
 {
     struct lines lines = read_lines(VECTORS_FOLDER "/v1-edges.txt", 4);
 
@@ -292,13 +292,13 @@ static void every_edge_gives_the_result_that_it_names(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_vector_says_what_its_columns_say),
+        cmocka_unit_test(every_vector_decodes_to_its_listed_fields),
         cmocka_unit_test(every_vector_is_encoded_to_the_same_bytes),
         cmocka_unit_test(every_kind_has_a_vector),
-        cmocka_unit_test(every_truncated_vector_asks_for_more),
+        cmocka_unit_test(every_truncated_vector_reports_the_bytes_needed),
         cmocka_unit_test(every_truncated_payload_is_refused_or_ends_between_fields),
         cmocka_unit_test(every_flipped_bit_of_every_vector_is_noticed),
-        cmocka_unit_test(every_edge_gives_the_result_that_it_names),
+        cmocka_unit_test(every_edge_case_vector_gives_its_expected_result),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -155,7 +155,7 @@ static void audit_behind_a_full_queue(void)
 
 static char text[VXC_ASYNC_OUTPUT_AUDIT_SIZE + 1024 * 1024];
 
-static void nobody_waits_for_the_reader_and_nothing_is_lost(void **state)
+static void a_stalled_reader_neither_blocks_logging_nor_loses_queued_lines(void **state)
 {
     char last[32];
     const char *at = text;
@@ -174,7 +174,7 @@ static void nobody_waits_for_the_reader_and_nothing_is_lost(void **state)
 }
 
 /* The lines that are there, in order, then how many are missing, then those that come later. */
-static void what_has_no_room_is_counted(void **state)
+static void lines_dropped_from_a_full_queue_are_counted(void **state)
 {
     const char *told;
     unsigned long long left_out;
@@ -198,7 +198,7 @@ static void what_has_no_room_is_counted(void **state)
     assert_non_null(strstr(told, " info ready "));
 }
 
-static void audit_lines_have_a_reserve_and_a_count_of_their_own(void **state)
+static void audit_lines_have_reserved_space_and_their_own_drop_count(void **state)
 {
     const size_t line_size =
         strlen("2030-01-31T14:05:06.123Z info audit node=0 number=00000 end\n");
@@ -222,7 +222,7 @@ static void audit_lines_have_a_reserve_and_a_count_of_their_own(void **state)
     assert_int_equal(lines + strtoul(count + strlen(" audit_lines="), NULL, 10), AUDIT_LINES);
 }
 
-static void a_fatal_end_gives_its_reason_behind_a_full_queue(void **state)
+static void a_fatal_error_is_printed_even_if_the_queue_is_full(void **state)
 {
     struct child child;
     int status;
@@ -236,7 +236,7 @@ static void a_fatal_end_gives_its_reason_behind_a_full_queue(void **state)
     assert_non_null(strstr(text, "\nvxc: fatal: the disk is gone\n"));
 }
 
-static void a_fatal_end_waits_for_no_reader(void **state)
+static void a_fatal_exit_does_not_block_on_a_stalled_reader(void **state)
 {
     struct child child;
     int status;
@@ -253,7 +253,7 @@ static void a_fatal_end_waits_for_no_reader(void **state)
 
 /* ---- a log that cannot be written ---- */
 
-static void a_full_disk_is_told_of_when_there_is_room(void **state)
+static void lines_lost_to_a_full_disk_are_reported_once_writes_succeed(void **state)
 {
     const int before = dup(STDERR_FILENO);
     const int full = open("/dev/full", O_WRONLY | O_CLOEXEC);
@@ -289,12 +289,12 @@ static void a_full_disk_is_told_of_when_there_is_room(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(nobody_waits_for_the_reader_and_nothing_is_lost),
-        cmocka_unit_test(what_has_no_room_is_counted),
-        cmocka_unit_test(audit_lines_have_a_reserve_and_a_count_of_their_own),
-        cmocka_unit_test(a_fatal_end_gives_its_reason_behind_a_full_queue),
-        cmocka_unit_test(a_fatal_end_waits_for_no_reader),
-        cmocka_unit_test(a_full_disk_is_told_of_when_there_is_room),
+        cmocka_unit_test(a_stalled_reader_neither_blocks_logging_nor_loses_queued_lines),
+        cmocka_unit_test(lines_dropped_from_a_full_queue_are_counted),
+        cmocka_unit_test(audit_lines_have_reserved_space_and_their_own_drop_count),
+        cmocka_unit_test(a_fatal_error_is_printed_even_if_the_queue_is_full),
+        cmocka_unit_test(a_fatal_exit_does_not_block_on_a_stalled_reader),
+        cmocka_unit_test(lines_lost_to_a_full_disk_are_reported_once_writes_succeed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

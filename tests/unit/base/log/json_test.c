@@ -51,7 +51,7 @@ static void equal(const json_t *read, const char *name, const char *text)
     assert_string_equal(is, text);
 }
 
-static void members_are_those_of_the_format(void **state)
+static void format_string_fields_become_typed_json_members(void **state)
 {
     json_t *read = object(
         sizeof line,
@@ -78,7 +78,7 @@ static void members_are_those_of_the_format(void **state)
     json_decref(read);
 }
 
-static void no_value_feigns_a_member(void **state)
+static void a_value_cannot_inject_a_json_member(void **state)
 {
     const char *bad = "\" code=OK level=info; "
                       "\\\",\"event\":\"x\x1b[2J\n\xe2\x80\xae\xe2\x80\xac\x7f\xff\xc0\x80";
@@ -96,7 +96,7 @@ static void no_value_feigns_a_member(void **state)
 }
 
 /* At every length, and with every kind of byte at the end. */
-static void what_is_too_long_ends_as_an_object(void **state)
+static void a_truncated_line_is_still_a_valid_json_object(void **state)
 {
     static const char *const units[] = {"x", "\"", "\n", "\xe2\x82\xac", "\xff"};
     char text[5000];
@@ -120,7 +120,7 @@ static void what_is_too_long_ends_as_an_object(void **state)
 
 /* Whoever logs for others has a text. A quote in a value then ends it; the line is an object all
  * the same. */
-static void a_text_of_members_is_read_as_a_format_is(void **state)
+static void preformatted_key_value_text_is_split_into_json_members(void **state)
 {
     json_t *read = object(sizeof line, "%s", "file=a.snap bytes=4711 code=007 why=\"not \"there\"");
 
@@ -137,7 +137,7 @@ static void a_text_of_members_is_read_as_a_format_is(void **state)
     json_decref(read);
 }
 
-static void random_bytes_stay_a_value(void **state)
+static void random_bytes_in_a_value_never_break_the_json_object(void **state)
 {
     char text[200];
 
@@ -161,11 +161,11 @@ static void random_bytes_stay_a_value(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(members_are_those_of_the_format),
-        cmocka_unit_test(no_value_feigns_a_member),
-        cmocka_unit_test(what_is_too_long_ends_as_an_object),
-        cmocka_unit_test(a_text_of_members_is_read_as_a_format_is),
-        cmocka_unit_test(random_bytes_stay_a_value),
+        cmocka_unit_test(format_string_fields_become_typed_json_members),
+        cmocka_unit_test(a_value_cannot_inject_a_json_member),
+        cmocka_unit_test(a_truncated_line_is_still_a_valid_json_object),
+        cmocka_unit_test(preformatted_key_value_text_is_split_into_json_members),
+        cmocka_unit_test(random_bytes_in_a_value_never_break_the_json_object),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -54,7 +54,7 @@ static void line_has_time_level_event_node_and_fields(void **state)
     assert_string_equal(rest, "warn conn_cut node=3 conn=7 reason=\"slow reader\"");
 }
 
-static void events_above_the_level_are_dropped(void **state)
+static void events_more_verbose_than_the_log_level_are_dropped(void **state)
 {
     struct kept kept = {0};
     struct vxc_logger logger = logger_to(&kept, VXC_LOG_WARN);
@@ -81,7 +81,7 @@ static void audit_lines_are_logged_at_every_level(void **state)
     assert_int_equal(kept.lines, 2);
 }
 
-static void long_line_is_cut_not_split(void **state)
+static void a_long_line_is_truncated_not_split(void **state)
 {
     struct kept kept = {0};
     struct vxc_logger logger = logger_to(&kept, VXC_LOG_INFO);
@@ -95,7 +95,7 @@ static void long_line_is_cut_not_split(void **state)
     assert_int_equal(strlen(kept.line), 2047);
 }
 
-static void a_line_is_one_that_no_terminal_obeys(void **state)
+static void terminal_control_characters_are_replaced(void **state)
 {
     /* NOLINTNEXTLINE(misc-misleading-bidirectional): it is about these characters */
     char text[] = "a\x1b[2J\nb\xc2\x9b"
@@ -106,7 +106,7 @@ static void a_line_is_one_that_no_terminal_obeys(void **state)
     assert_string_equal(text, "a?[2J?b??1m?????? Zo\xc3\xab \xe2\x82\xac \xc2");
 }
 
-static void levels_are_read_by_name(void **state)
+static void log_levels_are_parsed_by_name(void **state)
 {
     enum vxc_log_level level = VXC_LOG_INFO;
 
@@ -124,7 +124,7 @@ static void levels_are_read_by_name(void **state)
     assert_int_equal(level, VXC_LOG_ERROR);
 }
 
-static void events_by_the_thousand_are_told_once_a_second(void **state)
+static void rate_limit_allows_one_event_per_second_and_counts_the_rest(void **state)
 {
     struct vxc_logger_rate_limit pace = {0};
     uint64_t left_out = 7;
@@ -150,12 +150,12 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(line_has_time_level_event_node_and_fields),
-        cmocka_unit_test(events_above_the_level_are_dropped),
+        cmocka_unit_test(events_more_verbose_than_the_log_level_are_dropped),
         cmocka_unit_test(audit_lines_are_logged_at_every_level),
-        cmocka_unit_test(long_line_is_cut_not_split),
-        cmocka_unit_test(a_line_is_one_that_no_terminal_obeys),
-        cmocka_unit_test(levels_are_read_by_name),
-        cmocka_unit_test(events_by_the_thousand_are_told_once_a_second),
+        cmocka_unit_test(a_long_line_is_truncated_not_split),
+        cmocka_unit_test(terminal_control_characters_are_replaced),
+        cmocka_unit_test(log_levels_are_parsed_by_name),
+        cmocka_unit_test(rate_limit_allows_one_event_per_second_and_counts_the_rest),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -86,7 +86,7 @@ static void small_values_are_exact(void **state)
     }
 }
 
-static void extremes_have_buckets_of_their_own(void **state)
+static void a_single_boundary_value_is_reported_exactly(void **state)
 {
     static const uint64_t values[] = {
         0, 1, 63, 64, 65, 127, 128, UINT32_MAX, 1ull << 32, 1ull << 63, UINT64_MAX - 1, UINT64_MAX};
@@ -101,7 +101,7 @@ static void extremes_have_buckets_of_their_own(void **state)
     }
 }
 
-static void empty_histogram_answers_zero(void **state)
+static void percentiles_of_an_empty_histogram_are_zero(void **state)
 {
     struct vxc_histogram h = {0};
 
@@ -110,7 +110,7 @@ static void empty_histogram_answers_zero(void **state)
     assert_true(vxc_histogram_percentile(&h, 100) == 0);
 }
 
-static void merged_histograms_answer_as_one(void **state)
+static void a_merged_histogram_has_the_percentiles_of_all_values(void **state)
 {
     static uint64_t values[VALUES];
     static struct vxc_histogram parts[3];
@@ -128,7 +128,7 @@ static void merged_histograms_answer_as_one(void **state)
     assert_close(&whole, values, VALUES);
 }
 
-static void value_recorded_many_times_counts_as_often(void **state)
+static void record_many_equals_repeated_single_records(void **state)
 {
     static struct vxc_histogram one_by_one;
     static struct vxc_histogram at_once;
@@ -148,10 +148,10 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(percentiles_are_within_a_sixty_fourth_of_the_sorted_values),
         cmocka_unit_test(small_values_are_exact),
-        cmocka_unit_test(extremes_have_buckets_of_their_own),
-        cmocka_unit_test(empty_histogram_answers_zero),
-        cmocka_unit_test(merged_histograms_answer_as_one),
-        cmocka_unit_test(value_recorded_many_times_counts_as_often),
+        cmocka_unit_test(a_single_boundary_value_is_reported_exactly),
+        cmocka_unit_test(percentiles_of_an_empty_histogram_are_zero),
+        cmocka_unit_test(a_merged_histogram_has_the_percentiles_of_all_values),
+        cmocka_unit_test(record_many_equals_repeated_single_records),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

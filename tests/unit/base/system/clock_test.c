@@ -21,7 +21,7 @@ static void monotonic_time_never_goes_back(void **state)
     }
 }
 
-static void milliseconds_are_those_of_the_monotonic_clock(void **state)
+static void clock_ms_agrees_with_the_monotonic_clock(void **state)
 {
     const struct vxc_clock *clock = vxc_clock_system();
     uint64_t before_ns = clock->monotonic_ns(clock->data);
@@ -45,7 +45,7 @@ static void wall_time_is_in_microseconds_since_1970(void **state)
     assert_true(wall_us / 1000000 <= (uint64_t)after + 1);
 }
 
-static void random_bytes_fill_all_of_any_size(void **state)
+static void random_fills_the_whole_buffer_and_accepts_size_zero(void **state)
 {
     const struct vxc_clock *clock = vxc_clock_system();
     static uint8_t one[1000];
@@ -70,9 +70,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(monotonic_time_never_goes_back),
-        cmocka_unit_test(milliseconds_are_those_of_the_monotonic_clock),
+        cmocka_unit_test(clock_ms_agrees_with_the_monotonic_clock),
         cmocka_unit_test(wall_time_is_in_microseconds_since_1970),
-        cmocka_unit_test(random_bytes_fill_all_of_any_size),
+        cmocka_unit_test(random_fills_the_whole_buffer_and_accepts_size_zero),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -50,7 +50,7 @@ static int settle(void **state)
     return 0;
 }
 
-static void numbers_need_no_thread(void **state)
+static void a_numeric_address_resolves_without_a_dns_query(void **state)
 {
     const unsigned asked = atomic_load(&names_asked);
     struct vxc_addresses found;
@@ -66,7 +66,7 @@ static void numbers_need_no_thread(void **state)
     assert_int_equal(atomic_load(&names_asked), asked);
 }
 
-static void all_addresses_of_a_name_are_given_in_their_order(void **state)
+static void all_addresses_of_a_name_are_returned_in_resolver_order(void **state)
 {
     struct vxc_addresses found;
     struct vxc_lookup lookup;
@@ -82,7 +82,7 @@ static void all_addresses_of_a_name_are_given_in_their_order(void **state)
     assert_int_equal(finish(&lookup, &found), VXC_EADDRESS);
 }
 
-static void all_who_ask_for_a_name_share_one_question(void **state)
+static void concurrent_lookups_of_a_name_share_one_dns_query(void **state)
 {
     const unsigned asked = atomic_load(&names_asked);
     struct vxc_lookup lookups[8];
@@ -101,7 +101,7 @@ static void all_who_ask_for_a_name_share_one_question(void **state)
     assert_int_equal(atomic_load(&names_asked), asked + 1);
 }
 
-static void a_late_answer_waits_for_who_comes_back_and_serves_once(void **state)
+static void the_result_of_an_abandoned_lookup_is_reused_once(void **state)
 {
     const unsigned asked = atomic_load(&names_asked);
     struct vxc_lookup lookup;
@@ -122,7 +122,7 @@ static void a_late_answer_waits_for_who_comes_back_and_serves_once(void **state)
     assert_int_equal(atomic_load(&names_asked), asked + 2);
 }
 
-static void names_beyond_the_bound_are_refused_and_numbers_are_not(void **state)
+static void the_lookup_limit_rejects_new_names_but_not_numeric_addresses(void **state)
 {
     struct vxc_lookup lookups[VXC_CLIENT_LOOKUPS_MAX], more;
     struct vxc_error err = {0};
@@ -166,7 +166,7 @@ static int ask_in_child(struct vxc_lookup *lookup)
     return vxc_lookup_end(lookup, NULL, &err) == 0 ? 0 : 3;
 }
 
-static void the_child_of_a_fork_looks_up_anew(void **state)
+static void a_forked_child_starts_its_own_lookup(void **state)
 {
     struct vxc_lookup lookup;
     int status;
@@ -191,12 +191,13 @@ static void the_child_of_a_fork_looks_up_anew(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(numbers_need_no_thread),
-        cmocka_unit_test(all_addresses_of_a_name_are_given_in_their_order),
-        cmocka_unit_test_teardown(all_who_ask_for_a_name_share_one_question, settle),
-        cmocka_unit_test_teardown(a_late_answer_waits_for_who_comes_back_and_serves_once, settle),
-        cmocka_unit_test_teardown(names_beyond_the_bound_are_refused_and_numbers_are_not, settle),
-        cmocka_unit_test_teardown(the_child_of_a_fork_looks_up_anew, settle),
+        cmocka_unit_test(a_numeric_address_resolves_without_a_dns_query),
+        cmocka_unit_test(all_addresses_of_a_name_are_returned_in_resolver_order),
+        cmocka_unit_test_teardown(concurrent_lookups_of_a_name_share_one_dns_query, settle),
+        cmocka_unit_test_teardown(the_result_of_an_abandoned_lookup_is_reused_once, settle),
+        cmocka_unit_test_teardown(the_lookup_limit_rejects_new_names_but_not_numeric_addresses,
+                                  settle),
+        cmocka_unit_test_teardown(a_forked_child_starts_its_own_lookup, settle),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

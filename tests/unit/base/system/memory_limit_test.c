@@ -62,7 +62,7 @@ static int remove_root(void **state)
     return system(command); /* NOLINT(cert-env33-c): a path that this test made */
 }
 
-static void without_groups_the_machine_is_the_limit(void **state)
+static void without_cgroups_the_limit_is_the_physical_memory(void **state)
 {
     const struct vxc_memory_limit limit = expect(512, "/proc/meminfo");
 
@@ -91,7 +91,7 @@ static void the_lowest_limit_of_all_parents_applies(void **state)
     expect(100, V2 "/pods/memory.high");
 }
 
-static void the_usage_is_that_of_the_group_with_the_limit(void **state)
+static void usage_is_read_from_the_cgroup_that_sets_the_limit(void **state)
 {
     (void)state;
     put(CGROUP, "0::/pod/vxcd\n");
@@ -115,7 +115,7 @@ static void a_container_without_a_limit_may_have_a_hidden_one(void **state)
     assert_false(expect(256, V2 "/memory.max").may_be_hidden);
 }
 
-static void limits_of_version_1_apply(void **state)
+static void cgroup_v1_limits_apply(void **state)
 {
     (void)state;
     put(CGROUP, "5:cpu,cpuacct:/a\n4:blkio,memory:/a/b\n0::/\n");
@@ -125,7 +125,7 @@ static void limits_of_version_1_apply(void **state)
     expect(256, V1 "/a/memory.limit_in_bytes");
 }
 
-static void version_1_reports_the_limit_of_a_hidden_parent(void **state)
+static void cgroup_v1_reports_the_limit_of_a_hidden_parent(void **state)
 {
     (void)state;
     put(CGROUP, "4:memory:/ecs/task/container\n");
@@ -150,12 +150,12 @@ static void this_process_has_a_limit(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        CASE(without_groups_the_machine_is_the_limit),
+        CASE(without_cgroups_the_limit_is_the_physical_memory),
         CASE(the_lowest_limit_of_all_parents_applies),
-        CASE(the_usage_is_that_of_the_group_with_the_limit),
+        CASE(usage_is_read_from_the_cgroup_that_sets_the_limit),
         CASE(a_container_without_a_limit_may_have_a_hidden_one),
-        CASE(limits_of_version_1_apply),
-        CASE(version_1_reports_the_limit_of_a_hidden_parent),
+        CASE(cgroup_v1_limits_apply),
+        CASE(cgroup_v1_reports_the_limit_of_a_hidden_parent),
         cmocka_unit_test(this_process_has_a_limit),
     };
 

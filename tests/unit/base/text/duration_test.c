@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-static void times_have_a_unit(void **state)
+static void durations_are_parsed_only_with_valid_units(void **state)
 {
     static const char *const wrong[] = {
         "",      "5",      "ms",     "-1s", "1.s",  ".5s",  "0.5ms",
@@ -49,6 +49,7 @@ static void times_have_a_unit(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(times_have_a_unit)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(durations_are_parsed_only_with_valid_units)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -129,7 +129,7 @@ static void an_unusable_token_file_opens_no_connection(void **state)
     assert_int_equal(put(), 0);
 }
 
-static void session_lock_and_watch_survive_a_renewal(void **state)
+static void session_lock_and_watch_survive_a_token_renewal(void **state)
 {
     struct vxc_request watch = vxc_request(VXC_CALL_WATCH_ADD);
     uint64_t session;
@@ -259,7 +259,8 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 #define RENEWAL(way)                                                                               \
     {                                                                                              \
-        "renewal " #way, session_lock_and_watch_survive_a_renewal, set_up, tear_down, &(enum mode) \
+        "renewal " #way, session_lock_and_watch_survive_a_token_renewal, set_up, tear_down,        \
+            &(enum mode)                                                                           \
         {                                                                                          \
             way                                                                                    \
         }                                                                                          \

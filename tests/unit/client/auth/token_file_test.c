@@ -125,7 +125,7 @@ static void size_limits_are_exact(void **state)
     expect_error(path, "not a token");
 }
 
-static void other_kinds_of_files_are_an_error(void **state)
+static void a_missing_file_directory_device_or_fifo_is_an_error(void **state)
 {
     (void)state;
     expect_error(path, "No such file");
@@ -158,7 +158,8 @@ int main(void)
                                         tear_down),
         cmocka_unit_test_setup_teardown(unusable_contents_are_an_error, set_up, tear_down),
         cmocka_unit_test_setup_teardown(size_limits_are_exact, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(other_kinds_of_files_are_an_error, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_missing_file_directory_device_or_fifo_is_an_error, set_up,
+                                        tear_down),
         cmocka_unit_test(a_pipe_is_not_consumed_by_the_check),
     };
 

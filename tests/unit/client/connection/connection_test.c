@@ -95,7 +95,7 @@ static void every_address_of_a_name_is_tried(void **state)
     vxc_client_free(client);
 }
 
-static void a_name_that_nobody_knows_is_told(void **state)
+static void an_unresolvable_host_is_named_in_the_error(void **state)
 {
     struct vxc_client *client = client_of("none.known", NULL, 100);
 
@@ -108,7 +108,7 @@ static void a_name_that_nobody_knows_is_told(void **state)
     vxc_client_free(client);
 }
 
-static void a_silent_name_server_costs_no_more_than_the_timeout(void **state)
+static void calls_fail_instead_of_hanging_on_an_unresponsive_dns_server(void **state)
 {
     struct vxc_request get = vxc_request(VXC_CALL_MAP_GET);
     struct vxc_client *client = client_of("silent.one", NULL, 200);
@@ -136,7 +136,7 @@ static void on_reply(void *data, const struct vxc_reply *reply)
     assert_int_equal(reply->code, VXC_ECANCELED); /* the listener never answers */
 }
 
-static void a_name_without_an_answer_delays_no_other_place(void **state)
+static void a_hanging_dns_lookup_does_not_block_other_endpoints(void **state)
 {
     struct vxc_client *client = client_of("silent.first", "127.0.0.1", 100);
     struct vxc_request status = vxc_request(VXC_CALL_STATUS);
@@ -151,7 +151,7 @@ static void a_name_without_an_answer_delays_no_other_place(void **state)
 
 /* Its end must not be told when a network that was cut is whole again: a session would end by
  * that. */
-static void a_silent_server_is_left_without_a_word_that_arrives_later(void **state)
+static void the_connection_to_a_silent_server_is_reset_not_closed_gracefully(void **state)
 {
     struct vxc_client *client = client_of("127.0.0.1", "127.0.0.2", 20000);
     char bytes[4096];
@@ -174,7 +174,7 @@ static void a_silent_server_is_left_without_a_word_that_arrives_later(void **sta
     vxc_client_free(client);
 }
 
-static void a_client_may_go_while_its_name_is_looked_up(void **state)
+static void a_client_can_be_freed_during_a_dns_lookup(void **state)
 {
     const unsigned asked = atomic_load(&names_asked);
     struct vxc_client *client;
@@ -194,7 +194,7 @@ static void a_client_may_go_while_its_name_is_looked_up(void **state)
 }
 
 /* A loop that knows its descriptor by the number, as docs/examples/client_epoll.c does. */
-static void a_loop_of_the_callers_sees_each_descriptor(void **state)
+static void an_external_epoll_loop_sees_each_descriptor_change(void **state)
 {
     struct vxc_client *client = client_of("two.loop", NULL, 1000);
     struct epoll_event event = {0};
@@ -229,7 +229,7 @@ static void a_loop_of_the_callers_sees_each_descriptor(void **state)
     (void)close(epoll);
 }
 
-static void a_child_gives_its_client_up_while_a_name_is_looked_up(void **state)
+static void a_forked_child_can_abandon_a_client_during_a_dns_lookup(void **state)
 {
     const unsigned asked = atomic_load(&names_asked);
     struct vxc_client *client = client_of("silent.fork", NULL, 1000);
@@ -257,17 +257,17 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(every_address_of_a_name_is_tried, answer_all_names),
-        cmocka_unit_test_setup(a_name_that_nobody_knows_is_told, answer_all_names),
-        cmocka_unit_test_setup_teardown(a_silent_name_server_costs_no_more_than_the_timeout,
+        cmocka_unit_test_setup(an_unresolvable_host_is_named_in_the_error, answer_all_names),
+        cmocka_unit_test_setup_teardown(calls_fail_instead_of_hanging_on_an_unresponsive_dns_server,
                                         answer_no_name, answer_all_names),
-        cmocka_unit_test_setup_teardown(a_name_without_an_answer_delays_no_other_place,
+        cmocka_unit_test_setup_teardown(a_hanging_dns_lookup_does_not_block_other_endpoints,
                                         answer_no_name, answer_all_names),
-        cmocka_unit_test(a_silent_server_is_left_without_a_word_that_arrives_later),
-        cmocka_unit_test_setup_teardown(a_client_may_go_while_its_name_is_looked_up, answer_no_name,
+        cmocka_unit_test(the_connection_to_a_silent_server_is_reset_not_closed_gracefully),
+        cmocka_unit_test_setup_teardown(a_client_can_be_freed_during_a_dns_lookup, answer_no_name,
                                         answer_all_names),
-        cmocka_unit_test_setup_teardown(a_loop_of_the_callers_sees_each_descriptor, answer_no_name,
-                                        answer_all_names),
-        cmocka_unit_test_setup_teardown(a_child_gives_its_client_up_while_a_name_is_looked_up,
+        cmocka_unit_test_setup_teardown(an_external_epoll_loop_sees_each_descriptor_change,
+                                        answer_no_name, answer_all_names),
+        cmocka_unit_test_setup_teardown(a_forked_child_can_abandon_a_client_during_a_dns_lookup,
                                         answer_no_name, answer_all_names),
     };
     return cmocka_run_group_tests(tests, make_listener, close_listener);

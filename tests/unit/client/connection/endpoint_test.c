@@ -15,7 +15,7 @@ static int parse(const char *text, struct vxc_endpoint *endpoints, size_t *count
     return rc;
 }
 
-static void endpoints_are_host_and_port_with_commas_between(void **state)
+static void a_comma_separated_host_port_list_is_parsed(void **state)
 {
     struct vxc_endpoint e[VXC_ENDPOINTS_MAX];
     size_t count;
@@ -31,7 +31,7 @@ static void endpoints_are_host_and_port_with_commas_between(void **state)
     assert_string_equal(e[2].port, "65535");
 }
 
-static void blanks_around_commas_mean_nothing(void **state)
+static void white_space_around_commas_is_ignored(void **state)
 {
     struct vxc_endpoint e[VXC_ENDPOINTS_MAX];
     size_t count;
@@ -46,7 +46,7 @@ static void blanks_around_commas_mean_nothing(void **state)
     assert_string_equal(e[2].port, "3");
 }
 
-static void what_is_no_endpoint_is_refused_with_a_reason(void **state)
+static void malformed_endpoints_are_rejected_with_a_reason(void **state)
 {
     static const char *const wrong[] = {
         "",           "host",     ":7400",      "host:",    "host:0",
@@ -63,7 +63,7 @@ static void what_is_no_endpoint_is_refused_with_a_reason(void **state)
     }
 }
 
-static void more_endpoints_than_the_bound_are_refused(void **state)
+static void endpoints_over_the_limit_are_rejected(void **state)
 {
     struct vxc_endpoint e[VXC_ENDPOINTS_MAX];
     char text[8 * (VXC_ENDPOINTS_MAX + 1)] = "";
@@ -82,10 +82,10 @@ static void more_endpoints_than_the_bound_are_refused(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(endpoints_are_host_and_port_with_commas_between),
-        cmocka_unit_test(blanks_around_commas_mean_nothing),
-        cmocka_unit_test(what_is_no_endpoint_is_refused_with_a_reason),
-        cmocka_unit_test(more_endpoints_than_the_bound_are_refused),
+        cmocka_unit_test(a_comma_separated_host_port_list_is_parsed),
+        cmocka_unit_test(white_space_around_commas_is_ignored),
+        cmocka_unit_test(malformed_endpoints_are_rejected_with_a_reason),
+        cmocka_unit_test(endpoints_over_the_limit_are_rejected),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -137,7 +137,7 @@ static void on_canceled(void *data, const struct vxc_reply *reply)
 }
 
 /* Its session is left to its lease, but nobody would hear that the lock is there. */
-static void a_client_that_is_freed_leaves_the_queue(void **state)
+static void a_freed_client_leaves_the_lock_queue(void **state)
 {
     struct vxc_client *holder = client_with_session(), *waiter = client_with_session();
     struct vxc_request r = vxc_request(VXC_CALL_LOCK_ACQUIRE);
@@ -175,7 +175,7 @@ static void outlast_a_grace(void)
 }
 
 /* As a proxy does that is started anew. */
-static void a_connection_that_is_closed_and_comes_back_loses_nothing(void **state)
+static void reconnecting_within_the_grace_period_keeps_session_and_lock(void **state)
 {
     struct vxc_client *holder = client_with_session(), *other = client_with_session();
     const uint64_t session = vxc_client_session(holder);
@@ -197,7 +197,7 @@ static void a_connection_that_is_closed_and_comes_back_loses_nothing(void **stat
     vxc_client_free(other);
 }
 
-static void a_session_that_was_left_on_purpose_keeps_its_lease(void **state)
+static void a_freed_or_handed_over_session_keeps_its_full_lease(void **state)
 {
     struct vxc_client *freed = client_with_session(), *client = client_with_session();
     struct vxc_session_handle handle;
@@ -238,7 +238,7 @@ static void on_notice(void *data, const struct vxc_notice *notice)
 
 /* Whoever cannot come back learns in time that others may have the locks: not after an hour of
  * lease. */
-static void a_session_is_doubtful_once_its_grace_is_over(void **state)
+static void a_session_is_in_doubt_after_its_grace_period(void **state)
 {
     struct vxc_client_options options = vxc_client_options();
     struct vxc_client *client = NULL;
@@ -269,7 +269,7 @@ static void on_notice_of_doubt(void *data, const struct vxc_notice *notice)
 }
 
 /* A program that was stopped, or did other things, counts from when the connection was closed. */
-static void a_closing_that_is_seen_late_counts_from_its_time(void **state)
+static void the_grace_period_starts_at_the_close_even_if_noticed_late(void **state)
 {
     struct vxc_client_options options = vxc_client_options();
     struct vxc_client *client = NULL;
@@ -352,7 +352,7 @@ static void a_lock_is_not_held_after_a_close_that_the_driver_has_not_seen(void *
     vxc_client_free(paused);
 }
 
-static void a_planned_restart_causes_no_doubt(void **state)
+static void a_lock_stays_held_across_a_graceful_server_restart(void **state)
 {
     int notice = 0;
     struct vxc_client *client = holder_with_grace("restart", 1, &notice);
@@ -416,12 +416,12 @@ int main(void)
         cmocka_unit_test(a_lock_is_not_held_after_a_close_that_the_driver_has_not_seen),
         cmocka_unit_test(the_lock_of_a_killed_holder_is_free_soon),
         cmocka_unit_test(a_killed_waiter_does_not_keep_the_lock),
-        cmocka_unit_test(a_client_that_is_freed_leaves_the_queue),
-        cmocka_unit_test(a_connection_that_is_closed_and_comes_back_loses_nothing),
-        cmocka_unit_test(a_session_that_was_left_on_purpose_keeps_its_lease),
-        cmocka_unit_test(a_session_is_doubtful_once_its_grace_is_over),
-        cmocka_unit_test(a_closing_that_is_seen_late_counts_from_its_time),
-        cmocka_unit_test(a_planned_restart_causes_no_doubt),
+        cmocka_unit_test(a_freed_client_leaves_the_lock_queue),
+        cmocka_unit_test(reconnecting_within_the_grace_period_keeps_session_and_lock),
+        cmocka_unit_test(a_freed_or_handed_over_session_keeps_its_full_lease),
+        cmocka_unit_test(a_session_is_in_doubt_after_its_grace_period),
+        cmocka_unit_test(the_grace_period_starts_at_the_close_even_if_noticed_late),
+        cmocka_unit_test(a_lock_stays_held_across_a_graceful_server_restart),
         cmocka_unit_test(queued_acquires_block_no_other_call),
     };
     return cmocka_run_group_tests(tests, make_server, unmake_server);

@@ -91,7 +91,7 @@ static bool starts_scouts(enum vxc_layout layout, enum node first_node)
     return started;
 }
 
-static void an_unreachable_address_starts_them_only_with_sites(void **state)
+static void an_unreachable_address_starts_probes_only_with_multiple_sites(void **state)
 {
     (void)state;
     assert_true(starts_scouts(VXC_LAYOUT_SITES, DROPS_PACKETS));
@@ -99,14 +99,14 @@ static void an_unreachable_address_starts_them_only_with_sites(void **state)
     assert_false(starts_scouts(VXC_LAYOUT_UNKNOWN, DROPS_PACKETS));
 }
 
-static void a_slow_handshake_does_not_start_them(void **state)
+static void a_slow_handshake_does_not_start_probes(void **state)
 {
     (void)state;
     assert_false(starts_scouts(VXC_LAYOUT_SITES, ACCEPTS));
     assert_false(starts_scouts(VXC_LAYOUT_UNKNOWN, ACCEPTS));
 }
 
-static void a_process_has_a_limited_number(void **state)
+static void the_number_of_probes_per_process_is_limited(void **state)
 {
     struct vxc_client *clients[VXC_CLIENT_PROBES_MAX + 1];
     struct nodes nodes;
@@ -136,9 +136,9 @@ static void a_process_has_a_limited_number(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_unreachable_address_starts_them_only_with_sites),
-        cmocka_unit_test(a_slow_handshake_does_not_start_them),
-        cmocka_unit_test(a_process_has_a_limited_number),
+        cmocka_unit_test(an_unreachable_address_starts_probes_only_with_multiple_sites),
+        cmocka_unit_test(a_slow_handshake_does_not_start_probes),
+        cmocka_unit_test(the_number_of_probes_per_process_is_limited),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -33,7 +33,7 @@ static void learn(struct vxc_router *r, const char *const *texts)
     vxc_router_learn(r, addresses, count);
 }
 
-static void what_can_be_tried_now_is_tried_now_and_then_the_first_one_due(void **state)
+static void all_endpoints_are_tried_without_delay_before_backing_off(void **state)
 {
     struct vxc_router r = make("h:1,h:2,h:3");
 
@@ -53,7 +53,7 @@ static void what_can_be_tried_now_is_tried_now_and_then_the_first_one_due(void *
     }
 }
 
-static void a_place_alone_is_tried_again_less_and_less_often(void **state)
+static void a_single_endpoint_is_retried_with_growing_backoff(void **state)
 {
     struct vxc_router r = make("h:1");
     uint64_t now_ms = 1000, longest_ms = 0;
@@ -76,7 +76,7 @@ static void a_place_alone_is_tried_again_less_and_less_often(void **state)
     assert_true(vxc_router_due_ms(&r) <= now_ms + VXC_CLIENT_RECONNECT_MS_MIN);
 }
 
-static void a_named_primary_is_tried_at_once_also_one_that_was_not_known(void **state)
+static void a_redirect_is_followed_immediately_even_to_an_unknown_address(void **state)
 {
     struct vxc_router r = make("h:1,h:2,h:3");
 
@@ -93,7 +93,7 @@ static void a_named_primary_is_tried_at_once_also_one_that_was_not_known(void **
     assert_int_equal(r.count, 4);
 }
 
-static void a_named_primary_that_has_just_failed_is_not_tried_at_once(void **state)
+static void a_redirect_to_an_endpoint_that_just_failed_is_delayed(void **state)
 {
     struct vxc_router r = make("h:1,h:2,h:3");
 
@@ -106,7 +106,7 @@ static void a_named_primary_that_has_just_failed_is_not_tried_at_once(void **sta
     assert_true(vxc_router_due_ms(&r) > 1002);
 }
 
-static void two_nodes_that_name_each_other_lead_nobody_in_a_circle(void **state)
+static void a_redirect_cycle_neither_spins_nor_starves_other_endpoints(void **state)
 {
     static const char *const names[] = {"", "h:2", "h:1", ""};
     struct vxc_router r = make("h:1,h:2,h:3");
@@ -126,7 +126,7 @@ static void two_nodes_that_name_each_other_lead_nobody_in_a_circle(void **state)
     }
 }
 
-static void a_cluster_without_primary_is_asked_less_often_after_a_while(void **state)
+static void polling_slows_down_while_the_cluster_has_no_primary(void **state)
 {
     struct vxc_router r = make("h:1");
     uint64_t now_ms = 1000, longest_ms = 0;
@@ -151,7 +151,7 @@ static void a_cluster_without_primary_is_asked_less_often_after_a_while(void **s
     assert_true(vxc_router_due_ms(&r) <= now_ms + VXC_CLIENT_SEARCH_MS_MAX);
 }
 
-static void a_connection_is_given_up_soon_only_where_there_are_others(void **state)
+static void the_connect_timeout_is_short_only_with_alternative_endpoints(void **state)
 {
     struct vxc_router alone = make("h:1"), r = make("h:1,h:2");
 
@@ -166,7 +166,7 @@ static void a_connection_is_given_up_soon_only_where_there_are_others(void **sta
     assert_int_equal(vxc_router_hello_timeout_ms(&r, true), VXC_CLIENT_CONNECT_MS_MAX);
 }
 
-static void a_place_with_several_addresses_has_others_to_go_to(void **state)
+static void the_addresses_of_one_host_count_as_alternatives_and_rotate(void **state)
 {
     struct vxc_router alone = make("h:1");
 
@@ -183,7 +183,7 @@ static void a_place_with_several_addresses_has_others_to_go_to(void **state)
     assert_int_equal(vxc_router_first_address(&alone, 3), 2);
 }
 
-static void names_are_given_less_time_while_no_name_is_answered(void **state)
+static void the_lookup_timeout_is_shorter_while_dns_is_unresponsive(void **state)
 {
     struct vxc_router alone = make("h:1"), r = make("h:1,h:2");
 
@@ -193,7 +193,7 @@ static void names_are_given_less_time_while_no_name_is_answered(void **state)
     assert_int_equal(vxc_router_lookup_timeout_ms(&alone, true), VXC_CLIENT_CONNECT_MS_MAX);
 }
 
-static void all_bar_when_each_did_at_its_last_attempt(void **state)
+static void a_client_is_barred_only_if_every_endpoint_last_rejected_it(void **state)
 {
     struct vxc_router r = make("h:1,h:2");
 
@@ -212,7 +212,7 @@ static void all_bar_when_each_did_at_its_last_attempt(void **state)
     assert_false(vxc_router_note_rejection(&r));
 }
 
-static void a_silent_place_comes_after_those_that_answer(void **state)
+static void an_unresponsive_endpoint_is_tried_after_responsive_ones(void **state)
 {
     struct vxc_router r = make("h:1,h:2");
 
@@ -224,7 +224,7 @@ static void a_silent_place_comes_after_those_that_answer(void **state)
     }
 }
 
-static void members_are_learned_and_forgotten_and_the_present_place_kept(void **state)
+static void member_list_updates_keep_the_current_endpoint(void **state)
 {
     static const char *const three[] = {"h:1", "h:2", "h:3", "nonsense", "", NULL};
     static const char *const other[] = {"h:1", "h:4", NULL};
@@ -245,7 +245,7 @@ static void members_are_learned_and_forgotten_and_the_present_place_kept(void **
     assert_int_equal(r.count, 2);
 }
 
-static void no_more_members_are_learned_than_there_is_room_for(void **state)
+static void the_number_of_learned_members_is_limited(void **state)
 {
     char texts[40][16];
     const char *list[41] = {NULL};
@@ -263,7 +263,7 @@ static void no_more_members_are_learned_than_there_is_room_for(void **state)
     assert_string_equal(port(&r), "2"); /* no room for it: on in the list */
 }
 
-static void a_fixed_one_goes_only_where_it_was_told(void **state)
+static void a_fixed_router_uses_only_the_configured_endpoints(void **state)
 {
     static const char *const members[] = {"h:1", "h:2", "h:3", NULL};
     struct vxc_router r;
@@ -277,7 +277,7 @@ static void a_fixed_one_goes_only_where_it_was_told(void **state)
     assert_int_equal(vxc_router_init(&r, "h", true, 7, NULL), VXC_EADDRESS);
 }
 
-static void only_a_given_endpoint_changes_the_cluster(void **state)
+static void only_a_configured_endpoint_can_change_the_cluster_id(void **state)
 {
     static const uint8_t none[16], first[16] = {1}, second[16] = {2};
     struct vxc_router r = make("h:1");
@@ -367,23 +367,23 @@ static void an_unanswered_handshake_is_not_kept_at_a_load_balancer(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(what_can_be_tried_now_is_tried_now_and_then_the_first_one_due),
-        cmocka_unit_test(a_place_alone_is_tried_again_less_and_less_often),
-        cmocka_unit_test(a_named_primary_is_tried_at_once_also_one_that_was_not_known),
-        cmocka_unit_test(a_named_primary_that_has_just_failed_is_not_tried_at_once),
-        cmocka_unit_test(two_nodes_that_name_each_other_lead_nobody_in_a_circle),
-        cmocka_unit_test(a_cluster_without_primary_is_asked_less_often_after_a_while),
-        cmocka_unit_test(a_connection_is_given_up_soon_only_where_there_are_others),
-        cmocka_unit_test(a_place_with_several_addresses_has_others_to_go_to),
-        cmocka_unit_test(names_are_given_less_time_while_no_name_is_answered),
-        cmocka_unit_test(all_bar_when_each_did_at_its_last_attempt),
-        cmocka_unit_test(a_silent_place_comes_after_those_that_answer),
-        cmocka_unit_test(members_are_learned_and_forgotten_and_the_present_place_kept),
-        cmocka_unit_test(no_more_members_are_learned_than_there_is_room_for),
+        cmocka_unit_test(all_endpoints_are_tried_without_delay_before_backing_off),
+        cmocka_unit_test(a_single_endpoint_is_retried_with_growing_backoff),
+        cmocka_unit_test(a_redirect_is_followed_immediately_even_to_an_unknown_address),
+        cmocka_unit_test(a_redirect_to_an_endpoint_that_just_failed_is_delayed),
+        cmocka_unit_test(a_redirect_cycle_neither_spins_nor_starves_other_endpoints),
+        cmocka_unit_test(polling_slows_down_while_the_cluster_has_no_primary),
+        cmocka_unit_test(the_connect_timeout_is_short_only_with_alternative_endpoints),
+        cmocka_unit_test(the_addresses_of_one_host_count_as_alternatives_and_rotate),
+        cmocka_unit_test(the_lookup_timeout_is_shorter_while_dns_is_unresponsive),
+        cmocka_unit_test(a_client_is_barred_only_if_every_endpoint_last_rejected_it),
+        cmocka_unit_test(an_unresponsive_endpoint_is_tried_after_responsive_ones),
+        cmocka_unit_test(member_list_updates_keep_the_current_endpoint),
+        cmocka_unit_test(the_number_of_learned_members_is_limited),
         cmocka_unit_test(a_load_balancer_is_retried_between_unreachable_members),
         cmocka_unit_test(an_unanswered_handshake_is_not_kept_at_a_load_balancer),
-        cmocka_unit_test(a_fixed_one_goes_only_where_it_was_told),
-        cmocka_unit_test(only_a_given_endpoint_changes_the_cluster),
+        cmocka_unit_test(a_fixed_router_uses_only_the_configured_endpoints),
+        cmocka_unit_test(only_a_configured_endpoint_can_change_the_cluster_id),
         cmocka_unit_test(a_primary_is_unreachable_only_while_a_follower_names_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -82,7 +82,7 @@ static void a_kept_connection_is_replaced_when_it_is_closed_or_old(void **state)
     assert_int_equal(w->members[2].handshakes, 2);
 }
 
-static void a_queued_handshake_keeps_its_place(void **state)
+static void a_slow_handshake_with_the_new_primary_is_not_restarted(void **state)
 {
     struct world *w = *state;
 
@@ -100,7 +100,7 @@ static void a_queued_handshake_keeps_its_place(void **state)
     assert_int_equal(w->members[1].connections, 1);
 }
 
-static void a_hung_member_does_not_hold_the_client(void **state)
+static void a_hung_member_does_not_block_the_search_for_the_primary(void **state)
 {
     struct world *w = *state;
 
@@ -111,7 +111,7 @@ static void a_hung_member_does_not_hold_the_client(void **state)
     expect_served_by(w, 3, VXC_TLS_HANDSHAKE_MS_MIN + 300);
 }
 
-static void a_load_balancer_gets_new_connections_and_no_report(void **state)
+static void a_load_balancer_is_redialed_and_gets_no_unreachable_primary_report(void **state)
 {
     struct world *w = *state;
     struct member *balancer = &w->members[0];
@@ -189,7 +189,7 @@ static void an_outage_of_the_whole_network_gets_the_full_timeout(void **state)
 
 /* ---- the cluster id ---- */
 
-static void an_early_client_learns_the_cluster_id(void **state)
+static void a_client_learns_a_cluster_id_assigned_after_it_connected(void **state)
 {
     struct world *w = *state;
     struct member *first = &w->members[0];
@@ -214,14 +214,14 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(an_outage_costs_one_handshake_per_member),
         TEST(a_kept_connection_is_replaced_when_it_is_closed_or_old),
-        TEST(a_queued_handshake_keeps_its_place),
-        TEST(a_hung_member_does_not_hold_the_client),
-        TEST(a_load_balancer_gets_new_connections_and_no_report),
+        TEST(a_slow_handshake_with_the_new_primary_is_not_restarted),
+        TEST(a_hung_member_does_not_block_the_search_for_the_primary),
+        TEST(a_load_balancer_is_redialed_and_gets_no_unreachable_primary_report),
         TEST(an_unreachable_primary_is_left_early_and_reported),
         TEST(the_next_unreachable_primary_is_also_left_early),
         TEST(a_slow_primary_is_kept_and_costs_no_handshake),
         TEST(an_outage_of_the_whole_network_gets_the_full_timeout),
-        TEST(an_early_client_learns_the_cluster_id),
+        TEST(a_client_learns_a_cluster_id_assigned_after_it_connected),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

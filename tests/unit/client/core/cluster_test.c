@@ -35,7 +35,7 @@ static void open_session(struct peer *p)
 
 /* ---- going to the primary ---- */
 
-static void a_backup_is_left_at_its_hello_when_there_is_work_for_the_primary(void **state)
+static void a_pending_write_makes_the_client_leave_a_follower_after_hello(void **state)
 {
     struct outcome put;
     struct vxc_frame frame;
@@ -59,7 +59,7 @@ static void a_backup_is_left_at_its_hello_when_there_is_work_for_the_primary(voi
     peer_deinit(&p);
 }
 
-static void a_backup_will_do_for_reads_that_may_be_stale_and_for_the_status(void **state)
+static void a_follower_serves_stale_reads_and_status_requests(void **state)
 {
     struct vxc_request get = vxc_request(VXC_CALL_MAP_GET);
     struct outcome read = {0}, status;
@@ -85,7 +85,7 @@ static void a_backup_will_do_for_reads_that_may_be_stale_and_for_the_status(void
     peer_deinit(&p);
 }
 
-static void a_refusal_names_the_primary_as_its_last_word(void **state)
+static void the_primary_address_is_taken_from_an_error_text_or_redirect(void **state)
 {
     struct vxc_message redirect = {.kind = VXC_KIND_LEADER_REDIRECT};
     struct outcome get;
@@ -113,7 +113,7 @@ static void a_refusal_names_the_primary_as_its_last_word(void **state)
     peer_deinit(&p);
 }
 
-static void refused_writes_without_a_session_are_all_asked_elsewhere(void **state)
+static void redirected_writes_without_a_session_are_all_resent(void **state)
 {
     struct outcome first, second, third;
     struct vxc_frame frames[2], frame;
@@ -142,7 +142,7 @@ static void refused_writes_without_a_session_are_all_asked_elsewhere(void **stat
     peer_deinit(&p);
 }
 
-static void a_node_that_does_not_tell_the_fate_of_a_write_is_left_after_a_while(void **state)
+static void a_non_primary_with_an_unanswered_write_is_left_after_a_timeout(void **state)
 {
     struct outcome first, second;
     struct vxc_frame frame;
@@ -166,7 +166,7 @@ static void a_node_that_does_not_tell_the_fate_of_a_write_is_left_after_a_while(
     peer_deinit(&p);
 }
 
-static void without_a_primary_a_request_ends_at_its_deadline_and_says_so(void **state)
+static void without_a_primary_a_request_fails_at_its_deadline_with_enotprimary(void **state)
 {
     struct outcome get, put;
     struct peer p;
@@ -189,7 +189,7 @@ static void without_a_primary_a_request_ends_at_its_deadline_and_says_so(void **
 
 /* ---- sessions ---- */
 
-static void an_unknown_outcome_within_a_session_is_asked_again_and_without_one_told(void **state)
+static void a_write_with_an_unknown_outcome_is_retried_only_in_a_session(void **state)
 {
     struct outcome sequenced, plain;
     struct vxc_frame frame;
@@ -229,7 +229,7 @@ static void an_unknown_outcome_within_a_session_is_asked_again_and_without_one_t
     peer_deinit(&p);
 }
 
-static void a_session_refused_by_a_backup_is_looked_for_at_the_node_it_names(void **state)
+static void a_session_resume_follows_the_redirect_of_a_follower(void **state)
 {
     struct vxc_frame frame;
     struct vxc_message m;
@@ -252,7 +252,7 @@ static void a_session_refused_by_a_backup_is_looked_for_at_the_node_it_names(voi
     peer_deinit(&p);
 }
 
-static void what_a_backup_says_is_no_life_sign_of_the_session(void **state)
+static void a_response_from_a_follower_does_not_renew_the_lease(void **state)
 {
     struct peer p;
 
@@ -273,7 +273,7 @@ static void what_a_backup_says_is_no_life_sign_of_the_session(void **state)
     peer_deinit(&p);
 }
 
-static void changes_of_the_membership_stand_in_no_sequence_and_may_be_told_busy(void **state)
+static void membership_changes_are_unsequenced_and_not_retried_when_busy(void **state)
 {
     struct outcome promoted;
     struct vxc_frame frame;
@@ -293,7 +293,7 @@ static void changes_of_the_membership_stand_in_no_sequence_and_may_be_told_busy(
 
 /* ---- silence ---- */
 
-static void a_silent_node_is_left_soon_where_there_are_others(void **state)
+static void a_silent_node_times_out_early_if_there_are_other_endpoints(void **state)
 {
     struct vxc_error err = {0};
     struct outcome get;
@@ -348,7 +348,7 @@ static void a_node_that_answers_pings_is_waited_for(void **state)
     peer_deinit(&p);
 }
 
-static void a_node_that_accepts_but_says_nothing_is_left_sooner_still(void **state)
+static void an_unanswered_hello_times_out_after_the_hello_timeout(void **state)
 {
     struct peer p;
 
@@ -362,7 +362,7 @@ static void a_node_that_accepts_but_says_nothing_is_left_sooner_still(void **sta
     peer_deinit(&p);
 }
 
-static void silence_is_noticed_well_within_a_session(void **state)
+static void a_silent_node_is_detected_well_before_the_lease_expires(void **state)
 {
     struct vxc_error err = {0};
     const uint64_t lease_ms = 9000;
@@ -411,7 +411,7 @@ static void put_member(struct vxc_buffer *rows, uint64_t id, const char *address
     vxc_buffer_free(&record);
 }
 
-static void the_members_are_asked_for_by_each_connection_and_now_and_then(void **state)
+static void the_member_list_is_requested_on_connect_and_periodically(void **state)
 {
     static const struct vxc_message pong = {.kind = VXC_KIND_PONG};
     struct vxc_message page = {.kind = VXC_KIND_PAGE_REPLY};
@@ -588,7 +588,7 @@ static void step(struct cluster *c)
     }
 }
 
-static void every_write_of_a_session_takes_effect_once_whoever_is_primary(void **state)
+static void session_writes_apply_exactly_once_across_primary_changes(void **state)
 {
     (void)state;
     const uint32_t first_seed = test_seed(1);
@@ -625,7 +625,7 @@ static void every_write_of_a_session_takes_effect_once_whoever_is_primary(void *
     }
 }
 
-static void the_last_word_of_a_sentence_is_not_an_address(void **state)
+static void an_error_text_without_an_address_gives_no_redirect(void **state)
 {
     static const char *const texts[] = {"not the primary; no primary is known at present",
                                         "not the primary; it is node 2",
@@ -649,7 +649,7 @@ static void the_last_word_of_a_sentence_is_not_an_address(void **state)
     peer_deinit(&p);
 }
 
-static void a_node_without_cluster_id_is_greeted_again_before_a_write(void **state)
+static void a_write_is_not_sent_to_a_follower_without_a_cluster_id(void **state)
 {
     struct vxc_router router;
     const struct vxc_core_options options = {
@@ -670,24 +670,24 @@ static void a_node_without_cluster_id_is_greeted_again_before_a_write(void **sta
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_backup_is_left_at_its_hello_when_there_is_work_for_the_primary),
-        cmocka_unit_test(a_backup_will_do_for_reads_that_may_be_stale_and_for_the_status),
-        cmocka_unit_test(a_refusal_names_the_primary_as_its_last_word),
-        cmocka_unit_test(the_last_word_of_a_sentence_is_not_an_address),
-        cmocka_unit_test(a_node_without_cluster_id_is_greeted_again_before_a_write),
-        cmocka_unit_test(refused_writes_without_a_session_are_all_asked_elsewhere),
-        cmocka_unit_test(a_node_that_does_not_tell_the_fate_of_a_write_is_left_after_a_while),
-        cmocka_unit_test(without_a_primary_a_request_ends_at_its_deadline_and_says_so),
-        cmocka_unit_test(an_unknown_outcome_within_a_session_is_asked_again_and_without_one_told),
-        cmocka_unit_test(a_session_refused_by_a_backup_is_looked_for_at_the_node_it_names),
-        cmocka_unit_test(what_a_backup_says_is_no_life_sign_of_the_session),
-        cmocka_unit_test(changes_of_the_membership_stand_in_no_sequence_and_may_be_told_busy),
-        cmocka_unit_test(a_silent_node_is_left_soon_where_there_are_others),
+        cmocka_unit_test(a_pending_write_makes_the_client_leave_a_follower_after_hello),
+        cmocka_unit_test(a_follower_serves_stale_reads_and_status_requests),
+        cmocka_unit_test(the_primary_address_is_taken_from_an_error_text_or_redirect),
+        cmocka_unit_test(an_error_text_without_an_address_gives_no_redirect),
+        cmocka_unit_test(a_write_is_not_sent_to_a_follower_without_a_cluster_id),
+        cmocka_unit_test(redirected_writes_without_a_session_are_all_resent),
+        cmocka_unit_test(a_non_primary_with_an_unanswered_write_is_left_after_a_timeout),
+        cmocka_unit_test(without_a_primary_a_request_fails_at_its_deadline_with_enotprimary),
+        cmocka_unit_test(a_write_with_an_unknown_outcome_is_retried_only_in_a_session),
+        cmocka_unit_test(a_session_resume_follows_the_redirect_of_a_follower),
+        cmocka_unit_test(a_response_from_a_follower_does_not_renew_the_lease),
+        cmocka_unit_test(membership_changes_are_unsequenced_and_not_retried_when_busy),
+        cmocka_unit_test(a_silent_node_times_out_early_if_there_are_other_endpoints),
         cmocka_unit_test(a_node_that_answers_pings_is_waited_for),
-        cmocka_unit_test(a_node_that_accepts_but_says_nothing_is_left_sooner_still),
-        cmocka_unit_test(silence_is_noticed_well_within_a_session),
-        cmocka_unit_test(the_members_are_asked_for_by_each_connection_and_now_and_then),
-        cmocka_unit_test(every_write_of_a_session_takes_effect_once_whoever_is_primary),
+        cmocka_unit_test(an_unanswered_hello_times_out_after_the_hello_timeout),
+        cmocka_unit_test(a_silent_node_is_detected_well_before_the_lease_expires),
+        cmocka_unit_test(the_member_list_is_requested_on_connect_and_periodically),
+        cmocka_unit_test(session_writes_apply_exactly_once_across_primary_changes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

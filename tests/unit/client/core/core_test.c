@@ -2,7 +2,7 @@
  * server. */
 #include "unit/client/peer.h"
 
-static void requests_wait_for_the_hello_and_then_go_in_order(void **state)
+static void requests_are_queued_until_the_hello_and_then_sent_in_order(void **state)
 {
     struct outcome get, put;
     struct vxc_frame frame;
@@ -31,7 +31,7 @@ static void requests_wait_for_the_hello_and_then_go_in_order(void **state)
     peer_deinit(&p);
 }
 
-static void a_read_is_asked_again_after_a_break_and_a_write_is_unknown(void **state)
+static void a_disconnect_retries_a_read_and_makes_a_write_outcome_unknown(void **state)
 {
     struct outcome get, put;
     struct vxc_frame frame;
@@ -57,7 +57,7 @@ static void a_read_is_asked_again_after_a_break_and_a_write_is_unknown(void **st
     peer_deinit(&p);
 }
 
-static void a_write_that_did_not_leave_whole_is_sent_again(void **state)
+static void a_partially_sent_write_is_resent_after_a_disconnect(void **state)
 {
     struct outcome first, second;
     struct vxc_frame frame;
@@ -83,7 +83,7 @@ static void a_write_that_did_not_leave_whole_is_sent_again(void **state)
     assert_int_equal(second.code, VXC_ECANCELED);
 }
 
-static void a_deadline_ends_a_request_and_its_late_answer_is_nobodys(void **state)
+static void a_request_times_out_at_its_deadline_and_a_late_reply_is_ignored(void **state)
 {
     struct outcome get, next;
     struct vxc_frame frame;
@@ -113,7 +113,7 @@ static void a_deadline_ends_a_request_and_its_late_answer_is_nobodys(void **stat
 }
 
 /* Whatever the next connection has come to when the deadline is there. */
-static void a_request_that_no_server_took_says_why(void **state)
+static void the_timeout_of_an_unsent_request_names_the_connection_error(void **state)
 {
     struct outcome get, put;
     struct peer p;
@@ -142,7 +142,7 @@ static void a_request_that_no_server_took_says_why(void **state)
     peer_deinit(&p);
 }
 
-static void a_busy_server_is_asked_again_later_until_the_deadline(void **state)
+static void a_busy_reply_is_retried_with_a_delay_until_the_deadline(void **state)
 {
     struct outcome put;
     struct vxc_frame frame;
@@ -199,7 +199,7 @@ static void an_idle_connection_is_pinged_and_a_silent_one_dropped(void **state)
     peer_deinit(&p);
 }
 
-static void a_server_that_never_responds_is_silent_since_the_connection(void **state)
+static void the_no_response_error_counts_from_the_time_of_connecting(void **state)
 {
     struct vxc_error err = {0};
     char expected[64];
@@ -241,7 +241,7 @@ static void a_node_that_is_not_the_primary_is_left_and_the_request_kept(void **s
     peer_deinit(&p);
 }
 
-static void bytes_may_come_one_by_one(void **state)
+static void a_reply_that_arrives_byte_by_byte_is_reassembled(void **state)
 {
     struct vxc_message reply = {.kind = VXC_KIND_VALUE_REPLY};
     struct vxc_buffer bytes = {0};
@@ -265,7 +265,7 @@ static void bytes_may_come_one_by_one(void **state)
     peer_deinit(&p);
 }
 
-static void nonsense_from_the_server_ends_the_connection_with_a_reason(void **state)
+static void an_invalid_frame_from_the_server_is_a_connection_error(void **state)
 {
     struct vxc_error err = {0};
     struct vxc_message m = {.kind = VXC_KIND_HELLO_REPLY};
@@ -288,7 +288,7 @@ static void nonsense_from_the_server_ends_the_connection_with_a_reason(void **st
     peer_deinit(&p);
 }
 
-static void an_event_of_a_later_version_is_passed_over(void **state)
+static void an_event_of_an_unknown_kind_is_ignored(void **state)
 {
     struct vxc_buffer bytes = {0};
     struct peer p;
@@ -305,7 +305,7 @@ static void an_event_of_a_later_version_is_passed_over(void **state)
     peer_deinit(&p);
 }
 
-static void more_requests_than_the_bound_are_refused(void **state)
+static void requests_over_the_pending_limit_are_rejected(void **state)
 {
     static struct outcome outcomes[VXC_CLIENT_PENDING_MAX + 1];
     struct peer p;
@@ -327,19 +327,19 @@ static void more_requests_than_the_bound_are_refused(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(requests_wait_for_the_hello_and_then_go_in_order),
-        cmocka_unit_test(a_read_is_asked_again_after_a_break_and_a_write_is_unknown),
-        cmocka_unit_test(a_write_that_did_not_leave_whole_is_sent_again),
-        cmocka_unit_test(a_deadline_ends_a_request_and_its_late_answer_is_nobodys),
-        cmocka_unit_test(a_request_that_no_server_took_says_why),
-        cmocka_unit_test(a_busy_server_is_asked_again_later_until_the_deadline),
+        cmocka_unit_test(requests_are_queued_until_the_hello_and_then_sent_in_order),
+        cmocka_unit_test(a_disconnect_retries_a_read_and_makes_a_write_outcome_unknown),
+        cmocka_unit_test(a_partially_sent_write_is_resent_after_a_disconnect),
+        cmocka_unit_test(a_request_times_out_at_its_deadline_and_a_late_reply_is_ignored),
+        cmocka_unit_test(the_timeout_of_an_unsent_request_names_the_connection_error),
+        cmocka_unit_test(a_busy_reply_is_retried_with_a_delay_until_the_deadline),
         cmocka_unit_test(an_idle_connection_is_pinged_and_a_silent_one_dropped),
-        cmocka_unit_test(a_server_that_never_responds_is_silent_since_the_connection),
+        cmocka_unit_test(the_no_response_error_counts_from_the_time_of_connecting),
         cmocka_unit_test(a_node_that_is_not_the_primary_is_left_and_the_request_kept),
-        cmocka_unit_test(bytes_may_come_one_by_one),
-        cmocka_unit_test(nonsense_from_the_server_ends_the_connection_with_a_reason),
-        cmocka_unit_test(an_event_of_a_later_version_is_passed_over),
-        cmocka_unit_test(more_requests_than_the_bound_are_refused),
+        cmocka_unit_test(a_reply_that_arrives_byte_by_byte_is_reassembled),
+        cmocka_unit_test(an_invalid_frame_from_the_server_is_a_connection_error),
+        cmocka_unit_test(an_event_of_an_unknown_kind_is_ignored),
+        cmocka_unit_test(requests_over_the_pending_limit_are_rejected),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -40,7 +40,7 @@ static int refuse_hello(bool primary)
     return rv;
 }
 
-static void a_follower_never_denies_a_write(void **state)
+static void with_a_pending_write_only_a_denial_by_the_primary_is_final(void **state)
 {
     static struct outcome put;
 
@@ -57,7 +57,7 @@ static void a_follower_never_denies_a_write(void **state)
     assert_string_equal(put.message, REASON);
 }
 
-static void a_follower_denies_others_only_after_it_could_catch_up(void **state)
+static void a_denial_by_a_follower_is_final_only_after_the_lag_allowance(void **state)
 {
     (void)state;
     assert_int_equal(refuse_hello(false), VXC_ENOTPRIMARY);
@@ -86,7 +86,7 @@ static void a_request_that_a_follower_denies_goes_to_the_primary(void **state)
     assert_int_equal(put.code, VXC_EDENIED);
 }
 
-static void an_unknown_outcome_stays_unknown_and_a_waiter_leaves_its_queue(void **state)
+static void a_denial_leaves_a_sent_acquire_unknown_and_cancels_it_on_resume(void **state)
 {
     struct outcome acquire, get, unsent;
 
@@ -157,10 +157,10 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
     const struct CMUnitTest tests[] = {
-        TEST(a_follower_never_denies_a_write),
-        TEST(a_follower_denies_others_only_after_it_could_catch_up),
+        TEST(with_a_pending_write_only_a_denial_by_the_primary_is_final),
+        TEST(a_denial_by_a_follower_is_final_only_after_the_lag_allowance),
         TEST(a_request_that_a_follower_denies_goes_to_the_primary),
-        TEST(an_unknown_outcome_stays_unknown_and_a_waiter_leaves_its_queue),
+        TEST(a_denial_leaves_a_sent_acquire_unknown_and_cancels_it_on_resume),
         TEST(a_denied_resume_keeps_the_session_for_one_timeout),
         TEST(a_session_that_the_server_refuses_is_lost_with_its_reason),
     };

@@ -51,7 +51,7 @@ static void held_callbacks_run_later_in_their_order(void **state)
     peer_deinit(&p);
 }
 
-static void too_many_events_become_a_resync(void **state)
+static void held_events_over_the_size_limit_are_replaced_by_a_resync(void **state)
 {
     enum { SIZE = 64 * 1024 };
     const size_t count = VXC_CLIENT_HELD_BYTES_MAX / SIZE + 10;
@@ -85,7 +85,7 @@ static void too_many_events_become_a_resync(void **state)
 }
 
 /* A client that is freed owes its callbacks too. */
-static void the_end_releases_them(void **state)
+static void freeing_the_client_runs_held_callbacks(void **state)
 {
     struct outcome get;
     struct vxc_frame frame;
@@ -109,8 +109,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(held_callbacks_run_later_in_their_order),
-        cmocka_unit_test(too_many_events_become_a_resync),
-        cmocka_unit_test(the_end_releases_them),
+        cmocka_unit_test(held_events_over_the_size_limit_are_replaced_by_a_resync),
+        cmocka_unit_test(freeing_the_client_runs_held_callbacks),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

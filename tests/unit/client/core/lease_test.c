@@ -22,7 +22,7 @@ static void lose_connection(struct peer *p, uint64_t closed_ms)
     vxc_core_on_disconnected(p->core, "closed");
 }
 
-static void a_session_whose_connection_was_closed_is_doubtful_within_its_grace(void **state)
+static void a_disconnected_session_is_in_doubt_before_its_grace_period_ends(void **state)
 {
     struct session_done done;
     struct peer p;
@@ -45,7 +45,7 @@ static void a_session_whose_connection_was_closed_is_doubtful_within_its_grace(v
 }
 
 /* Connections that never served the session do not make its grace any longer. */
-static void the_grace_counts_from_the_first_closing(void **state)
+static void the_grace_period_starts_at_the_first_disconnect(void **state)
 {
     struct session_done done;
     struct vxc_frame frame;
@@ -95,7 +95,7 @@ static bool holds(const struct peer *p)
 }
 
 /* Nobody has to let time pass in the core for that. */
-static void a_lock_is_held_for_as_long_as_its_session_surely_lives(void **state)
+static void a_lock_counts_as_held_only_while_its_session_is_not_in_doubt(void **state)
 {
     struct vxc_message granted = {.kind = VXC_KIND_LOCK_REPLY};
     struct session_done done;
@@ -196,10 +196,10 @@ static void a_second_release_applies_to_the_next_grant(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_session_whose_connection_was_closed_is_doubtful_within_its_grace),
-        cmocka_unit_test(the_grace_counts_from_the_first_closing),
+        cmocka_unit_test(a_disconnected_session_is_in_doubt_before_its_grace_period_ends),
+        cmocka_unit_test(the_grace_period_starts_at_the_first_disconnect),
         cmocka_unit_test(a_session_without_grace_keeps_its_lease),
-        cmocka_unit_test(a_lock_is_held_for_as_long_as_its_session_surely_lives),
+        cmocka_unit_test(a_lock_counts_as_held_only_while_its_session_is_not_in_doubt),
         cmocka_unit_test(a_grant_that_arrives_after_its_release_is_not_held),
         cmocka_unit_test(a_second_release_applies_to_the_next_grant),
     };

@@ -62,7 +62,7 @@ static uint32_t expect_put(struct peer *p, const uint8_t *value, size_t size)
     return frame.request_id;
 }
 
-static void a_large_value_is_sent_from_where_it_lies(void **state)
+static void a_large_borrowed_value_is_sent_without_copying(void **state)
 {
     uint8_t *value = value_of(LARGE, 1);
     const struct vxc_request put = lending_put(value, LARGE);
@@ -85,7 +85,7 @@ static void a_large_value_is_sent_from_where_it_lies(void **state)
     free(value);
 }
 
-static void what_is_small_or_not_lent_or_within_a_transaction_is_copied(void **state)
+static void small_unborrowed_and_transaction_values_are_copied(void **state)
 {
     uint8_t *value = value_of(LARGE, 2);
     struct vxc_request put = lending_put(value, SMALL);
@@ -115,7 +115,7 @@ static void what_is_small_or_not_lent_or_within_a_transaction_is_copied(void **s
     free(value);
 }
 
-static void many_lent_values_cut_anywhere_arrive_whole(void **state)
+static void borrowed_values_arrive_intact_across_partial_writes(void **state)
 {
     enum { COUNT = 12 };
     uint8_t *values[COUNT];
@@ -151,7 +151,7 @@ static void many_lent_values_cut_anywhere_arrive_whole(void **state)
     }
 }
 
-static void a_lent_value_is_sent_again_after_a_break(void **state)
+static void a_partially_sent_borrowed_value_is_resent_after_a_disconnect(void **state)
 {
     uint8_t *value = value_of(LARGE, 3);
     struct vxc_request get = vxc_request(VXC_CALL_MAP_GET);
@@ -181,7 +181,7 @@ static void a_lent_value_is_sent_again_after_a_break(void **state)
     free(value);
 }
 
-static void a_write_whose_last_byte_left_is_unknown_after_a_break(void **state)
+static void a_fully_sent_write_has_an_unknown_outcome_after_a_disconnect(void **state)
 {
     uint8_t *value = value_of(LARGE, 4);
     const struct vxc_request put = lending_put(value, LARGE);
@@ -204,7 +204,7 @@ static void a_write_whose_last_byte_left_is_unknown_after_a_break(void **state)
 }
 
 /* The caller takes its memory back at the deadline, in the middle of the frame. */
-static void the_rest_of_a_value_is_copied_when_its_request_ends_early(void **state)
+static void a_borrowed_value_is_sent_completely_after_its_request_times_out(void **state)
 {
     uint8_t *value = value_of(LARGE, 5);
     uint8_t *mine = value_of(LARGE, 5);
@@ -235,7 +235,7 @@ static void the_rest_of_a_value_is_copied_when_its_request_ends_early(void **sta
 }
 
 /* As above, but the memory is overwritten at once, so that a pointer that was kept would show. */
-static void memory_given_back_is_not_read_again(void **state)
+static void borrowed_memory_is_not_read_after_its_request_times_out(void **state)
 {
     uint8_t *value = value_of(LARGE, 6);
     uint8_t *mine = value_of(LARGE, 6);
@@ -258,7 +258,7 @@ static void memory_given_back_is_not_read_again(void **state)
 }
 
 /* A server that says "busy" before it has the whole question. */
-static void an_answer_that_comes_too_early_leaves_both_frames_whole(void **state)
+static void a_busy_reply_during_a_send_keeps_the_frame_and_its_retry_intact(void **state)
 {
     uint8_t *value = value_of(LARGE, 7);
     const struct vxc_request put = lending_put(value, LARGE);
@@ -288,14 +288,14 @@ static void an_answer_that_comes_too_early_leaves_both_frames_whole(void **state
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_large_value_is_sent_from_where_it_lies),
-        cmocka_unit_test(what_is_small_or_not_lent_or_within_a_transaction_is_copied),
-        cmocka_unit_test(many_lent_values_cut_anywhere_arrive_whole),
-        cmocka_unit_test(a_lent_value_is_sent_again_after_a_break),
-        cmocka_unit_test(a_write_whose_last_byte_left_is_unknown_after_a_break),
-        cmocka_unit_test(the_rest_of_a_value_is_copied_when_its_request_ends_early),
-        cmocka_unit_test(memory_given_back_is_not_read_again),
-        cmocka_unit_test(an_answer_that_comes_too_early_leaves_both_frames_whole),
+        cmocka_unit_test(a_large_borrowed_value_is_sent_without_copying),
+        cmocka_unit_test(small_unborrowed_and_transaction_values_are_copied),
+        cmocka_unit_test(borrowed_values_arrive_intact_across_partial_writes),
+        cmocka_unit_test(a_partially_sent_borrowed_value_is_resent_after_a_disconnect),
+        cmocka_unit_test(a_fully_sent_write_has_an_unknown_outcome_after_a_disconnect),
+        cmocka_unit_test(a_borrowed_value_is_sent_completely_after_its_request_times_out),
+        cmocka_unit_test(borrowed_memory_is_not_read_after_its_request_times_out),
+        cmocka_unit_test(a_busy_reply_during_a_send_keeps_the_frame_and_its_retry_intact),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

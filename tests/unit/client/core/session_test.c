@@ -59,7 +59,7 @@ static void unacknowledged_writes_are_sent_again_with_their_sequences(void **sta
     peer_deinit(&p);
 }
 
-static void the_end_of_a_session_makes_what_was_sent_unknown(void **state)
+static void session_expiry_makes_the_outcome_of_sent_writes_unknown(void **state)
 {
     struct outcome sent, later, refused;
     struct session_done done;
@@ -87,7 +87,7 @@ static void the_end_of_a_session_makes_what_was_sent_unknown(void **state)
     peer_deinit(&p);
 }
 
-static void a_refused_session_is_told_to_who_wanted_it(void **state)
+static void a_rejected_session_open_is_reported_to_its_callback(void **state)
 {
     struct session_done done = {0};
     struct vxc_frame frame;
@@ -109,7 +109,7 @@ static void a_refused_session_is_told_to_who_wanted_it(void **state)
     peer_deinit(&p);
 }
 
-static void who_waits_without_a_connection_is_told_when_it_is_of_no_use(void **state)
+static void forcing_deadlines_fails_pending_requests_and_the_session_open(void **state)
 {
     struct session_done done = {0};
     struct outcome read = {0};
@@ -200,7 +200,7 @@ static void an_acquire_is_answered_by_the_grant(void **state)
     peer_deinit(&p);
 }
 
-static void a_queued_acquire_reattaches_after_a_break(void **state)
+static void a_queued_acquire_reattaches_after_a_reconnect(void **state)
 {
     struct session_done done;
     struct outcome acquire;
@@ -227,7 +227,7 @@ static void a_queued_acquire_reattaches_after_a_break(void **state)
     peer_deinit(&p);
 }
 
-static void an_acquire_whose_deadline_is_over_gives_its_place_up(void **state)
+static void a_timed_out_acquire_is_canceled_on_the_server(void **state)
 {
     struct vxc_message queued = {.kind = VXC_KIND_LOCK_REPLY};
     struct outcome acquire, unsent;
@@ -264,7 +264,7 @@ static void an_acquire_whose_deadline_is_over_gives_its_place_up(void **state)
     peer_deinit(&p);
 }
 
-static void a_wait_that_is_over_and_one_that_is_canceled_differ(void **state)
+static void timed_out_and_canceled_lock_waits_have_different_results(void **state)
 {
     struct outcome over, canceled, asked_again;
     struct session_done done;
@@ -314,7 +314,7 @@ static void tell_data(struct peer *p, uint64_t index, const char *key)
     tell_data_at(p, index, 0, 1, key);
 }
 
-static void events_come_once_although_a_resume_repeats_some(void **state)
+static void events_repeated_after_a_resume_are_delivered_once(void **state)
 {
     struct session_done done;
     uint64_t from;
@@ -339,7 +339,7 @@ static void events_come_once_although_a_resume_repeats_some(void **state)
     peer_deinit(&p);
 }
 
-static void an_event_is_not_taken_for_one_of_a_watch_that_was_removed(void **state)
+static void an_event_is_not_mistaken_for_a_duplicate_after_a_watch_removal(void **state)
 {
     struct session_done done;
     uint64_t from;
@@ -356,7 +356,7 @@ static void an_event_is_not_taken_for_one_of_a_watch_that_was_removed(void **sta
     peer_deinit(&p);
 }
 
-static void a_reply_proves_that_all_events_before_it_came(void **state)
+static void a_read_reply_advances_the_event_resume_index(void **state)
 {
     struct session_done done;
     struct vxc_frame frame;
@@ -382,7 +382,7 @@ static void a_reply_proves_that_all_events_before_it_came(void **state)
 }
 
 /* Another client's write of the same entry may make an event behind it. */
-static void the_reply_of_a_write_proves_only_what_was_before_its_entry(void **state)
+static void a_write_reply_advances_the_resume_index_only_to_the_prior_entry(void **state)
 {
     struct session_done done;
     struct vxc_frame frame;
@@ -408,7 +408,7 @@ static void the_reply_of_a_write_proves_only_what_was_before_its_entry(void **st
     peer_deinit(&p);
 }
 
-static void missed_events_are_told_as_a_resync(void **state)
+static void missed_events_are_reported_as_a_resync(void **state)
 {
     struct session_done done;
     struct vxc_frame frame;
@@ -430,7 +430,7 @@ static void missed_events_are_told_as_a_resync(void **state)
 }
 
 /* Who was told to read anew must not hear of what was before that. */
-static void after_a_resync_events_go_on_from_its_index(void **state)
+static void events_resume_from_the_index_of_a_resync(void **state)
 {
     struct session_done done;
     struct vxc_frame frame;
@@ -458,7 +458,7 @@ static void after_a_resync_events_go_on_from_its_index(void **state)
     peer_deinit(&p);
 }
 
-static void an_expiry_that_the_server_tells_ends_the_session(void **state)
+static void an_expiry_event_from_the_server_ends_the_session(void **state)
 {
     struct vxc_message m = {.kind = VXC_KIND_EVENT_SESSION};
     struct session_done done;
@@ -548,7 +548,7 @@ static void tell_end(struct peer *p, uint8_t type)
     assert_int_equal(peer_send(p, &m, VXC_FRAME_EVENT, 0), 0);
 }
 
-static void the_locks_of_a_lost_session_are_told_one_by_one(void **state)
+static void each_lock_of_a_lost_session_is_reported_as_lost(void **state)
 {
     struct session_done done;
     struct outcome waiting;
@@ -580,7 +580,7 @@ static void the_locks_of_a_lost_session_are_told_one_by_one(void **state)
     peer_deinit(&p);
 }
 
-static void a_canceled_acquire_that_had_the_lock_already_loses_nothing(void **state)
+static void a_lock_released_by_a_cancel_is_not_reported_as_lost(void **state)
 {
     struct vxc_request cancel = vxc_request(VXC_CALL_LOCK_CANCEL);
     struct vxc_message reply = {.kind = VXC_KIND_TRUTH_REPLY};
@@ -629,7 +629,7 @@ static void a_refused_resume_loses_the_locks_too(void **state)
     peer_deinit(&p);
 }
 
-static void a_resume_for_which_there_is_no_space_is_asked_for_again(void **state)
+static void a_resume_that_fails_with_enospc_is_retried(void **state)
 {
     struct session_done done;
     struct vxc_frame frame;
@@ -668,7 +668,7 @@ static void a_session_closed_by_another_connection_is_lost(void **state)
     peer_deinit(&p);
 }
 
-static void a_session_closed_at_our_own_wish_loses_nothing(void **state)
+static void closing_the_own_session_reports_no_expiry_or_lost_lock(void **state)
 {
     struct outcome closed = {0};
     struct session_done done;
@@ -728,7 +728,7 @@ static void a_silent_server_makes_the_session_doubtful_before_its_lease_is_over(
 
 /* An answer that lay in the socket while the process was stopped proves nothing about now, nor does
  * what the server says unasked. */
-static void an_old_answer_does_not_make_the_lease_any_longer(void **state)
+static void a_late_reply_renews_the_lease_only_from_its_request_time(void **state)
 {
     struct vxc_message event = {.kind = VXC_KIND_EVENT_DATA};
     struct session_done done;
@@ -766,7 +766,7 @@ static void an_old_answer_does_not_make_the_lease_any_longer(void **state)
 
 /* ---- what becomes of it when its connection is closed ---- */
 
-static void the_server_is_told_how_long_a_session_outlives_its_connection(void **state)
+static void the_grace_period_is_sent_on_open_on_resume_and_on_change(void **state)
 {
     struct session_done done = {0};
     struct vxc_frame frame;
@@ -801,7 +801,7 @@ static void the_server_is_told_how_long_a_session_outlives_its_connection(void *
     peer_deinit(&p);
 }
 
-static void a_session_that_others_go_on_with_keeps_its_lease(void **state)
+static void keeping_a_session_for_a_handover_disables_its_grace_period(void **state)
 {
     struct session_done done;
     struct outcome put;
@@ -838,31 +838,31 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(writes_of_a_session_carry_rising_sequences_and_the_floor),
         cmocka_unit_test(unacknowledged_writes_are_sent_again_with_their_sequences),
-        cmocka_unit_test(the_end_of_a_session_makes_what_was_sent_unknown),
-        cmocka_unit_test(a_refused_session_is_told_to_who_wanted_it),
-        cmocka_unit_test(who_waits_without_a_connection_is_told_when_it_is_of_no_use),
+        cmocka_unit_test(session_expiry_makes_the_outcome_of_sent_writes_unknown),
+        cmocka_unit_test(a_rejected_session_open_is_reported_to_its_callback),
+        cmocka_unit_test(forcing_deadlines_fails_pending_requests_and_the_session_open),
         cmocka_unit_test(a_session_is_pinged_eight_times_in_its_lease),
         cmocka_unit_test(an_acquire_is_answered_by_the_grant),
-        cmocka_unit_test(a_queued_acquire_reattaches_after_a_break),
-        cmocka_unit_test(an_acquire_whose_deadline_is_over_gives_its_place_up),
-        cmocka_unit_test(a_wait_that_is_over_and_one_that_is_canceled_differ),
-        cmocka_unit_test(events_come_once_although_a_resume_repeats_some),
-        cmocka_unit_test(an_event_is_not_taken_for_one_of_a_watch_that_was_removed),
-        cmocka_unit_test(a_reply_proves_that_all_events_before_it_came),
-        cmocka_unit_test(the_reply_of_a_write_proves_only_what_was_before_its_entry),
-        cmocka_unit_test(missed_events_are_told_as_a_resync),
-        cmocka_unit_test(after_a_resync_events_go_on_from_its_index),
-        cmocka_unit_test(an_expiry_that_the_server_tells_ends_the_session),
+        cmocka_unit_test(a_queued_acquire_reattaches_after_a_reconnect),
+        cmocka_unit_test(a_timed_out_acquire_is_canceled_on_the_server),
+        cmocka_unit_test(timed_out_and_canceled_lock_waits_have_different_results),
+        cmocka_unit_test(events_repeated_after_a_resume_are_delivered_once),
+        cmocka_unit_test(an_event_is_not_mistaken_for_a_duplicate_after_a_watch_removal),
+        cmocka_unit_test(a_read_reply_advances_the_event_resume_index),
+        cmocka_unit_test(a_write_reply_advances_the_resume_index_only_to_the_prior_entry),
+        cmocka_unit_test(missed_events_are_reported_as_a_resync),
+        cmocka_unit_test(events_resume_from_the_index_of_a_resync),
+        cmocka_unit_test(an_expiry_event_from_the_server_ends_the_session),
         cmocka_unit_test(a_session_is_closed_and_another_one_opened),
-        cmocka_unit_test(the_locks_of_a_lost_session_are_told_one_by_one),
-        cmocka_unit_test(a_canceled_acquire_that_had_the_lock_already_loses_nothing),
+        cmocka_unit_test(each_lock_of_a_lost_session_is_reported_as_lost),
+        cmocka_unit_test(a_lock_released_by_a_cancel_is_not_reported_as_lost),
         cmocka_unit_test(a_refused_resume_loses_the_locks_too),
-        cmocka_unit_test(a_resume_for_which_there_is_no_space_is_asked_for_again),
+        cmocka_unit_test(a_resume_that_fails_with_enospc_is_retried),
         cmocka_unit_test(a_session_closed_by_another_connection_is_lost),
-        cmocka_unit_test(a_session_closed_at_our_own_wish_loses_nothing),
-        cmocka_unit_test(an_old_answer_does_not_make_the_lease_any_longer),
-        cmocka_unit_test(the_server_is_told_how_long_a_session_outlives_its_connection),
-        cmocka_unit_test(a_session_that_others_go_on_with_keeps_its_lease),
+        cmocka_unit_test(closing_the_own_session_reports_no_expiry_or_lost_lock),
+        cmocka_unit_test(a_late_reply_renews_the_lease_only_from_its_request_time),
+        cmocka_unit_test(the_grace_period_is_sent_on_open_on_resume_and_on_change),
+        cmocka_unit_test(keeping_a_session_for_a_handover_disables_its_grace_period),
         cmocka_unit_test(a_silent_server_makes_the_session_doubtful_before_its_lease_is_over),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -225,7 +225,7 @@ static void the_least_recently_seen_cluster_is_forgotten(void **state)
     assert_int_equal(vxc_epochs_highest(&epochs, second), 0);
 }
 
-static void a_higher_epoch_ends_the_connection_and_the_trust_in_locks(void **state)
+static void a_higher_epoch_closes_the_connection_and_puts_locks_in_doubt(void **state)
 {
     struct fixture *f = *state;
 
@@ -283,7 +283,7 @@ static void a_failover_loses_the_session_and_its_log_indexes(void **state)
 
 /* ---- switchover ---- */
 
-static void a_learned_primary_needs_two_round_trips(void **state)
+static void a_write_completes_in_two_round_trips_on_a_learned_primary(void **state)
 {
     struct fixture *f = *state;
 
@@ -329,7 +329,7 @@ static void a_write_behind_an_unanswered_resume_may_have_been_applied(void **sta
     assert_int_equal(f->outcomes[0].code, VXC_EUNKNOWN);
 }
 
-static void a_named_site_implies_sites_until_the_members_are_known(void **state)
+static void a_site_name_implies_multiple_sites_until_the_members_are_known(void **state)
 {
     const struct {
         const char *site;
@@ -349,7 +349,7 @@ static void a_named_site_implies_sites_until_the_members_are_known(void **state)
     }
 }
 
-static void the_nearby_members_are_asked_for_the_successor_first(void **state)
+static void the_search_for_a_new_primary_starts_in_the_same_site(void **state)
 {
     struct fixture *f = *state;
     const uint64_t began_ms = f->peer.now_ms;
@@ -396,7 +396,7 @@ static void a_failover_request_is_neither_redirected_nor_retried(void **state)
 
 /* ---- the staleness limit ---- */
 
-static void a_release_without_sites_serves_no_stale_read_under_a_limit(void **state)
+static void a_server_without_site_support_gets_no_bounded_stale_reads(void **state)
 {
     struct fixture *f = *state;
 
@@ -451,7 +451,7 @@ static void stale_reads_return_to_the_first_endpoint(void **state)
     (void)expect(f, VXC_KIND_MAP_GET);
 }
 
-static void stale_reads_without_a_limit_return_too(void **state)
+static void unbounded_stale_reads_also_return_to_the_first_endpoint(void **state)
 {
     struct fixture *f = *state;
 
@@ -496,16 +496,16 @@ int main(void)
         TEST(a_lower_epoch_gets_no_request_and_its_redirect_is_ignored),
         TEST(epochs_are_compared_within_a_cluster),
         TEST(the_least_recently_seen_cluster_is_forgotten),
-        TEST(a_higher_epoch_ends_the_connection_and_the_trust_in_locks),
+        TEST(a_higher_epoch_closes_the_connection_and_puts_locks_in_doubt),
         TEST(a_failover_loses_the_session_and_its_log_indexes),
-        TEST(a_learned_primary_needs_two_round_trips),
+        TEST(a_write_completes_in_two_round_trips_on_a_learned_primary),
         TEST(a_write_behind_an_unanswered_resume_may_have_been_applied),
-        TEST(a_named_site_implies_sites_until_the_members_are_known),
-        TEST(the_nearby_members_are_asked_for_the_successor_first),
+        TEST(a_site_name_implies_multiple_sites_until_the_members_are_known),
+        TEST(the_search_for_a_new_primary_starts_in_the_same_site),
         TEST(a_failover_request_is_neither_redirected_nor_retried),
-        TEST(a_release_without_sites_serves_no_stale_read_under_a_limit),
+        TEST(a_server_without_site_support_gets_no_bounded_stale_reads),
         TEST(stale_reads_return_to_the_first_endpoint),
-        TEST(stale_reads_without_a_limit_return_too),
+        TEST(unbounded_stale_reads_also_return_to_the_first_endpoint),
         TEST(a_session_stays_on_the_primary),
         TEST(a_read_without_a_fresh_node_fails_because_of_the_lag),
     };

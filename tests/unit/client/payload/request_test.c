@@ -37,7 +37,7 @@ static struct vxc_request full_request(int operation)
     return r;
 }
 
-static void every_operation_is_a_message_that_can_be_read(void **state)
+static void every_operation_encodes_to_a_decodable_request(void **state)
 {
     (void)state;
     for (size_t i = 0; i < OPERATIONS_COUNT; i++) {
@@ -87,7 +87,7 @@ static void every_field_of_every_operation_is_filled(void **state)
     }
 }
 
-static void reads_are_known_from_writes(void **state)
+static void operations_are_classified_as_reads_writes_or_membership_changes(void **state)
 {
     (void)state;
     assert_true(vxc_operation_is_read(VXC_CALL_MAP_GET));
@@ -106,7 +106,7 @@ static void reads_are_known_from_writes(void **state)
     assert_false(vxc_operation_is_membership_change(VXC_CALL_CHECKPOINT));
 }
 
-static void sizes_beyond_the_bounds_are_refused_before_they_travel(void **state)
+static void oversized_names_keys_and_values_are_rejected_before_sending(void **state)
 {
     struct vxc_buffer payload = {0};
     struct vxc_error err = {0};
@@ -135,7 +135,7 @@ static void sizes_beyond_the_bounds_are_refused_before_they_travel(void **state)
     free(big);
 }
 
-static void what_is_no_request_is_refused(void **state)
+static void an_unknown_operation_or_uninitialized_request_is_rejected(void **state)
 {
     struct vxc_buffer payload = {0};
     struct vxc_error err = {0};
@@ -200,7 +200,7 @@ static void read_reply(const struct vxc_message *m, struct vxc_buffer *payload,
     vxc_payload_read_reply(m->kind, vxc_buffer_slice(payload), reply, err);
 }
 
-static void an_empty_value_is_there_and_an_absent_one_is_not(void **state)
+static void an_empty_value_is_distinguished_from_an_absent_one(void **state)
 {
     struct vxc_message m = {.kind = VXC_KIND_VALUE_REPLY};
     struct vxc_buffer payload = {0};
@@ -244,7 +244,7 @@ static void an_error_reply_is_never_a_success(void **state)
     vxc_buffer_free(&payload);
 }
 
-static void rows_are_walked_once(void **state)
+static void the_row_iterator_yields_each_row_once(void **state)
 {
     struct vxc_message m = {.kind = VXC_KIND_PAGE_REPLY};
     struct vxc_buffer rows = {0}, payload = {0};
@@ -295,7 +295,7 @@ static void a_member_is_read_from_its_record(void **state)
     vxc_buffer_free(&bytes);
 }
 
-static void site_records_distinguish_an_unknown_lag_from_none(void **state)
+static void site_records_distinguish_an_unknown_lag_from_zero(void **state)
 {
     struct vxc_message m = {.kind = VXC_KIND_MEMBER_INFO};
     struct vxc_member_site_record member;
@@ -328,17 +328,17 @@ static void site_records_distinguish_an_unknown_lag_from_none(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_operation_is_a_message_that_can_be_read),
+        cmocka_unit_test(every_operation_encodes_to_a_decodable_request),
         cmocka_unit_test(every_field_of_every_operation_is_filled),
         cmocka_unit_test(a_member_is_read_from_its_record),
-        cmocka_unit_test(site_records_distinguish_an_unknown_lag_from_none),
-        cmocka_unit_test(reads_are_known_from_writes),
-        cmocka_unit_test(sizes_beyond_the_bounds_are_refused_before_they_travel),
-        cmocka_unit_test(what_is_no_request_is_refused),
+        cmocka_unit_test(site_records_distinguish_an_unknown_lag_from_zero),
+        cmocka_unit_test(operations_are_classified_as_reads_writes_or_membership_changes),
+        cmocka_unit_test(oversized_names_keys_and_values_are_rejected_before_sending),
+        cmocka_unit_test(an_unknown_operation_or_uninitialized_request_is_rejected),
         cmocka_unit_test(a_transaction_carries_compares_and_both_branches),
-        cmocka_unit_test(an_empty_value_is_there_and_an_absent_one_is_not),
+        cmocka_unit_test(an_empty_value_is_distinguished_from_an_absent_one),
         cmocka_unit_test(an_error_reply_is_never_a_success),
-        cmocka_unit_test(rows_are_walked_once),
+        cmocka_unit_test(the_row_iterator_yields_each_row_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -146,7 +146,7 @@ static void a_primary_without_discover_adds_no_member(void **state)
 }
 
 /* The address that the primary dials may be a number, while the member table has the name. */
-static void a_recorded_address_is_taken_whichever_one_is_dialed(void **state)
+static void an_address_in_the_member_table_cannot_be_enrolled_again(void **state)
 {
     (void)state;
     create(1);
@@ -209,7 +209,7 @@ static void the_number_of_members_is_limited(void **state)
     is_refused("the limit of 16 members");
 }
 
-static void an_early_copy_of_a_member_is_not_admitted(void **state)
+static void an_early_copy_of_a_member_directory_is_not_admitted(void **state)
 {
     static const uint8_t first_start[8] = {[4] = 1};
     const struct vxc_command announce = {
@@ -230,12 +230,12 @@ int main(void)
         cmocka_unit_test_teardown(a_member_of_a_standby_site_is_not_promoted, destroy),
         cmocka_unit_test_teardown(only_a_request_for_this_cluster_adds_a_member, destroy),
         cmocka_unit_test_teardown(a_primary_without_discover_adds_no_member, destroy),
-        cmocka_unit_test_teardown(a_recorded_address_is_taken_whichever_one_is_dialed, destroy),
+        cmocka_unit_test_teardown(an_address_in_the_member_table_cannot_be_enrolled_again, destroy),
         cmocka_unit_test_teardown(a_candidate_needs_an_address_of_its_own, destroy),
         cmocka_unit_test_teardown(an_unreachable_voter_must_be_removed_first, destroy),
         cmocka_unit_test_teardown(an_unreachable_standby_blocks_only_its_address, destroy),
         cmocka_unit_test_teardown(the_number_of_members_is_limited, destroy),
-        cmocka_unit_test_teardown(an_early_copy_of_a_member_is_not_admitted, destroy),
+        cmocka_unit_test_teardown(an_early_copy_of_a_member_directory_is_not_admitted, destroy),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -167,7 +167,7 @@ static void the_first_site_of_the_list_founds_the_cluster(void **state)
     }
 }
 
-static void sites_that_each_list_themselves_first_found_nothing(void **state)
+static void sites_that_each_list_themselves_first_form_no_cluster(void **state)
 {
     (void)state;
     create(6, 3);
@@ -216,7 +216,7 @@ static void a_node_that_a_member_has_contacted_joins_its_cluster(void **state)
     assert_true(asks_to_join(0, cluster_a));
 }
 
-static void a_listed_cluster_precedes_one_that_made_contact(void **state)
+static void a_listed_cluster_is_preferred_to_one_that_made_contact(void **state)
 {
     (void)state;
     create(1, 3);
@@ -227,7 +227,7 @@ static void a_listed_cluster_precedes_one_that_made_contact(void **state)
     waits(0, "joining cluster " CLUSTER_A);
 }
 
-static void an_anonymous_or_unwanted_member_is_no_contact(void **state)
+static void contact_by_an_anonymous_member_or_the_wrong_cluster_is_ignored(void **state)
 {
     (void)state;
     create(1, 1);
@@ -237,7 +237,7 @@ static void an_anonymous_or_unwanted_member_is_no_contact(void **state)
     assert_int_equal(nodes[0].contact.node_id, 0);
 }
 
-static void too_few_or_too_many_nodes_wait(void **state)
+static void founding_waits_if_there_are_too_few_or_too_many_nodes(void **state)
 {
     (void)state;
     create(NODES_MAX, 3);
@@ -298,7 +298,7 @@ static void misconfigured_nodes_prevent_founding(void **state)
     waits(0, "give each its own --advertise");
 }
 
-static void copies_of_a_directory_wait(void **state)
+static void copies_of_one_data_directory_neither_found_nor_join(void **state)
 {
     (void)state;
     create(4, 3);
@@ -315,7 +315,7 @@ static void copies_of_a_directory_wait(void **state)
     assert_false(asks_to_join(3, cluster_a));
 }
 
-static void a_promise_waits_for_every_founder(void **state)
+static void founding_waits_until_every_founder_has_agreed(void **state)
 {
     (void)state;
     create(3, 3);
@@ -357,7 +357,7 @@ static void a_declined_list_releases_its_promises(void **state)
     assert_int_equal(nodes[1].record.promised.count, 0);
 }
 
-static void a_response_from_an_earlier_attempt_is_no_evidence(void **state)
+static void a_response_from_an_earlier_attempt_does_not_count_as_agreement(void **state)
 {
     struct vxc_discovery_response old;
 
@@ -374,7 +374,7 @@ static void a_response_from_an_earlier_attempt_is_no_evidence(void **state)
     waits(0, "has not agreed yet");
 }
 
-static void one_member_of_the_promised_cluster_completes_the_promise(void **state)
+static void one_running_member_of_the_agreed_cluster_completes_founding(void **state)
 {
     (void)state;
     create(3, 3);
@@ -392,7 +392,7 @@ static void one_member_of_the_promised_cluster_completes_the_promise(void **stat
 
 /* ---- joining ---- */
 
-static void a_candidate_says_what_the_cluster_lacks(void **state)
+static void a_candidate_reports_why_it_cannot_join_yet(void **state)
 {
     struct vxc_discovery_response *member;
 
@@ -414,7 +414,7 @@ static void a_candidate_says_what_the_cluster_lacks(void **state)
     waits(0, "the members of cluster " CLUSTER_A " no longer respond");
 }
 
-static void an_admission_replaces_a_promise(void **state)
+static void joining_an_existing_cluster_cancels_a_founding_promise(void **state)
 {
     struct vxc_discovery_response *primary;
 
@@ -460,7 +460,7 @@ static void a_pinned_id_chooses_the_cluster_and_prevents_founding(void **state)
     assert_true(asks_to_join(0, cluster_a));
 }
 
-static void a_pinned_id_overrides_a_promise(void **state)
+static void a_pinned_cluster_id_overrides_a_founding_promise(void **state)
 {
     (void)state;
     create(2, 2);
@@ -601,7 +601,7 @@ static void a_newer_format_is_not_corruption(void **state)
     is_rejected_with(AT_FORMAT, 2, AT_INCARNATION + 4, VXC_EVERSION);
 }
 
-static void a_list_of_founders_has_whole_entries_and_a_limit(void **state)
+static void a_truncated_or_oversized_founder_list_is_rejected(void **state)
 {
     static const uint8_t bytes[(VXC_CONFIGURATION_MEMBERS_MAX + 1) * 16];
     struct vxc_founders founders;
@@ -618,32 +618,32 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(founders_get_ids_in_the_order_of_their_addresses),
         cmocka_unit_test(the_first_site_of_the_list_founds_the_cluster),
-        cmocka_unit_test(sites_that_each_list_themselves_first_found_nothing),
+        cmocka_unit_test(sites_that_each_list_themselves_first_form_no_cluster),
         cmocka_unit_test(a_list_that_does_not_single_out_the_founders_is_refused),
         cmocka_unit_test(a_node_that_a_member_has_contacted_joins_its_cluster),
-        cmocka_unit_test(a_listed_cluster_precedes_one_that_made_contact),
-        cmocka_unit_test(an_anonymous_or_unwanted_member_is_no_contact),
-        cmocka_unit_test(too_few_or_too_many_nodes_wait),
+        cmocka_unit_test(a_listed_cluster_is_preferred_to_one_that_made_contact),
+        cmocka_unit_test(contact_by_an_anonymous_member_or_the_wrong_cluster_is_ignored),
+        cmocka_unit_test(founding_waits_if_there_are_too_few_or_too_many_nodes),
         cmocka_unit_test(a_node_with_two_addresses_counts_once),
         cmocka_unit_test(an_address_without_a_response_prevents_founding),
         cmocka_unit_test(a_node_that_is_not_listed_is_not_a_founder),
         cmocka_unit_test(misconfigured_nodes_prevent_founding),
-        cmocka_unit_test(copies_of_a_directory_wait),
-        cmocka_unit_test(a_promise_waits_for_every_founder),
+        cmocka_unit_test(copies_of_one_data_directory_neither_found_nor_join),
+        cmocka_unit_test(founding_waits_until_every_founder_has_agreed),
         cmocka_unit_test(a_declined_list_releases_its_promises),
-        cmocka_unit_test(a_response_from_an_earlier_attempt_is_no_evidence),
-        cmocka_unit_test(one_member_of_the_promised_cluster_completes_the_promise),
-        cmocka_unit_test(a_candidate_says_what_the_cluster_lacks),
-        cmocka_unit_test(an_admission_replaces_a_promise),
+        cmocka_unit_test(a_response_from_an_earlier_attempt_does_not_count_as_agreement),
+        cmocka_unit_test(one_running_member_of_the_agreed_cluster_completes_founding),
+        cmocka_unit_test(a_candidate_reports_why_it_cannot_join_yet),
+        cmocka_unit_test(joining_an_existing_cluster_cancels_a_founding_promise),
         cmocka_unit_test(two_clusters_are_reported_and_neither_is_joined),
         cmocka_unit_test(a_pinned_id_chooses_the_cluster_and_prevents_founding),
-        cmocka_unit_test(a_pinned_id_overrides_a_promise),
+        cmocka_unit_test(a_pinned_cluster_id_overrides_a_founding_promise),
         cmocka_unit_test(the_record_has_its_golden_bytes),
         cmocka_unit_test(the_largest_record_round_trips),
         cmocka_unit_test(every_flipped_bit_and_every_truncation_is_corruption),
         cmocka_unit_test(a_valid_checksum_does_not_excuse_invalid_contents),
         cmocka_unit_test(a_newer_format_is_not_corruption),
-        cmocka_unit_test(a_list_of_founders_has_whole_entries_and_a_limit),
+        cmocka_unit_test(a_truncated_or_oversized_founder_list_is_rejected),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

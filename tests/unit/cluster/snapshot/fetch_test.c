@@ -326,7 +326,7 @@ static void check_failed(struct fixture *f, int code, const char *text)
     assert_int_not_equal(access(f->incoming, F_OK), 0);
 }
 
-static void an_image_comes_in_pieces_a_few_at_a_time(void **state)
+static void a_snapshot_is_fetched_with_a_limited_number_of_chunks_in_flight(void **state)
 {
     struct fixture f;
     uint64_t done;
@@ -348,7 +348,7 @@ static void an_image_comes_in_pieces_a_few_at_a_time(void **state)
     deinit(&f);
 }
 
-static void the_state_is_the_only_large_file(void **state)
+static void the_download_becomes_the_state_file_without_a_copy(void **state)
 {
     struct stat part, unpacked;
     struct fixture f;
@@ -369,7 +369,7 @@ static void the_state_is_the_only_large_file(void **state)
     deinit(&f);
 }
 
-static void a_slow_disk_throttles_the_transfer_and_is_no_timeout(void **state)
+static void a_slow_disk_throttles_the_transfer_without_a_timeout(void **state)
 {
     struct fixture f;
 
@@ -404,7 +404,7 @@ static void hang_in_child(void)
 }
 
 /* Members of the same site wait for this one as long as its activity changes. */
-static void a_verification_that_hangs_is_no_activity_and_can_be_canceled(void **state)
+static void a_hung_verification_reports_no_progress_and_can_be_canceled(void **state)
 {
     struct fixture f;
     uint64_t before, soon;
@@ -436,7 +436,7 @@ static void a_verification_that_hangs_is_no_activity_and_can_be_canceled(void **
     deinit(&f);
 }
 
-static void what_cannot_be_unpacked_is_not_fetched_to_its_end(void **state)
+static void an_unpack_error_fails_the_fetch_early(void **state)
 {
     struct fixture f;
 
@@ -451,7 +451,7 @@ static void what_cannot_be_unpacked_is_not_fetched_to_its_end(void **state)
     deinit(&f);
 }
 
-static void a_link_that_breaks_behind_any_piece_is_no_more_than_a_pause(void **state)
+static void a_fetch_resumes_after_a_disconnect_at_any_chunk(void **state)
 {
     struct fixture f;
 
@@ -477,7 +477,7 @@ static void a_link_that_breaks_behind_any_piece_is_no_more_than_a_pause(void **s
     deinit(&f);
 }
 
-static void a_damaged_piece_is_refused_and_comes_again(void **state)
+static void a_corrupt_chunk_is_rejected_and_requested_again(void **state)
 {
     struct fixture f;
     uint8_t *spoiled = malloc(VXC_PEER_SNAPSHOT_READ_SIZE);
@@ -509,7 +509,7 @@ static void a_damaged_piece_is_refused_and_comes_again(void **state)
 }
 
 /* A piece of another size, another place, another image, another peer. */
-static void what_was_not_asked_for_is_not_taken(void **state)
+static void unrequested_chunks_are_ignored(void **state)
 {
     struct vxc_message m = {.kind = VXC_KIND_PEER_IMAGE_BYTES};
     struct fixture f;
@@ -534,7 +534,7 @@ static void what_was_not_asked_for_is_not_taken(void **state)
     deinit(&f);
 }
 
-static void the_same_damage_again_and_again_ends_it(void **state)
+static void repeated_corruption_fails_the_fetch(void **state)
 {
     struct fixture f;
 
@@ -552,7 +552,7 @@ static void the_same_damage_again_and_again_ends_it(void **state)
     deinit(&f);
 }
 
-static void another_image_meanwhile_begins_anew(void **state)
+static void a_fetch_restarts_if_the_snapshot_changes_and_fails_if_it_is_gone(void **state)
 {
     struct fixture f;
 
@@ -574,7 +574,7 @@ static void another_image_meanwhile_begins_anew(void **state)
     deinit(&f);
 }
 
-static void a_peer_that_makes_the_image_first_is_waited_for(void **state)
+static void a_fetch_waits_while_the_peer_creates_the_snapshot(void **state)
 {
     struct fixture f;
 
@@ -593,7 +593,7 @@ static void a_peer_that_makes_the_image_first_is_waited_for(void **state)
     deinit(&f);
 }
 
-static void silence_ends_it(void **state)
+static void a_fetch_times_out_if_the_peer_does_not_respond(void **state)
 {
     struct fixture f;
 
@@ -614,7 +614,7 @@ static void silence_ends_it(void **state)
     deinit(&f);
 }
 
-static void an_image_of_another_cluster_or_too_old_is_refused_by_its_header(void **state)
+static void a_foreign_or_outdated_snapshot_is_rejected_by_its_header(void **state)
 {
     static const uint8_t foreign[VXC_SNAPSHOT_CLUSTER_ID_SIZE] = {9};
     struct fixture f;
@@ -638,7 +638,7 @@ static void an_image_of_another_cluster_or_too_old_is_refused_by_its_header(void
 }
 
 /* A header, an index or a trailer that an announcement to the engine has is not for the fetch. */
-static void announcements_to_the_engine_are_not_taken(void **state)
+static void raft_announcements_and_invalid_offers_do_not_start_a_download(void **state)
 {
     struct vxc_message m = {.kind = VXC_KIND_PEER_IMAGE};
     struct fixture f;
@@ -665,7 +665,7 @@ static void announcements_to_the_engine_are_not_taken(void **state)
     deinit(&f);
 }
 
-static void it_can_end_at_any_time(void **state)
+static void a_fetch_can_be_canceled_at_any_point_and_leaves_no_files(void **state)
 {
     struct fixture f;
 
@@ -695,7 +695,7 @@ static void restart(struct fixture *f)
     create(f);
 }
 
-static void a_restart_continues_with_what_the_peer_must_still_have(void **state)
+static void a_fetch_resumes_after_a_restart_from_its_stored_offset(void **state)
 {
     struct fixture f;
 
@@ -720,7 +720,7 @@ static void a_restart_continues_with_what_the_peer_must_still_have(void **state)
     deinit(&f);
 }
 
-static void another_image_than_before_the_restart_begins_anew(void **state)
+static void a_different_snapshot_after_a_restart_is_fetched_from_the_start(void **state)
 {
     struct fixture f;
 
@@ -737,7 +737,7 @@ static void another_image_than_before_the_restart_begins_anew(void **state)
     deinit(&f);
 }
 
-static void a_power_failure_that_loses_anything_starts_the_transfer_again(void **state)
+static void a_download_corrupted_by_a_power_failure_starts_over(void **state)
 {
     enum { BYTES, TAIL, STATE, RECORD, LOSSES };
     struct fixture f;
@@ -772,7 +772,7 @@ static void a_power_failure_that_loses_anything_starts_the_transfer_again(void *
     deinit(&f);
 }
 
-static void what_nobody_wants_after_a_restart_goes(void **state)
+static void an_unused_partial_download_is_deleted_after_the_idle_timeout(void **state)
 {
     struct fixture f;
 
@@ -788,7 +788,7 @@ static void what_nobody_wants_after_a_restart_goes(void **state)
     deinit(&f);
 }
 
-static void a_piece_that_arrives_slowly_is_not_requested_again(void **state)
+static void a_chunk_that_arrives_slowly_is_not_requested_again(void **state)
 {
     struct fixture f;
 
@@ -807,7 +807,7 @@ static void a_piece_that_arrives_slowly_is_not_requested_again(void **state)
     deinit(&f);
 }
 
-static void a_site_member_must_have_the_announced_term(void **state)
+static void a_snapshot_from_the_same_site_must_have_the_announced_term(void **state)
 {
     struct fixture f;
     uint64_t term;
@@ -853,7 +853,7 @@ static void a_site_member_is_awaited_only_while_it_makes_progress(void **state)
     deinit(&f);
 }
 
-static void a_refusal_in_the_site_keeps_an_interrupted_transfer(void **state)
+static void a_refusal_by_a_site_member_keeps_the_partial_download(void **state)
 {
     struct fixture f;
 
@@ -878,29 +878,29 @@ static void a_refusal_in_the_site_keeps_an_interrupted_transfer(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_piece_that_arrives_slowly_is_not_requested_again),
-        cmocka_unit_test(a_site_member_must_have_the_announced_term),
+        cmocka_unit_test(a_chunk_that_arrives_slowly_is_not_requested_again),
+        cmocka_unit_test(a_snapshot_from_the_same_site_must_have_the_announced_term),
         cmocka_unit_test(a_site_member_is_awaited_only_while_it_makes_progress),
-        cmocka_unit_test(a_refusal_in_the_site_keeps_an_interrupted_transfer),
-        cmocka_unit_test(an_image_comes_in_pieces_a_few_at_a_time),
-        cmocka_unit_test(the_state_is_the_only_large_file),
-        cmocka_unit_test(a_slow_disk_throttles_the_transfer_and_is_no_timeout),
-        cmocka_unit_test(what_cannot_be_unpacked_is_not_fetched_to_its_end),
-        cmocka_unit_test(a_link_that_breaks_behind_any_piece_is_no_more_than_a_pause),
-        cmocka_unit_test(a_damaged_piece_is_refused_and_comes_again),
-        cmocka_unit_test(what_was_not_asked_for_is_not_taken),
-        cmocka_unit_test(the_same_damage_again_and_again_ends_it),
-        cmocka_unit_test(another_image_meanwhile_begins_anew),
-        cmocka_unit_test(a_peer_that_makes_the_image_first_is_waited_for),
-        cmocka_unit_test(silence_ends_it),
-        cmocka_unit_test(an_image_of_another_cluster_or_too_old_is_refused_by_its_header),
-        cmocka_unit_test(announcements_to_the_engine_are_not_taken),
-        cmocka_unit_test(it_can_end_at_any_time),
-        cmocka_unit_test(a_verification_that_hangs_is_no_activity_and_can_be_canceled),
-        cmocka_unit_test(a_restart_continues_with_what_the_peer_must_still_have),
-        cmocka_unit_test(another_image_than_before_the_restart_begins_anew),
-        cmocka_unit_test(a_power_failure_that_loses_anything_starts_the_transfer_again),
-        cmocka_unit_test(what_nobody_wants_after_a_restart_goes),
+        cmocka_unit_test(a_refusal_by_a_site_member_keeps_the_partial_download),
+        cmocka_unit_test(a_snapshot_is_fetched_with_a_limited_number_of_chunks_in_flight),
+        cmocka_unit_test(the_download_becomes_the_state_file_without_a_copy),
+        cmocka_unit_test(a_slow_disk_throttles_the_transfer_without_a_timeout),
+        cmocka_unit_test(an_unpack_error_fails_the_fetch_early),
+        cmocka_unit_test(a_fetch_resumes_after_a_disconnect_at_any_chunk),
+        cmocka_unit_test(a_corrupt_chunk_is_rejected_and_requested_again),
+        cmocka_unit_test(unrequested_chunks_are_ignored),
+        cmocka_unit_test(repeated_corruption_fails_the_fetch),
+        cmocka_unit_test(a_fetch_restarts_if_the_snapshot_changes_and_fails_if_it_is_gone),
+        cmocka_unit_test(a_fetch_waits_while_the_peer_creates_the_snapshot),
+        cmocka_unit_test(a_fetch_times_out_if_the_peer_does_not_respond),
+        cmocka_unit_test(a_foreign_or_outdated_snapshot_is_rejected_by_its_header),
+        cmocka_unit_test(raft_announcements_and_invalid_offers_do_not_start_a_download),
+        cmocka_unit_test(a_fetch_can_be_canceled_at_any_point_and_leaves_no_files),
+        cmocka_unit_test(a_hung_verification_reports_no_progress_and_can_be_canceled),
+        cmocka_unit_test(a_fetch_resumes_after_a_restart_from_its_stored_offset),
+        cmocka_unit_test(a_different_snapshot_after_a_restart_is_fetched_from_the_start),
+        cmocka_unit_test(a_download_corrupted_by_a_power_failure_starts_over),
+        cmocka_unit_test(an_unused_partial_download_is_deleted_after_the_idle_timeout),
     };
     int failures = pthread_atfork(NULL, NULL, hang_in_child);
 

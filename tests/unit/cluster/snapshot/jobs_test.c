@@ -124,7 +124,7 @@ static int read_start(struct fixture *f, size_t reader)
     return rv;
 }
 
-static void a_slow_reader_delays_the_next_snapshot_and_keeps_its_own(void **state)
+static void a_slow_reader_delays_the_next_snapshot_but_is_not_evicted(void **state)
 {
     struct fixture f;
 
@@ -201,7 +201,7 @@ static void a_stream_stays_within_its_buffer_and_uses_no_file(void **state)
     deinit(&f);
 }
 
-static void a_staged_snapshot_needs_no_reader_and_discards_nothing(void **state)
+static void a_staged_snapshot_completes_unread_and_stays_readable(void **state)
 {
     struct fixture f;
 
@@ -241,9 +241,9 @@ static void streams_wait_in_order_but_not_for_a_stalled_reader(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_slow_reader_delays_the_next_snapshot_and_keeps_its_own),
+        cmocka_unit_test(a_slow_reader_delays_the_next_snapshot_but_is_not_evicted),
         cmocka_unit_test(a_stream_stays_within_its_buffer_and_uses_no_file),
-        cmocka_unit_test(a_staged_snapshot_needs_no_reader_and_discards_nothing),
+        cmocka_unit_test(a_staged_snapshot_completes_unread_and_stays_readable),
         cmocka_unit_test(streams_wait_in_order_but_not_for_a_stalled_reader),
         cmocka_unit_test(only_a_stalled_reader_loses_its_slot),
     };

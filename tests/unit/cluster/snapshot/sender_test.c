@@ -303,7 +303,7 @@ static void put_random(struct world *w, int count)
     }
 }
 
-static void two_peers_fetch_while_the_node_serves_and_only_released_ones_need_a_file(void **state)
+static void two_peers_fetch_under_load_and_only_older_releases_need_a_file(void **state)
 {
     (void)state;
     for (int are_released = 0; are_released < 2; are_released++) {
@@ -362,7 +362,7 @@ static void a_stream_continues_after_a_restart_and_is_replaced_if_it_cannot(void
     }
 }
 
-static void the_log_is_held_behind_an_image_until_nobody_asks_any_more(void **state)
+static void the_log_after_a_snapshot_is_retained_until_the_snapshot_is_idle(void **state)
 {
     struct world w;
     uint64_t index;
@@ -403,7 +403,7 @@ uint64_t __wrap_vxc_log_bytes_after(const struct vxc_log *log, uint64_t index)
     return bytes_after != 0 ? bytes_after : __real_vxc_log_bytes_after(log, index);
 }
 
-static void the_log_held_behind_an_image_is_bounded(void **state)
+static void the_log_retained_after_a_snapshot_is_bounded(void **state)
 {
     struct world w;
     uint64_t index;
@@ -443,7 +443,7 @@ static void the_log_held_behind_an_image_is_bounded(void **state)
     unmake_world(&w);
 }
 
-static void a_full_connection_is_tried_again_and_nothing_is_lost(void **state)
+static void a_transfer_continues_after_connection_backpressure(void **state)
 {
     struct world w;
 
@@ -465,7 +465,7 @@ static void a_full_connection_is_tried_again_and_nothing_is_lost(void **state)
     unmake_world(&w);
 }
 
-static void an_image_that_is_gone_is_told_and_another_one_made(void **state)
+static void a_discarded_snapshot_fails_the_fetch_and_a_retry_gets_a_new_one(void **state)
 {
     struct world w;
 
@@ -486,7 +486,7 @@ static void an_image_that_is_gone_is_told_and_another_one_made(void **state)
     unmake_world(&w);
 }
 
-static void what_this_node_cannot_have_is_refused(void **state)
+static void a_request_without_a_state_or_beyond_the_applied_index_is_refused(void **state)
 {
     struct world w;
 
@@ -526,7 +526,7 @@ static void a_staged_snapshot_is_reused_as_long_as_it_is_new_enough(void **state
 }
 
 /* Questions that make no sense get an answer or none, and harm nobody. */
-static void senseless_questions_are_harmless(void **state)
+static void invalid_read_requests_do_not_disturb_a_transfer(void **state)
 {
     struct vxc_message m = {.kind = VXC_KIND_PEER_IMAGE_READ};
     struct world w;
@@ -577,7 +577,7 @@ bool __wrap_vxc_replica_is_low_on_space(const struct vxc_replica *replica)
     return remote_world != NULL && remote_world->low_on_space;
 }
 
-static void a_remote_image_yields_to_the_disk_and_is_retried_with_backoff(void **state)
+static void low_disk_space_drops_a_cross_site_snapshot_with_retry_backoff(void **state)
 {
     struct world w;
 
@@ -610,7 +610,7 @@ static void a_remote_image_yields_to_the_disk_and_is_retried_with_backoff(void *
     unmake_world(&w);
 }
 
-static void the_log_held_for_a_remote_image_is_bounded_by_the_retention(void **state)
+static void the_log_held_for_a_cross_site_snapshot_is_bounded_by_the_retention(void **state)
 {
     struct world w;
 
@@ -730,7 +730,7 @@ static void a_primary_that_is_low_on_space_holds_no_log_for_a_replay(void **stat
     unmake_world(&w);
 }
 
-static void a_peer_that_stops_replaying_gets_a_newer_image_or_is_given_up(void **state)
+static void a_peer_that_stops_replaying_gets_a_newer_snapshot_or_times_out(void **state)
 {
     struct world w;
     const uint64_t index = install_behind(&w);
@@ -788,7 +788,7 @@ static void make_busy_world(struct world *w)
     assert_int_equal(received_after(w, VXC_SNAPSHOT_THROTTLE_SEND_MS - 1), 0);
 }
 
-static void a_transfer_is_paced_while_clients_are_active(void **state)
+static void a_transfer_is_throttled_while_clients_are_active(void **state)
 {
     struct world w;
 
@@ -812,7 +812,7 @@ static void a_transfer_is_paced_while_clients_are_active(void **state)
     unmake_world(&w);
 }
 
-static void an_urgent_transfer_is_not_paced(void **state)
+static void an_urgent_transfer_is_not_throttled(void **state)
 {
     enum { NO_REDUNDANCY, REMOTE, LOW_ON_SPACE, LONG_LOG, SECOND_ATTEMPT, REASONS };
 
@@ -841,22 +841,22 @@ static void an_urgent_transfer_is_not_paced(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(two_peers_fetch_while_the_node_serves_and_only_released_ones_need_a_file),
+        cmocka_unit_test(two_peers_fetch_under_load_and_only_older_releases_need_a_file),
         cmocka_unit_test(a_stream_continues_after_a_restart_and_is_replaced_if_it_cannot),
-        cmocka_unit_test(the_log_is_held_behind_an_image_until_nobody_asks_any_more),
-        cmocka_unit_test(the_log_held_behind_an_image_is_bounded),
-        cmocka_unit_test(a_full_connection_is_tried_again_and_nothing_is_lost),
-        cmocka_unit_test(an_image_that_is_gone_is_told_and_another_one_made),
-        cmocka_unit_test(what_this_node_cannot_have_is_refused),
+        cmocka_unit_test(the_log_after_a_snapshot_is_retained_until_the_snapshot_is_idle),
+        cmocka_unit_test(the_log_retained_after_a_snapshot_is_bounded),
+        cmocka_unit_test(a_transfer_continues_after_connection_backpressure),
+        cmocka_unit_test(a_discarded_snapshot_fails_the_fetch_and_a_retry_gets_a_new_one),
+        cmocka_unit_test(a_request_without_a_state_or_beyond_the_applied_index_is_refused),
         cmocka_unit_test(a_staged_snapshot_is_reused_as_long_as_it_is_new_enough),
-        cmocka_unit_test(senseless_questions_are_harmless),
-        cmocka_unit_test(a_remote_image_yields_to_the_disk_and_is_retried_with_backoff),
-        cmocka_unit_test(the_log_held_for_a_remote_image_is_bounded_by_the_retention),
+        cmocka_unit_test(invalid_read_requests_do_not_disturb_a_transfer),
+        cmocka_unit_test(low_disk_space_drops_a_cross_site_snapshot_with_retry_backoff),
+        cmocka_unit_test(the_log_held_for_a_cross_site_snapshot_is_bounded_by_the_retention),
         cmocka_unit_test(the_log_is_held_until_the_peer_has_replayed_it),
         cmocka_unit_test(a_primary_that_is_low_on_space_holds_no_log_for_a_replay),
-        cmocka_unit_test(a_peer_that_stops_replaying_gets_a_newer_image_or_is_given_up),
-        cmocka_unit_test(a_transfer_is_paced_while_clients_are_active),
-        cmocka_unit_test(an_urgent_transfer_is_not_paced),
+        cmocka_unit_test(a_peer_that_stops_replaying_gets_a_newer_snapshot_or_times_out),
+        cmocka_unit_test(a_transfer_is_throttled_while_clients_are_active),
+        cmocka_unit_test(an_urgent_transfer_is_not_throttled),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -51,7 +51,7 @@ static void step(struct site *site, uint64_t id, bool may_finish)
     }
 }
 
-static void a_site_fetches_one_snapshot_in_every_order(void **state)
+static void a_site_needs_one_wan_transfer_under_any_interleaving(void **state)
 {
     uint64_t x = 1;
 
@@ -85,7 +85,7 @@ static void the_primary_is_asked_after_every_neighbor_has_failed(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_site_fetches_one_snapshot_in_every_order),
+        cmocka_unit_test(a_site_needs_one_wan_transfer_under_any_interleaving),
         cmocka_unit_test(the_primary_is_asked_after_every_neighbor_has_failed),
     };
 

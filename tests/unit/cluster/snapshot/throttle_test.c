@@ -75,7 +75,7 @@ static void begin(uint64_t disk_free)
     assert_false(pauses_after(BUSY, disk_free));
 }
 
-static void it_pauses_only_while_the_node_is_busy(void **state)
+static void a_snapshot_pauses_only_while_the_node_is_busy(void **state)
 {
     (void)state;
     begin(PLENTY);
@@ -126,7 +126,7 @@ static void a_slow_reader_is_awaited_spilled_or_aborted(void **state)
     }
 }
 
-static void growth_of_the_state_file_hurries_only_the_writing(void **state)
+static void state_file_growth_suspends_pauses_until_the_snapshot_is_written(void **state)
 {
     static const struct {
         uint64_t disk_free, growth;
@@ -173,7 +173,7 @@ static bool waits_for_reads(uint64_t stalls, uint64_t stalled_ms)
     return pauses_after(BUSY, PLENTY) && sleeps > 1;
 }
 
-static void it_leaves_most_reads_to_requests_that_wait_for_the_disk(void **state)
+static void snapshot_reads_yield_to_requests_that_wait_for_the_disk(void **state)
 {
     (void)state;
     begin(PLENTY);
@@ -198,7 +198,7 @@ static int pauses_of_release(bool is_paced)
     return sleeps;
 }
 
-static void a_paced_file_is_freed_with_pauses(void **state)
+static void a_throttled_snapshot_file_is_freed_with_pauses(void **state)
 {
     (void)state;
     assert_int_equal(pauses_of_release(true), 3);
@@ -208,14 +208,14 @@ static void a_paced_file_is_freed_with_pauses(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(it_pauses_only_while_the_node_is_busy),
+        cmocka_unit_test(a_snapshot_pauses_only_while_the_node_is_busy),
         cmocka_unit_test(the_pauses_are_proportional_to_the_load),
         cmocka_unit_test(a_slow_reader_is_awaited_spilled_or_aborted),
-        cmocka_unit_test(it_leaves_most_reads_to_requests_that_wait_for_the_disk),
-        cmocka_unit_test(growth_of_the_state_file_hurries_only_the_writing),
+        cmocka_unit_test(snapshot_reads_yield_to_requests_that_wait_for_the_disk),
+        cmocka_unit_test(state_file_growth_suspends_pauses_until_the_snapshot_is_written),
         cmocka_unit_test(growth_of_the_held_log_ends_the_pauses),
         cmocka_unit_test(a_commit_without_disk_space_ends_the_pauses),
-        cmocka_unit_test(a_paced_file_is_freed_with_pauses),
+        cmocka_unit_test(a_throttled_snapshot_file_is_freed_with_pauses),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

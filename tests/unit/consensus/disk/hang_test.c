@@ -102,7 +102,7 @@ static void a_primary_whose_disk_hangs_is_replaced(void **state)
 }
 
 /* Each flush takes 500 ms, as many as there are. */
-static void a_slow_disk_is_no_reason_for_an_election(void **state)
+static void a_slow_disk_causes_no_election(void **state)
 {
     struct cluster c;
     struct write write = {.done = true};
@@ -127,7 +127,7 @@ static void a_slow_disk_is_no_reason_for_an_election(void **state)
     cluster_destroy(&c);
 }
 
-static void disks_that_all_hang_keep_their_primary(void **state)
+static void the_primary_is_kept_if_all_disks_hang(void **state)
 {
     struct cluster c;
     struct write write;
@@ -152,7 +152,7 @@ static void disks_that_all_hang_keep_their_primary(void **state)
     cluster_destroy(&c);
 }
 
-static void a_backup_whose_disk_hangs_neither_votes_nor_is_elected(void **state)
+static void a_follower_whose_disk_hangs_neither_votes_nor_is_elected(void **state)
 {
     struct cluster c;
     uint64_t id, slow, term, voted_for;
@@ -180,7 +180,7 @@ static void a_backup_whose_disk_hangs_neither_votes_nor_is_elected(void **state)
 }
 
 /* It is heard, and yet it could not store the change. */
-static void a_backup_whose_disk_hangs_is_not_counted_upon(void **state)
+static void a_hung_follower_does_not_count_toward_the_quorum_of_a_removal(void **state)
 {
     struct cluster c;
     struct vxc_error err;
@@ -203,7 +203,7 @@ static void a_backup_whose_disk_hangs_is_not_counted_upon(void **state)
     cluster_destroy(&c);
 }
 
-static void a_node_alone_waits_for_its_disk(void **state)
+static void a_single_node_completes_a_write_after_its_disk_recovers(void **state)
 {
     struct cluster c;
     struct write write;
@@ -222,7 +222,7 @@ static void a_node_alone_waits_for_its_disk(void **state)
 }
 
 /* A node does not truncate the log of a disk that hangs, so the entries would wait forever. */
-static void entries_that_wait_for_space_are_not_a_hung_disk(void **state)
+static void waiting_for_disk_space_is_not_treated_as_a_disk_hang(void **state)
 {
     struct cluster c;
     struct write write;
@@ -243,7 +243,7 @@ static void entries_that_wait_for_space_are_not_a_hung_disk(void **state)
     assert_false(hangs);
 }
 
-static void trouble_is_told_once_when_it_begins_and_once_when_it_ends(void **state)
+static void a_disk_hang_and_its_recovery_are_each_reported_once(void **state)
 {
     struct vxc_disk_watch watch;
     struct vxc_disk_sample view = {.now_ms = 1000, .is_waiting = true, .durable_index = 7};
@@ -271,7 +271,7 @@ static void trouble_is_told_once_when_it_begins_and_once_when_it_ends(void **sta
     assert_false(watch.hangs);
 }
 
-static void a_process_that_was_stopped_blames_no_disk(void **state)
+static void a_process_suspension_is_not_treated_as_a_disk_hang(void **state)
 {
     struct vxc_disk_watch watch;
     struct vxc_disk_sample view = {.now_ms = 1000, .is_waiting = true, .durable_index = 7};
@@ -288,14 +288,14 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_primary_whose_disk_hangs_is_replaced),
-        cmocka_unit_test(a_slow_disk_is_no_reason_for_an_election),
-        cmocka_unit_test(disks_that_all_hang_keep_their_primary),
-        cmocka_unit_test(a_backup_whose_disk_hangs_neither_votes_nor_is_elected),
-        cmocka_unit_test(a_backup_whose_disk_hangs_is_not_counted_upon),
-        cmocka_unit_test(a_node_alone_waits_for_its_disk),
-        cmocka_unit_test(entries_that_wait_for_space_are_not_a_hung_disk),
-        cmocka_unit_test(trouble_is_told_once_when_it_begins_and_once_when_it_ends),
-        cmocka_unit_test(a_process_that_was_stopped_blames_no_disk),
+        cmocka_unit_test(a_slow_disk_causes_no_election),
+        cmocka_unit_test(the_primary_is_kept_if_all_disks_hang),
+        cmocka_unit_test(a_follower_whose_disk_hangs_neither_votes_nor_is_elected),
+        cmocka_unit_test(a_hung_follower_does_not_count_toward_the_quorum_of_a_removal),
+        cmocka_unit_test(a_single_node_completes_a_write_after_its_disk_recovers),
+        cmocka_unit_test(waiting_for_disk_space_is_not_treated_as_a_disk_hang),
+        cmocka_unit_test(a_disk_hang_and_its_recovery_are_each_reported_once),
+        cmocka_unit_test(a_process_suspension_is_not_treated_as_a_disk_hang),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -242,7 +242,7 @@ static void a_follower_whose_state_hangs_votes_but_is_not_elected(void **state)
     }
 }
 
-static void a_node_whose_state_hangs_is_elected_if_only_it_can_be(void **state)
+static void a_stalled_node_with_the_newest_log_unblocks_the_election(void **state)
 {
     struct cluster c;
     const uint64_t id = start_stalled(&c, 3, FOLLOWER);
@@ -385,7 +385,7 @@ int main(void)
         cmocka_unit_test(a_primary_whose_state_hangs_hands_over_to_a_healthy_follower),
         cmocka_unit_test(a_primary_under_back_pressure_hands_over),
         cmocka_unit_test(a_follower_whose_state_hangs_votes_but_is_not_elected),
-        cmocka_unit_test(a_node_whose_state_hangs_is_elected_if_only_it_can_be),
+        cmocka_unit_test(a_stalled_node_with_the_newest_log_unblocks_the_election),
         cmocka_unit_test(state_files_that_are_all_slow_cause_no_election),
         cmocka_unit_test(a_single_node_whose_state_hangs_keeps_serving),
         cmocka_unit_test(pacing_ends_when_the_writes_stop),

@@ -367,7 +367,7 @@ static void bare_receive(struct raft *raft, struct raft_message *message,
 
 /* ---- tests: encoding ---- */
 
-static void configuration_encoding_is_the_engines_own(void **state)
+static void configuration_encoding_matches_the_raft_library(void **state)
 {
     struct raft_configuration theirs;
     struct raft_buffer encoded;
@@ -401,7 +401,7 @@ static void configuration_encoding_is_the_engines_own(void **state)
     vxc_buffer_free(&ours);
 }
 
-static void configuration_decode_refuses_every_cut_and_most_flips(void **state)
+static void configuration_decode_rejects_truncation_and_tolerates_bit_flips(void **state)
 {
     struct vxc_buffer good = {0};
     struct vxc_configuration decoded;
@@ -572,7 +572,7 @@ static void follower_refuses_a_submit_and_keeps_its_log(void **state)
     node_end(&node);
 }
 
-static void restart_from_a_state_above_the_first_entry(void **state)
+static void restart_works_with_a_snapshot_index_inside_the_log(void **state)
 {
     struct node node;
 
@@ -613,7 +613,7 @@ static void restart_from_a_state_above_the_first_entry(void **state)
     node_end(&node);
 }
 
-static void restart_with_an_empty_log_behind_the_state(void **state)
+static void restart_with_an_empty_log_continues_after_the_snapshot_index(void **state)
 {
     struct node node;
 
@@ -654,7 +654,7 @@ static void start_reports_an_unreadable_configuration(void **state)
 
 /* ---- tests: G1 ---- */
 
-static void bare_engine_files_a_change_under_the_wrong_index(void **state)
+static void bare_engine_records_a_batched_config_change_at_the_wrong_index(void **state)
 {
     struct raft raft;
     struct raft_update update;
@@ -772,7 +772,7 @@ static void guard_g2_answers_a_stale_term_with_a_refusal(void **state)
     node_end(&node);
 }
 
-static void guard_g2_drops_an_image_of_a_stale_term(void **state)
+static void guard_g2_drops_a_snapshot_from_a_stale_term(void **state)
 {
     struct node node;
     struct wire wire = {0};
@@ -793,7 +793,7 @@ static void guard_g2_drops_an_image_of_a_stale_term(void **state)
 
 /* ---- tests: images ---- */
 
-static void image_is_installed_and_entries_follow_it(void **state)
+static void a_snapshot_is_installed_once_and_later_entries_are_appended(void **state)
 {
     struct node node;
     struct wire wire = {0};
@@ -876,7 +876,7 @@ static void end_three(struct node *nodes, struct wire *wire)
     }
 }
 
-static void guard_g4_refuses_a_change_before_an_own_entry_is_applied(void **state)
+static void guard_g4_refuses_a_config_change_until_the_term_has_an_applied_entry(void **state)
 {
     struct node nodes[3];
     struct wire wire = {0};
@@ -928,7 +928,7 @@ static void three_nodes_elect_replicate_and_commit(void **state)
     end_three(nodes, &wire);
 }
 
-static void followers_of_a_leader_that_ended_stand_for_election_one_after_the_other(void **state)
+static void followers_stagger_their_election_timeouts_after_the_leader_exits(void **state)
 {
     (void)state;
     for (size_t leader = 0; leader < 3; leader++) {
@@ -969,7 +969,7 @@ static void vote_is_stored_before_entries_and_entries_before_messages(void **sta
     node_end(&node);
 }
 
-static void conflicting_entries_are_announced_at_the_index_to_cut(void **state)
+static void conflicting_entries_are_overwritten_from_the_first_conflict(void **state)
 {
     struct node node;
     struct vxc_engine_entry old[3] = {{2, VXC_LOG_COMMAND, {0}}, {2, VXC_LOG_COMMAND, {0}}};
@@ -1043,7 +1043,7 @@ static void guard_g5_accepts_an_append_that_begins_below_the_compaction(void **s
     }
 }
 
-static void guard_g5_takes_an_append_that_ends_below_the_compaction(void **state)
+static void guard_g5_accepts_an_append_that_ends_below_the_compaction(void **state)
 {
     struct wire wire = {0};
     struct node node;
@@ -1064,7 +1064,7 @@ static void guard_g5_takes_an_append_that_ends_below_the_compaction(void **state
     node_end(&node);
 }
 
-static void guard_g6_ignores_a_refusal_that_a_success_has_overtaken(void **state)
+static void guard_g6_ignores_a_stale_rejection_of_an_acknowledged_entry(void **state)
 {
     struct node nodes[3];
     struct wire wire = {0};
@@ -1119,7 +1119,7 @@ static void guard_g13_keeps_the_commit_index_when_old_entries_arrive(void **stat
     end_three(nodes, &wire);
 }
 
-static void guard_g7_hands_over_when_all_of_the_log_is_there(void **state)
+static void guard_g7_transfers_leadership_only_once_the_target_has_the_whole_log(void **state)
 {
     struct node nodes[3];
     struct wire wire = {0};
@@ -1147,7 +1147,7 @@ static void guard_g7_hands_over_when_all_of_the_log_is_there(void **state)
     end_three(nodes, &wire);
 }
 
-static void a_transfer_to_who_gets_no_entries_is_given_up(void **state)
+static void a_transfer_to_an_unreachable_node_times_out(void **state)
 {
     struct node nodes[3];
     struct wire wire = {0};
@@ -1170,7 +1170,7 @@ static void a_transfer_to_who_gets_no_entries_is_given_up(void **state)
     end_three(nodes, &wire);
 }
 
-static void messages_that_no_engine_sends_are_refused(void **state)
+static void invalid_raft_messages_are_rejected(void **state)
 {
     struct node node;
     struct vxc_engine_entry entry = {9, VXC_LOG_COMMAND, {0}};
@@ -1200,7 +1200,7 @@ static void messages_that_no_engine_sends_are_refused(void **state)
     node_end(&node);
 }
 
-static void second_leader_of_a_term_is_not_believed(void **state)
+static void an_append_from_a_second_leader_of_the_same_term_is_rejected(void **state)
 {
     struct node node;
     struct vxc_engine_message message = append_message(2, 1, 1, 1, NULL, 0);
@@ -1212,7 +1212,7 @@ static void second_leader_of_a_term_is_not_believed(void **state)
     node_end(&node);
 }
 
-static void time_that_goes_back_does_not_reach_the_engine(void **state)
+static void a_backward_clock_step_is_ignored(void **state)
 {
     struct node node;
 
@@ -1236,7 +1236,7 @@ static struct vxc_engine_message vote_request(uint64_t from, uint64_t term, uint
         .vote = {.last_index = last_index, .last_term = 1, .pre_vote = pre_vote}};
 }
 
-static void bare_engine_without_a_vote_of_its_own_gives_none(void **state)
+static void bare_engine_refuses_to_vote_as_a_non_voter(void **state)
 {
     struct raft raft;
     struct raft_update update;
@@ -1272,7 +1272,7 @@ static bool is_granted(struct node *node, struct vxc_engine_message request)
     return granted;
 }
 
-static void guard_g8_answers_votes_whatever_the_configuration_says(void **state)
+static void guard_g8_grants_votes_even_as_a_non_voter(void **state)
 {
     struct node node;
     struct wire wire = {0};
@@ -1304,7 +1304,7 @@ static void guard_g8_answers_votes_whatever_the_configuration_says(void **state)
     node_end(&node);
 }
 
-static void guard_g8_leaves_a_leader_that_is_heard_alone(void **state)
+static void guard_g8_refuses_votes_while_the_leader_is_in_contact(void **state)
 {
     struct node node;
     struct wire wire = {0};
@@ -1325,7 +1325,7 @@ static void guard_g8_leaves_a_leader_that_is_heard_alone(void **state)
 
 /* ---- tests: G9 ---- */
 
-static void bare_engine_does_not_tell_a_stale_pre_vote_the_term(void **state)
+static void bare_engine_answers_a_stale_pre_vote_without_its_current_term(void **state)
 {
     struct raft raft;
     struct raft_update update;
@@ -1495,8 +1495,8 @@ static void malformed_configuration_fails_the_start(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(configuration_encoding_is_the_engines_own),
-        cmocka_unit_test(configuration_decode_refuses_every_cut_and_most_flips),
+        cmocka_unit_test(configuration_encoding_matches_the_raft_library),
+        cmocka_unit_test(configuration_decode_rejects_truncation_and_tolerates_bit_flips),
         cmocka_unit_test(sole_voter_leads_at_once_with_a_raised_and_stored_term),
         cmocka_unit_test(guard_g3_raises_the_term_at_every_start),
         cmocka_unit_test(bare_engine_keeps_the_term_when_it_elects_itself),
@@ -1504,35 +1504,35 @@ int main(void)
         cmocka_unit_test(guard_g3_ignores_a_transfer_to_a_sole_voter),
         cmocka_unit_test(submitted_entry_commits_when_durable_and_not_before),
         cmocka_unit_test(follower_refuses_a_submit_and_keeps_its_log),
-        cmocka_unit_test(restart_from_a_state_above_the_first_entry),
-        cmocka_unit_test(restart_with_an_empty_log_behind_the_state),
+        cmocka_unit_test(restart_works_with_a_snapshot_index_inside_the_log),
+        cmocka_unit_test(restart_with_an_empty_log_continues_after_the_snapshot_index),
         cmocka_unit_test(start_reports_an_unreadable_configuration),
-        cmocka_unit_test(bare_engine_files_a_change_under_the_wrong_index),
+        cmocka_unit_test(bare_engine_records_a_batched_config_change_at_the_wrong_index),
         cmocka_unit_test(guard_g1_makes_every_change_the_first_of_its_batch),
         cmocka_unit_test(bare_engine_answers_a_stale_term_like_a_success),
         cmocka_unit_test(guard_g2_answers_a_stale_term_with_a_refusal),
-        cmocka_unit_test(guard_g2_drops_an_image_of_a_stale_term),
-        cmocka_unit_test(image_is_installed_and_entries_follow_it),
+        cmocka_unit_test(guard_g2_drops_a_snapshot_from_a_stale_term),
+        cmocka_unit_test(a_snapshot_is_installed_once_and_later_entries_are_appended),
         cmocka_unit_test(free_while_installing_leaks_nothing),
-        cmocka_unit_test(guard_g4_refuses_a_change_before_an_own_entry_is_applied),
+        cmocka_unit_test(guard_g4_refuses_a_config_change_until_the_term_has_an_applied_entry),
         cmocka_unit_test(three_nodes_elect_replicate_and_commit),
-        cmocka_unit_test(followers_of_a_leader_that_ended_stand_for_election_one_after_the_other),
+        cmocka_unit_test(followers_stagger_their_election_timeouts_after_the_leader_exits),
         cmocka_unit_test(vote_is_stored_before_entries_and_entries_before_messages),
-        cmocka_unit_test(conflicting_entries_are_announced_at_the_index_to_cut),
+        cmocka_unit_test(conflicting_entries_are_overwritten_from_the_first_conflict),
         cmocka_unit_test(guard_g5_accepts_an_append_that_begins_below_the_compaction),
-        cmocka_unit_test(guard_g5_takes_an_append_that_ends_below_the_compaction),
-        cmocka_unit_test(guard_g6_ignores_a_refusal_that_a_success_has_overtaken),
+        cmocka_unit_test(guard_g5_accepts_an_append_that_ends_below_the_compaction),
+        cmocka_unit_test(guard_g6_ignores_a_stale_rejection_of_an_acknowledged_entry),
         cmocka_unit_test(guard_g13_keeps_the_commit_index_when_old_entries_arrive),
-        cmocka_unit_test(guard_g7_hands_over_when_all_of_the_log_is_there),
-        cmocka_unit_test(a_transfer_to_who_gets_no_entries_is_given_up),
-        cmocka_unit_test(bare_engine_without_a_vote_of_its_own_gives_none),
-        cmocka_unit_test(guard_g8_answers_votes_whatever_the_configuration_says),
-        cmocka_unit_test(guard_g8_leaves_a_leader_that_is_heard_alone),
-        cmocka_unit_test(bare_engine_does_not_tell_a_stale_pre_vote_the_term),
+        cmocka_unit_test(guard_g7_transfers_leadership_only_once_the_target_has_the_whole_log),
+        cmocka_unit_test(a_transfer_to_an_unreachable_node_times_out),
+        cmocka_unit_test(bare_engine_refuses_to_vote_as_a_non_voter),
+        cmocka_unit_test(guard_g8_grants_votes_even_as_a_non_voter),
+        cmocka_unit_test(guard_g8_refuses_votes_while_the_leader_is_in_contact),
+        cmocka_unit_test(bare_engine_answers_a_stale_pre_vote_without_its_current_term),
         cmocka_unit_test(guard_g9_lets_the_newest_log_win_in_spite_of_an_old_term),
-        cmocka_unit_test(messages_that_no_engine_sends_are_refused),
-        cmocka_unit_test(second_leader_of_a_term_is_not_believed),
-        cmocka_unit_test(time_that_goes_back_does_not_reach_the_engine),
+        cmocka_unit_test(invalid_raft_messages_are_rejected),
+        cmocka_unit_test(an_append_from_a_second_leader_of_the_same_term_is_rejected),
+        cmocka_unit_test(a_backward_clock_step_is_ignored),
         cmocka_unit_test(late_pre_vote_result_does_not_raise_the_term),
         cmocka_unit_test(second_snapshot_during_an_install_leaks_nothing),
         cmocka_unit_test(impossible_terms_are_rejected),

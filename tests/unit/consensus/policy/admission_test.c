@@ -25,7 +25,7 @@ static enum vxc_admission decide(const struct vxc_admission_facts *facts,
         facts, &(struct vxc_admission_request){write_class, SIZE, SIZE, SIZE, SIZE});
 }
 
-static void each_class_leaves_its_part_of_the_log_reserve(void **state)
+static void each_write_class_is_rejected_at_its_own_log_reserve(void **state)
 {
     struct vxc_admission_facts facts = healthy;
 
@@ -40,7 +40,7 @@ static void each_class_leaves_its_part_of_the_log_reserve(void **state)
     assert_int_equal(decide(&facts, VXC_WRITE_REMOVAL), VXC_REJECT_LOG_FULL);
 }
 
-static void every_class_waits_for_a_truncation(void **state)
+static void all_write_classes_wait_if_a_truncation_will_free_log_space(void **state)
 {
     struct vxc_admission_facts facts = healthy;
 
@@ -71,7 +71,7 @@ static void a_write_that_exceeds_the_segments_waits_for_larger_ones(void **state
     assert_int_equal(decide(&facts, VXC_WRITE_GROWTH), VXC_REJECT_DISK_FULL);
 }
 
-static void a_full_disk_stops_only_growth(void **state)
+static void a_full_disk_rejects_only_writes_that_grow_the_state(void **state)
 {
     struct vxc_admission_facts facts = healthy;
 
@@ -85,7 +85,7 @@ static void a_full_disk_stops_only_growth(void **state)
     assert_int_equal(decide(&facts, VXC_WRITE_REMOVAL), VXC_ACCEPT);
 }
 
-static void session_state_uses_a_quarter_of_the_preallocated_reserve(void **state)
+static void session_writes_may_use_a_quarter_of_the_reserve_on_a_full_disk(void **state)
 {
     struct vxc_admission_facts facts = healthy;
     struct vxc_space disk = full_disk;
@@ -109,7 +109,7 @@ static void session_state_uses_a_quarter_of_the_preallocated_reserve(void **stat
     assert_int_equal(decide(&facts, VXC_WRITE_SESSION), VXC_ACCEPT);
 }
 
-static void session_state_has_an_allowance_beyond_full_followers_and_the_quota(void **state)
+static void session_writes_have_an_allowance_beyond_quota_and_follower_space(void **state)
 {
     struct vxc_admission_facts facts = healthy;
 
@@ -129,7 +129,7 @@ static void session_state_has_an_allowance_beyond_full_followers_and_the_quota(v
     assert_int_equal(decide(&facts, VXC_WRITE_SESSION), VXC_REJECT_QUOTA);
 }
 
-static void nothing_waits_for_a_commit_that_has_no_space(void **state)
+static void after_a_failed_commit_writes_other_than_removals_are_rejected(void **state)
 {
     struct vxc_admission_facts facts = healthy;
 
@@ -143,7 +143,7 @@ static void nothing_waits_for_a_commit_that_has_no_space(void **state)
     }
 }
 
-static void the_quota_rejects_only_when_nothing_is_in_flight(void **state)
+static void a_write_over_the_quota_waits_if_others_are_in_flight(void **state)
 {
     struct vxc_admission_facts facts = healthy;
 
@@ -156,7 +156,7 @@ static void the_quota_rejects_only_when_nothing_is_in_flight(void **state)
     assert_int_equal(decide(&facts, VXC_WRITE_GROWTH), VXC_WAIT_QUOTA);
 }
 
-static void the_least_affected_majority_decides(void **state)
+static void admission_follows_the_majority_with_the_most_disk_space(void **state)
 {
     const enum vxc_shortage reports[] = {VXC_SHORTAGE_NONE, VXC_SHORTAGE_LOG, VXC_SHORTAGE_HEADROOM,
                                          VXC_SHORTAGE_NONE, VXC_SHORTAGE_NONE};
@@ -176,15 +176,15 @@ static void the_least_affected_majority_decides(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_class_leaves_its_part_of_the_log_reserve),
-        cmocka_unit_test(every_class_waits_for_a_truncation),
+        cmocka_unit_test(each_write_class_is_rejected_at_its_own_log_reserve),
+        cmocka_unit_test(all_write_classes_wait_if_a_truncation_will_free_log_space),
         cmocka_unit_test(a_write_that_exceeds_the_segments_waits_for_larger_ones),
-        cmocka_unit_test(a_full_disk_stops_only_growth),
-        cmocka_unit_test(session_state_uses_a_quarter_of_the_preallocated_reserve),
-        cmocka_unit_test(session_state_has_an_allowance_beyond_full_followers_and_the_quota),
-        cmocka_unit_test(nothing_waits_for_a_commit_that_has_no_space),
-        cmocka_unit_test(the_quota_rejects_only_when_nothing_is_in_flight),
-        cmocka_unit_test(the_least_affected_majority_decides),
+        cmocka_unit_test(a_full_disk_rejects_only_writes_that_grow_the_state),
+        cmocka_unit_test(session_writes_may_use_a_quarter_of_the_reserve_on_a_full_disk),
+        cmocka_unit_test(session_writes_have_an_allowance_beyond_quota_and_follower_space),
+        cmocka_unit_test(after_a_failed_commit_writes_other_than_removals_are_rejected),
+        cmocka_unit_test(a_write_over_the_quota_waits_if_others_are_in_flight),
+        cmocka_unit_test(admission_follows_the_majority_with_the_most_disk_space),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -67,7 +67,7 @@ static void promotes(const char *ids)
     assert_string_equal(found, ids);
 }
 
-static void a_vacancy_stays_in_its_site(void **state)
+static void a_removed_voter_is_replaced_only_from_its_own_site(void **state)
 {
     (void)state;
     are("ABCda");
@@ -78,7 +78,7 @@ static void a_vacancy_stays_in_its_site(void **state)
     promotes("6");
 }
 
-static void new_voters_go_to_the_voting_sites_with_the_fewest(void **state)
+static void new_voters_are_chosen_from_the_voting_sites_with_the_fewest_voters(void **state)
 {
     (void)state;
     are("ABCd");
@@ -91,7 +91,7 @@ static void new_voters_go_to_the_voting_sites_with_the_fewest(void **state)
     promotes("6");
 }
 
-static void expect_takes_effect_when_the_reachable_voters_agree(void **state)
+static void the_expected_voter_count_applies_once_reachable_voters_agree(void **state)
 {
     (void)state;
     are("AAAb");
@@ -104,7 +104,7 @@ static void expect_takes_effect_when_the_reachable_voters_agree(void **state)
     assert_int_equal(intended.voters, 5);
 }
 
-static void without_expect_the_number_follows_the_operator(void **state)
+static void without_expect_the_voter_count_follows_membership_changes(void **state)
 {
     (void)state;
     expect = 0;
@@ -119,7 +119,7 @@ static void without_expect_the_number_follows_the_operator(void **state)
     assert_int_equal(intended.voters, 3);
 }
 
-static void a_demoted_member_waits_for_an_operator(void **state)
+static void a_demoted_member_is_not_promoted_automatically(void **state)
 {
     (void)state;
     are("AAAa");
@@ -140,7 +140,7 @@ static void a_site_stops_voting_with_the_demotion_of_its_last_voter(void **state
     promotes("5");
 }
 
-static void a_switchover_keeps_the_number_and_promotes_no_old_voter(void **state)
+static void a_switchover_keeps_the_voter_count_and_promotes_no_old_voter(void **state)
 {
     (void)state;
     for (uint32_t with = 0; with <= 3; with += 3) {
@@ -159,7 +159,7 @@ static void a_switchover_keeps_the_number_and_promotes_no_old_voter(void **state
     }
 }
 
-static void a_promotion_elsewhere_abandons_a_switchover(void **state)
+static void a_promotion_outside_the_target_site_abandons_a_switchover(void **state)
 {
     (void)state;
     are("ABCd");
@@ -169,7 +169,7 @@ static void a_promotion_elsewhere_abandons_a_switchover(void **state)
     assert_string_equal(intended.switchover_target, "");
 }
 
-static void the_vacancies_move_when_no_voting_site_is_left(void **state)
+static void vacancies_move_to_the_new_voters_site_if_no_voting_site_is_left(void **state)
 {
     (void)state;
     are("AAAbbc");
@@ -177,7 +177,7 @@ static void the_vacancies_move_when_no_voting_site_is_left(void **state)
     promotes("5");
 }
 
-static void a_restored_node_keeps_the_sites_while_it_runs_alone(void **state)
+static void a_restored_single_node_remembers_the_voting_sites(void **state)
 {
     (void)state;
     are("ABC");
@@ -198,7 +198,7 @@ static void a_renamed_site_keeps_its_voters(void **state)
     promotes("5");
 }
 
-static void a_founder_that_never_connected_reserves_nothing(void **state)
+static void a_founder_that_never_connected_can_be_replaced_from_another_site(void **state)
 {
     (void)state;
     are("AA?");
@@ -206,7 +206,7 @@ static void a_founder_that_never_connected_reserves_nothing(void **state)
     promotes("4");
 }
 
-static void the_record_holds_a_site_for_every_member(void **state)
+static void the_intended_topology_has_capacity_for_one_site_per_member(void **state)
 {
     (void)state;
     expect = VXC_CONFIGURATION_MEMBERS_MAX;
@@ -220,19 +220,22 @@ static void the_record_holds_a_site_for_every_member(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(a_vacancy_stays_in_its_site, reset),
-        cmocka_unit_test_setup(new_voters_go_to_the_voting_sites_with_the_fewest, reset),
-        cmocka_unit_test_setup(expect_takes_effect_when_the_reachable_voters_agree, reset),
-        cmocka_unit_test_setup(without_expect_the_number_follows_the_operator, reset),
-        cmocka_unit_test_setup(a_demoted_member_waits_for_an_operator, reset),
+        cmocka_unit_test_setup(a_removed_voter_is_replaced_only_from_its_own_site, reset),
+        cmocka_unit_test_setup(new_voters_are_chosen_from_the_voting_sites_with_the_fewest_voters,
+                               reset),
+        cmocka_unit_test_setup(the_expected_voter_count_applies_once_reachable_voters_agree, reset),
+        cmocka_unit_test_setup(without_expect_the_voter_count_follows_membership_changes, reset),
+        cmocka_unit_test_setup(a_demoted_member_is_not_promoted_automatically, reset),
         cmocka_unit_test_setup(a_site_stops_voting_with_the_demotion_of_its_last_voter, reset),
-        cmocka_unit_test_setup(a_switchover_keeps_the_number_and_promotes_no_old_voter, reset),
-        cmocka_unit_test_setup(a_promotion_elsewhere_abandons_a_switchover, reset),
-        cmocka_unit_test_setup(the_vacancies_move_when_no_voting_site_is_left, reset),
-        cmocka_unit_test_setup(a_restored_node_keeps_the_sites_while_it_runs_alone, reset),
+        cmocka_unit_test_setup(a_switchover_keeps_the_voter_count_and_promotes_no_old_voter, reset),
+        cmocka_unit_test_setup(a_promotion_outside_the_target_site_abandons_a_switchover, reset),
+        cmocka_unit_test_setup(vacancies_move_to_the_new_voters_site_if_no_voting_site_is_left,
+                               reset),
+        cmocka_unit_test_setup(a_restored_single_node_remembers_the_voting_sites, reset),
         cmocka_unit_test_setup(a_renamed_site_keeps_its_voters, reset),
-        cmocka_unit_test_setup(a_founder_that_never_connected_reserves_nothing, reset),
-        cmocka_unit_test_setup(the_record_holds_a_site_for_every_member, reset),
+        cmocka_unit_test_setup(a_founder_that_never_connected_can_be_replaced_from_another_site,
+                               reset),
+        cmocka_unit_test_setup(the_intended_topology_has_capacity_for_one_site_per_member, reset),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -66,7 +66,7 @@ static void a_backlog_delays_a_write_but_does_not_refuse_it(void **state)
     assert_int_equal(vxc_space_check(&space, &proposed, 100), VXC_SPACE_WAIT);
 }
 
-static void a_long_log_delays_a_write_if_it_can_shrink(void **state)
+static void a_write_waits_if_shrinking_the_log_can_free_space(void **state)
 {
     struct vxc_space space = with_headroom(0);
 
@@ -81,7 +81,7 @@ static void a_long_log_delays_a_write_if_it_can_shrink(void **state)
     assert_int_equal(vxc_space_check(&space, &idle, 100), VXC_SPACE_WAIT);
 }
 
-static void the_space_of_snapshots_delays_a_write(void **state)
+static void a_write_waits_for_space_that_snapshots_hold(void **state)
 {
     struct vxc_space space = with_headroom(0);
 
@@ -100,7 +100,7 @@ static void the_space_of_snapshots_delays_a_write(void **state)
     assert_int_equal(vxc_space_check(&space, &idle, 100), VXC_SPACE_HELD);
 }
 
-static void scattered_free_pages_take_only_small_values(void **state)
+static void fragmented_free_pages_fit_only_small_values(void **state)
 {
     struct vxc_space space = with_headroom(0);
 
@@ -115,7 +115,7 @@ static void scattered_free_pages_take_only_small_values(void **state)
 }
 
 /* Commits have turned most of the reserve into free pages, and another program has the rest. */
-static void a_scattered_reserve_takes_a_session_value_of_a_few_pages(void **state)
+static void a_fragmented_reserve_fits_a_session_value_of_a_few_pages(void **state)
 {
     struct vxc_space space = with_headroom(0);
 
@@ -132,7 +132,7 @@ static void a_scattered_reserve_takes_a_session_value_of_a_few_pages(void **stat
     assert_int_equal(vxc_space_check_session(&space, &idle, 100), VXC_SPACE_FITS);
 }
 
-static void a_follower_goes_further_than_a_primary(void **state)
+static void a_follower_accepts_entries_beyond_the_write_headroom(void **state)
 {
     const struct vxc_space space = with_headroom(0);
 
@@ -141,7 +141,7 @@ static void a_follower_goes_further_than_a_primary(void **state)
     assert_false(vxc_space_follower_can_store(&space, &idle, space.segment));
 }
 
-static void segment_and_reserve_follow_the_size_of_the_disk(void **state)
+static void segment_and_reserve_sizes_scale_with_the_disk_size(void **state)
 {
     const struct vxc_capacity unknown = {0};
     const struct vxc_capacity small = {.total = 320 * MIB};
@@ -159,7 +159,7 @@ static void segment_and_reserve_follow_the_size_of_the_disk(void **state)
     assert_int_equal(vxc_capacity_reserve_bytes(large), VXC_STATE_RESERVE_MAX);
 }
 
-static void retention_leaves_half_of_the_unused_space(void **state)
+static void log_retention_uses_at_most_half_of_the_unused_space(void **state)
 {
     const uint64_t margin = 6 * VXC_LOG_SEGMENT_SIZE_MIN;
     struct vxc_space space = with_headroom(margin + 400 * MIB);
@@ -177,7 +177,7 @@ static void retention_leaves_half_of_the_unused_space(void **state)
     assert_int_equal(vxc_space_retention_max(&space, 0, 0), 0);
 }
 
-static void recycling_keeps_nothing_that_a_write_could_need(void **state)
+static void no_segment_is_kept_for_recycling_when_disk_space_is_low(void **state)
 {
     struct vxc_space space = with_headroom(100000 * MIB);
 
@@ -191,7 +191,7 @@ static void recycling_keeps_nothing_that_a_write_could_need(void **state)
     assert_true(vxc_space_recycle_max(&space) < space.segment);
 }
 
-static void a_log_without_a_spare_does_not_delay_a_compaction(void **state)
+static void a_log_without_a_spare_segment_claims_no_space_from_compaction(void **state)
 {
     struct vxc_space space = with_headroom(0);
 
@@ -205,18 +205,18 @@ static void a_log_without_a_spare_does_not_delay_a_compaction(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(retention_leaves_half_of_the_unused_space),
-        cmocka_unit_test(recycling_keeps_nothing_that_a_write_could_need),
-        cmocka_unit_test(a_log_without_a_spare_does_not_delay_a_compaction),
+        cmocka_unit_test(log_retention_uses_at_most_half_of_the_unused_space),
+        cmocka_unit_test(no_segment_is_kept_for_recycling_when_disk_space_is_low),
+        cmocka_unit_test(a_log_without_a_spare_segment_claims_no_space_from_compaction),
         cmocka_unit_test(a_write_fits_up_to_the_headroom),
         cmocka_unit_test(a_small_map_limits_writes_like_a_small_disk),
         cmocka_unit_test(a_backlog_delays_a_write_but_does_not_refuse_it),
-        cmocka_unit_test(a_long_log_delays_a_write_if_it_can_shrink),
-        cmocka_unit_test(the_space_of_snapshots_delays_a_write),
-        cmocka_unit_test(scattered_free_pages_take_only_small_values),
-        cmocka_unit_test(a_scattered_reserve_takes_a_session_value_of_a_few_pages),
-        cmocka_unit_test(a_follower_goes_further_than_a_primary),
-        cmocka_unit_test(segment_and_reserve_follow_the_size_of_the_disk),
+        cmocka_unit_test(a_write_waits_if_shrinking_the_log_can_free_space),
+        cmocka_unit_test(a_write_waits_for_space_that_snapshots_hold),
+        cmocka_unit_test(fragmented_free_pages_fit_only_small_values),
+        cmocka_unit_test(a_fragmented_reserve_fits_a_session_value_of_a_few_pages),
+        cmocka_unit_test(a_follower_accepts_entries_beyond_the_write_headroom),
+        cmocka_unit_test(segment_and_reserve_sizes_scale_with_the_disk_size),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

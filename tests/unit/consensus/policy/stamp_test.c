@@ -50,7 +50,7 @@ static void a_stamp_follows_the_boot_clock_unless_it_is_stopped(void **state)
     assert_int_equal(vxc_stamp_at(&(struct vxc_stamp){100, VXC_STAMP_STOPPED}, NS_PER_MS), 100);
 }
 
-static void within_a_boot_the_wall_clock_never_adds_time(void **state)
+static void within_one_boot_a_wall_clock_jump_adds_no_downtime(void **state)
 {
     (void)state;
     for (int trust = 0; trust <= 1; trust++) {
@@ -62,7 +62,7 @@ static void within_a_boot_the_wall_clock_never_adds_time(void **state)
     }
 }
 
-static void another_boot_counts_only_by_a_trusted_wall_clock(void **state)
+static void downtime_across_a_reboot_counts_only_with_a_trusted_wall_clock(void **state)
 {
     (void)state;
     assert_int_equal(counted_ms(later(2, DOWN_MS, DOWN_MS), false), 0);
@@ -82,7 +82,7 @@ static void unknown_boot_ids_are_not_equal(void **state)
     assert_int_equal(vxc_time_record_resume(&unknown, &record.entry, &now, false), STAMP_MS);
 }
 
-static void an_empty_record_proves_nothing(void **state)
+static void an_empty_time_record_adds_no_downtime(void **state)
 {
     const struct vxc_clock_reading now = later(1, DOWN_MS, DOWN_MS);
     const struct vxc_time_record none = {0};
@@ -92,7 +92,7 @@ static void an_empty_record_proves_nothing(void **state)
     assert_int_equal(vxc_time_record_resume(&none, &none.entry, &now, true), 0);
 }
 
-static void a_record_applies_to_a_shorter_log_and_to_the_own_term(void **state)
+static void a_time_record_applies_to_earlier_entries_and_the_nodes_own_term(void **state)
 {
     (void)state;
     assert_int_equal(resumed_ms(INDEX - 1, TERM, STAMP_MS - 1, false), STAMP_MS + DOWN_MS);
@@ -100,7 +100,7 @@ static void a_record_applies_to_a_shorter_log_and_to_the_own_term(void **state)
     assert_int_equal(resumed_ms(1000, PRIMARY_TERM, STAMP_MS + 9000, false), STAMP_MS + DOWN_MS);
 }
 
-static void a_record_applies_to_later_entries_only_within_its_span(void **state)
+static void a_time_record_applies_to_later_entries_only_within_its_span(void **state)
 {
     const uint64_t end_ms = STAMP_MS + VXC_TIME_RECORD_SPAN_MS;
 
@@ -112,7 +112,7 @@ static void a_record_applies_to_later_entries_only_within_its_span(void **state)
     assert_int_equal(resumed_ms(INDEX + 1, TERM, STAMP_MS + 1000, false), STAMP_MS + 1000);
 }
 
-static void a_record_does_not_apply_to_a_snapshot_or_another_term(void **state)
+static void a_time_record_does_not_apply_to_a_snapshot_or_another_term(void **state)
 {
     (void)state;
     assert_int_equal(resumed_ms(INDEX + 1, TERM, STAMP_MS + 1, true), STAMP_MS + 1);
@@ -120,7 +120,7 @@ static void a_record_does_not_apply_to_a_snapshot_or_another_term(void **state)
     assert_int_equal(resumed_ms(INDEX, TERM - 1, STAMP_MS, false), STAMP_MS);
 }
 
-static void a_record_applies_to_the_preceding_term_only_up_to_the_known_entry(void **state)
+static void a_time_record_covers_the_previous_term_only_up_to_the_known_entry(void **state)
 {
     struct vxc_time_record ahead = record;
 
@@ -138,14 +138,14 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_stamp_follows_the_boot_clock_unless_it_is_stopped),
-        cmocka_unit_test(within_a_boot_the_wall_clock_never_adds_time),
-        cmocka_unit_test(another_boot_counts_only_by_a_trusted_wall_clock),
+        cmocka_unit_test(within_one_boot_a_wall_clock_jump_adds_no_downtime),
+        cmocka_unit_test(downtime_across_a_reboot_counts_only_with_a_trusted_wall_clock),
         cmocka_unit_test(unknown_boot_ids_are_not_equal),
-        cmocka_unit_test(an_empty_record_proves_nothing),
-        cmocka_unit_test(a_record_applies_to_a_shorter_log_and_to_the_own_term),
-        cmocka_unit_test(a_record_applies_to_later_entries_only_within_its_span),
-        cmocka_unit_test(a_record_does_not_apply_to_a_snapshot_or_another_term),
-        cmocka_unit_test(a_record_applies_to_the_preceding_term_only_up_to_the_known_entry),
+        cmocka_unit_test(an_empty_time_record_adds_no_downtime),
+        cmocka_unit_test(a_time_record_applies_to_earlier_entries_and_the_nodes_own_term),
+        cmocka_unit_test(a_time_record_applies_to_later_entries_only_within_its_span),
+        cmocka_unit_test(a_time_record_does_not_apply_to_a_snapshot_or_another_term),
+        cmocka_unit_test(a_time_record_covers_the_previous_term_only_up_to_the_known_entry),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -98,7 +98,7 @@ static void all_are_equal(struct cluster *c)
 /* ---- the stories ---- */
 
 /* Each is read back from the disk into the place of those before. */
-static void entries_of_a_former_life_are_sent_as_they_are(void **state)
+static void entries_read_from_disk_after_a_restart_are_replicated_intact(void **state)
 {
     enum { WRITES = 5, VALUE = 100 * 1000 }; /* together more than the log reads at once */
     static char values[WRITES][VALUE + 1];
@@ -155,7 +155,7 @@ static void is_refused_for_long(struct cluster *c, uint64_t id, const char *key)
     }
 }
 
-static void full_logs_of_a_majority_refuse(void **state)
+static void writes_are_rejected_while_a_majority_has_full_logs(void **state)
 {
     struct cluster c;
     struct write open;
@@ -223,7 +223,7 @@ static void followers_with_full_logs_keep_their_primary(void **state)
 }
 
 /* Whoever needs an image and has no room for it can take no entry either. */
-static void full_disks_of_a_majority_refuse_though_one_waits_for_an_image(void **state)
+static void a_follower_without_space_for_a_snapshot_counts_as_full(void **state)
 {
     struct write open;
     struct cluster c;
@@ -249,7 +249,7 @@ static void full_disks_of_a_majority_refuse_though_one_waits_for_an_image(void *
 }
 
 /* Entries behind a configuration are given to the log in a step of their own. */
-static void a_message_that_found_no_room_half_way_is_not_gone_on_with(void **state)
+static void an_append_that_runs_out_of_space_midway_is_recovered(void **state)
 {
     struct write change = {.proposal = {.data = &change}};
     struct vxc_error err;
@@ -279,7 +279,7 @@ static void a_message_that_found_no_room_half_way_is_not_gone_on_with(void **sta
 }
 
 /* The engine's commit index speaks of the entries that should stand where others do. */
-static void what_could_not_be_cut_off_is_not_applied(void **state)
+static void conflicting_entries_are_not_applied_while_truncation_fails(void **state)
 {
     enum { WRITES = 4 };
     struct write lost[WRITES];
@@ -318,7 +318,7 @@ static void what_could_not_be_cut_off_is_not_applied(void **state)
 }
 
 /* The first sync after a start ends where the state did, which is where the engine began. */
-static void a_restarted_primary_keeps_the_log_that_its_engine_believes_in(void **state)
+static void a_restarted_primary_keeps_the_entries_a_lagging_follower_needs(void **state)
 {
     enum { WRITES = 30, VALUE = 100 * 1000 }; /* several segments */
     static char value[VALUE + 1];
@@ -371,7 +371,7 @@ static void is_not_ready(void *data, struct vxc_proposal *proposal, const struct
     }
 }
 
-static void who_is_primary_no_more_is_not_ready_when_writes_are_given_up(void **state)
+static void a_deposed_primary_is_not_ready_when_it_fails_pending_writes(void **state)
 {
     enum { WRITES = 3 };
     struct write writes[WRITES];
@@ -507,18 +507,18 @@ static void a_candidate_that_yielded_wins_if_its_rival_crashes(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(entries_of_a_former_life_are_sent_as_they_are),
-        cmocka_unit_test(full_logs_of_a_majority_refuse),
+        cmocka_unit_test(entries_read_from_disk_after_a_restart_are_replicated_intact),
+        cmocka_unit_test(writes_are_rejected_while_a_majority_has_full_logs),
         cmocka_unit_test(followers_with_full_logs_keep_their_primary),
-        cmocka_unit_test(full_disks_of_a_majority_refuse_though_one_waits_for_an_image),
-        cmocka_unit_test(a_message_that_found_no_room_half_way_is_not_gone_on_with),
-        cmocka_unit_test(what_could_not_be_cut_off_is_not_applied),
-        cmocka_unit_test(a_restarted_primary_keeps_the_log_that_its_engine_believes_in),
+        cmocka_unit_test(a_follower_without_space_for_a_snapshot_counts_as_full),
+        cmocka_unit_test(an_append_that_runs_out_of_space_midway_is_recovered),
+        cmocka_unit_test(conflicting_entries_are_not_applied_while_truncation_fails),
+        cmocka_unit_test(a_restarted_primary_keeps_the_entries_a_lagging_follower_needs),
         cmocka_unit_test(guard_g14_acknowledges_only_durable_entries),
         cmocka_unit_test(guard_g15_returns_to_the_pre_vote_after_a_lost_election),
         cmocka_unit_test(crossed_pre_votes_do_not_split_the_vote),
         cmocka_unit_test(a_candidate_that_yielded_wins_if_its_rival_crashes),
-        cmocka_unit_test(who_is_primary_no_more_is_not_ready_when_writes_are_given_up),
+        cmocka_unit_test(a_deposed_primary_is_not_ready_when_it_fails_pending_writes),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -17,7 +17,7 @@
 
 /* ---- replication ---- */
 
-static void three_nodes_elect_one_and_agree(void **state)
+static void three_nodes_elect_one_primary_and_reach_the_same_state(void **state)
 {
     struct cluster c;
     uint64_t id;
@@ -61,7 +61,7 @@ static void nothing_is_acknowledged_without_a_majority(void **state)
     cluster_destroy(&c);
 }
 
-static void a_killed_primary_is_replaced_and_comes_back(void **state)
+static void a_killed_primary_is_replaced_and_catches_up_after_a_restart(void **state)
 {
     struct cluster c;
     uint64_t first, second;
@@ -82,7 +82,7 @@ static void a_killed_primary_is_replaced_and_comes_back(void **state)
     cluster_destroy(&c);
 }
 
-static void a_primary_that_ended_is_replaced_at_once(void **state)
+static void a_primary_known_to_have_exited_is_replaced_before_the_timeout(void **state)
 {
     struct cluster c;
     uint64_t first;
@@ -108,7 +108,7 @@ static void a_primary_that_ended_is_replaced_at_once(void **state)
     cluster_destroy(&c);
 }
 
-static void a_primary_that_only_seemed_to_end_stays(void **state)
+static void a_false_exit_report_on_one_follower_does_not_depose_the_primary(void **state)
 {
     struct cluster c;
     uint64_t id;
@@ -124,7 +124,7 @@ static void a_primary_that_only_seemed_to_end_stays(void **state)
     cluster_destroy(&c);
 }
 
-static void a_range_travels_in_pieces(void **state)
+static void a_lagging_follower_catches_up_through_small_frames(void **state)
 {
     struct cluster c;
     uint64_t id, slow;
@@ -148,7 +148,7 @@ static void a_range_travels_in_pieces(void **state)
 
 /* ---- reads ---- */
 
-static void a_read_waits_for_the_terms_of_a_majority(void **state)
+static void a_read_waits_until_a_majority_confirms_the_term(void **state)
 {
     struct cluster c;
     uint64_t id, round = 0, later = 0;
@@ -173,7 +173,7 @@ static void a_read_waits_for_the_terms_of_a_majority(void **state)
     cluster_destroy(&c);
 }
 
-static void spaced_reads_share_a_round_until_another_read_needs_it(void **state)
+static void delayed_reads_share_a_round_that_an_urgent_read_starts_early(void **state)
 {
     enum { SPACING_MS = 40, TURN_MS = 5 };
     struct cluster c;
@@ -202,7 +202,7 @@ static void spaced_reads_share_a_round_until_another_read_needs_it(void **state)
     cluster_destroy(&c);
 }
 
-static void a_primary_that_was_cut_off_answers_no_read(void **state)
+static void a_partitioned_primary_rejects_reads(void **state)
 {
     struct cluster c;
     uint64_t old, round = 0;
@@ -220,7 +220,7 @@ static void a_primary_that_was_cut_off_answers_no_read(void **state)
     cluster_destroy(&c);
 }
 
-static void lost_questions_are_asked_again(void **state)
+static void lost_read_probes_are_resent(void **state)
 {
     struct cluster c;
     uint64_t id, round = 0;
@@ -316,7 +316,7 @@ static void a_node_joins_catches_up_and_votes(void **state)
     cluster_destroy(&c);
 }
 
-static void changes_that_would_hurt_are_refused(void **state)
+static void invalid_or_unsafe_membership_changes_are_rejected(void **state)
 {
     struct cluster c;
     struct vxc_error err;
@@ -350,7 +350,7 @@ static void changes_that_would_hurt_are_refused(void **state)
     cluster_destroy(&c);
 }
 
-static void the_primaryship_is_handed_over(void **state)
+static void leadership_is_transferred_to_the_requested_member(void **state)
 {
     struct cluster c;
     struct vxc_error err;
@@ -376,7 +376,7 @@ static void the_primaryship_is_handed_over(void **state)
 }
 
 /* Under load nobody has all of the log, and the last one in the configuration may be down. */
-static void the_primaryship_goes_to_who_is_up(void **state)
+static void a_transfer_without_a_target_chooses_a_live_member(void **state)
 {
     struct cluster c;
     struct vxc_error err;
@@ -435,7 +435,7 @@ static void lie(struct cluster *c, uint64_t from, uint64_t to, uint64_t index)
     turns(c, 1);
 }
 
-static void a_majority_decides_whose_state_is_damaged(void **state)
+static void a_node_reports_corruption_only_if_a_majority_has_another_digest(void **state)
 {
     struct cluster c;
     struct write write = {.proposal = {.data = &write}};
@@ -454,7 +454,7 @@ static void a_majority_decides_whose_state_is_damaged(void **state)
     cluster_destroy(&c);
 }
 
-static void a_primary_makes_checkpoints_while_there_is_news(void **state)
+static void periodic_checkpoints_are_made_only_after_new_writes(void **state)
 {
     struct cluster c;
     struct vxc_replica_status status;
@@ -481,24 +481,24 @@ static void a_primary_makes_checkpoints_while_there_is_news(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(three_nodes_elect_one_and_agree),
+        cmocka_unit_test(three_nodes_elect_one_primary_and_reach_the_same_state),
         cmocka_unit_test(nothing_is_acknowledged_without_a_majority),
-        cmocka_unit_test(a_killed_primary_is_replaced_and_comes_back),
-        cmocka_unit_test(a_primary_that_ended_is_replaced_at_once),
-        cmocka_unit_test(a_primary_that_only_seemed_to_end_stays),
-        cmocka_unit_test(a_range_travels_in_pieces),
-        cmocka_unit_test(a_read_waits_for_the_terms_of_a_majority),
-        cmocka_unit_test(spaced_reads_share_a_round_until_another_read_needs_it),
-        cmocka_unit_test(a_primary_that_was_cut_off_answers_no_read),
-        cmocka_unit_test(lost_questions_are_asked_again),
+        cmocka_unit_test(a_killed_primary_is_replaced_and_catches_up_after_a_restart),
+        cmocka_unit_test(a_primary_known_to_have_exited_is_replaced_before_the_timeout),
+        cmocka_unit_test(a_false_exit_report_on_one_follower_does_not_depose_the_primary),
+        cmocka_unit_test(a_lagging_follower_catches_up_through_small_frames),
+        cmocka_unit_test(a_read_waits_until_a_majority_confirms_the_term),
+        cmocka_unit_test(delayed_reads_share_a_round_that_an_urgent_read_starts_early),
+        cmocka_unit_test(a_partitioned_primary_rejects_reads),
+        cmocka_unit_test(lost_read_probes_are_resent),
         cmocka_unit_test(a_slow_voter_gets_a_bounded_number_of_probes),
         cmocka_unit_test(a_node_joins_catches_up_and_votes),
-        cmocka_unit_test(changes_that_would_hurt_are_refused),
-        cmocka_unit_test(the_primaryship_is_handed_over),
-        cmocka_unit_test(the_primaryship_goes_to_who_is_up),
+        cmocka_unit_test(invalid_or_unsafe_membership_changes_are_rejected),
+        cmocka_unit_test(leadership_is_transferred_to_the_requested_member),
+        cmocka_unit_test(a_transfer_without_a_target_chooses_a_live_member),
         cmocka_unit_test(digests_are_compared_at_checkpoints),
-        cmocka_unit_test(a_majority_decides_whose_state_is_damaged),
-        cmocka_unit_test(a_primary_makes_checkpoints_while_there_is_news),
+        cmocka_unit_test(a_node_reports_corruption_only_if_a_majority_has_another_digest),
+        cmocka_unit_test(periodic_checkpoints_are_made_only_after_new_writes),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -167,7 +167,7 @@ static void a_read_does_not_wait_behind_entries(void **state)
     assert_int_equal(c.worlds[first].reads_round, round);
 }
 
-static void a_slowly_arriving_entry_is_contact_and_is_sent_once(void **state)
+static void a_slowly_arriving_entry_prevents_an_election_and_is_sent_once(void **state)
 {
     (void)state;
     c.cut[first][second] = c.cut[first][third] = true;
@@ -308,7 +308,7 @@ static void trickle_for(int count)
     }
 }
 
-static void a_slow_link_hands_over_to_members_that_have_just_recovered(void **state)
+static void a_primary_with_a_slow_link_hands_over_to_just_recovered_members(void **state)
 {
     (void)state;
     for (uint64_t id = 1; id <= c.count; id++) {
@@ -323,7 +323,7 @@ static void a_slow_link_hands_over_to_members_that_have_just_recovered(void **st
     assert_int_not_equal(replica(first)->handover.transferee, 0);
 }
 
-static void a_slow_link_counts_although_an_entry_gets_through(void **state)
+static void a_slow_link_causes_a_handover_even_if_an_entry_gets_through(void **state)
 {
     (void)state;
     write_async(1);
@@ -385,7 +385,7 @@ static void a_full_primary_rejects_writes_only_if_it_cannot_hand_over(void **sta
     assert_int_equal(vxc_replica_propose(replica(first), &write, NULL), VXC_ENOSPC);
 }
 
-static void the_role_avoids_a_member_with_an_apply_backlog(void **state)
+static void a_transfer_avoids_a_member_with_an_apply_backlog(void **state)
 {
     const uint64_t slow = second < third ? second : third; /* it would win a tie */
     struct vxc_error err = {0};
@@ -404,7 +404,7 @@ static void the_role_avoids_a_member_with_an_apply_backlog(void **state)
     assert_true(vxc_replica_is_ready(replica(second + third - slow)));
 }
 
-static void the_role_avoids_a_member_that_is_stopping(void **state)
+static void a_transfer_avoids_a_member_that_is_stopping(void **state)
 {
     (void)state;
     vxc_replica_note_shutdown(replica(second < third ? second : third));
@@ -414,7 +414,7 @@ static void the_role_avoids_a_member_that_is_stopping(void **state)
     assert_int_equal(primary(&c), second < third ? third : second);
 }
 
-static void only_a_majority_of_several_clients_moves_the_role(void **state)
+static void the_primary_hands_over_only_if_most_clients_cannot_reach_it(void **state)
 {
     (void)state;
     vxc_replica_note_clients(replica(third), 0, VXC_STRANDED_CLIENTS_MIN - 1);
@@ -428,7 +428,7 @@ static void only_a_majority_of_several_clients_moves_the_role(void **state)
     assert_int_equal(primary(&c), third);
 }
 
-static void stranded_clients_do_not_count_against_the_next_primary(void **state)
+static void stranded_clients_do_not_also_depose_the_next_primary(void **state)
 {
     (void)state;
     vxc_replica_note_clients(replica(second), 0, 10);
@@ -447,7 +447,7 @@ static void strand_clients_for(int count)
     }
 }
 
-static void trials_that_do_not_help_become_rarer(void **state)
+static void handovers_that_do_not_help_stranded_clients_back_off(void **state)
 {
     enum { HOLD = VXC_HANDOVER_HOLD_MS_MIN / 1000 * SECOND };
 
@@ -623,7 +623,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_read_does_not_wait_for_the_disk_of_the_primary),
         TEST(a_read_does_not_wait_behind_entries),
-        TEST(a_slowly_arriving_entry_is_contact_and_is_sent_once),
+        TEST(a_slowly_arriving_entry_prevents_an_election_and_is_sent_once),
         TEST(writes_continue_while_the_log_is_compacted),
         TEST(a_primary_with_a_slow_disk_hands_over),
         TEST(a_disk_that_limits_the_throughput_hands_over),
@@ -639,17 +639,17 @@ int main(void)
         TEST(a_hung_primary_hands_over_to_members_of_an_older_release),
         TEST(equally_slow_disks_keep_their_primary),
         TEST(disks_so_slow_that_they_count_as_hung_keep_their_primary),
-        TEST(a_slow_link_counts_although_an_entry_gets_through),
-        TEST(a_slow_link_hands_over_to_members_that_have_just_recovered),
+        TEST(a_slow_link_causes_a_handover_even_if_an_entry_gets_through),
+        TEST(a_primary_with_a_slow_link_hands_over_to_just_recovered_members),
         cmocka_unit_test(the_delay_of_an_entry_includes_its_wait_behind_another),
         TEST(a_full_primary_hands_over_only_if_a_quorum_has_space),
         TEST(a_primary_that_has_just_recovered_keeps_its_role),
         TEST(a_full_primary_rejects_writes_only_if_it_cannot_hand_over),
-        TEST(the_role_avoids_a_member_with_an_apply_backlog),
-        TEST(the_role_avoids_a_member_that_is_stopping),
-        TEST(only_a_majority_of_several_clients_moves_the_role),
-        TEST(stranded_clients_do_not_count_against_the_next_primary),
-        TEST(trials_that_do_not_help_become_rarer),
+        TEST(a_transfer_avoids_a_member_with_an_apply_backlog),
+        TEST(a_transfer_avoids_a_member_that_is_stopping),
+        TEST(the_primary_hands_over_only_if_most_clients_cannot_reach_it),
+        TEST(stranded_clients_do_not_also_depose_the_next_primary),
+        TEST(handovers_that_do_not_help_stranded_clients_back_off),
         TEST(the_queue_limit_follows_the_throughput),
         TEST(a_slow_commit_pauses_only_heavy_writers),
     };

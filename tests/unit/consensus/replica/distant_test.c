@@ -43,7 +43,7 @@ static uint64_t begin_bounded(struct cluster *c)
     return id;
 }
 
-static void a_peer_gets_all_while_its_answers_are_on_their_way(void **state)
+static void entries_are_pipelined_without_waiting_for_acknowledgments(void **state)
 {
     struct cluster c;
     uint64_t id, far;
@@ -63,7 +63,7 @@ static void a_peer_gets_all_while_its_answers_are_on_their_way(void **state)
 }
 
 /* carry() looks at each message. */
-static void a_newcomer_gets_a_long_log_in_messages_that_all_releases_take(void **state)
+static void a_new_member_gets_a_long_log_in_messages_that_old_releases_accept(void **state)
 {
     struct cluster c;
     struct write write = {.proposal = {.data = &write}};
@@ -83,7 +83,7 @@ static void a_newcomer_gets_a_long_log_in_messages_that_all_releases_take(void *
     cluster_destroy(&c);
 }
 
-static void bytes_on_their_way_are_bounded_and_heartbeats_go_on(void **state)
+static void bytes_in_flight_are_bounded_and_heartbeats_continue(void **state)
 {
     struct cluster c;
     uint64_t id, far;
@@ -104,7 +104,7 @@ static void bytes_on_their_way_are_bounded_and_heartbeats_go_on(void **state)
     cluster_destroy(&c);
 }
 
-static void what_was_lost_on_its_way_holds_nothing_up(void **state)
+static void lost_appends_do_not_block_the_flow_control_window(void **state)
 {
     struct cluster c;
     uint64_t id, far;
@@ -120,7 +120,7 @@ static void what_was_lost_on_its_way_holds_nothing_up(void **state)
     cluster_destroy(&c);
 }
 
-static void guard_g12_passes_a_conflicting_tail_in_few_round_trips(void **state)
+static void guard_g12_skips_a_conflicting_tail_in_few_round_trips(void **state)
 {
     const struct vxc_command command = {
         .op = VXC_OP_MAP_PUT, .name = vxc_slice("m", 1), .key = vxc_slice("lost", 4)};
@@ -164,11 +164,11 @@ static void guard_g12_passes_a_conflicting_tail_in_few_round_trips(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_peer_gets_all_while_its_answers_are_on_their_way),
-        cmocka_unit_test(a_newcomer_gets_a_long_log_in_messages_that_all_releases_take),
-        cmocka_unit_test(bytes_on_their_way_are_bounded_and_heartbeats_go_on),
-        cmocka_unit_test(what_was_lost_on_its_way_holds_nothing_up),
-        cmocka_unit_test(guard_g12_passes_a_conflicting_tail_in_few_round_trips),
+        cmocka_unit_test(entries_are_pipelined_without_waiting_for_acknowledgments),
+        cmocka_unit_test(a_new_member_gets_a_long_log_in_messages_that_old_releases_accept),
+        cmocka_unit_test(bytes_in_flight_are_bounded_and_heartbeats_continue),
+        cmocka_unit_test(lost_appends_do_not_block_the_flow_control_window),
+        cmocka_unit_test(guard_g12_skips_a_conflicting_tail_in_few_round_trips),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

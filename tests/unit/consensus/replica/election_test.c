@@ -147,7 +147,7 @@ static void the_timeout_grows_to_eight_times_the_configured_one(void **state)
     assert_int_equal(longest_timeout_ms, 8 * WORLD_ELECTION_MS);
 }
 
-static void a_slow_vote_is_an_impairment(void **state)
+static void a_member_that_stored_its_vote_slowly_is_refused_as_transfer_target(void **state)
 {
     struct vxc_error err = {0};
 
@@ -187,7 +187,7 @@ int main(void)
         TEST(a_fast_candidate_waits_for_a_slow_voter),
         TEST(the_configured_timeout_applies_again_after_the_election),
         TEST(the_timeout_grows_to_eight_times_the_configured_one),
-        TEST(a_slow_vote_is_an_impairment),
+        TEST(a_member_that_stored_its_vote_slowly_is_refused_as_transfer_target),
         TEST(guard_g16_forgets_the_leader_of_the_previous_term),
     };
 

@@ -97,7 +97,7 @@ static void apply_does_not_wait_for_a_slow_commit(void **state)
     drain_and_destroy(&c);
 }
 
-static void a_slow_follower_delays_the_removal_but_cannot_stop_it(void **state)
+static void a_slow_follower_delays_expired_row_removal_but_cannot_stop_it(void **state)
 {
     struct cluster c;
     const uint64_t id = start(&c, 3);
@@ -133,7 +133,7 @@ static struct world *start_latest(struct cluster *c)
     return &c->worlds[primary(c)];
 }
 
-static void a_new_primary_is_ready_while_events_are_owed(void **state)
+static void a_new_primary_is_ready_before_all_expiry_events_are_sent(void **state)
 {
     struct vxc_command watch = {
         .op = VXC_OP_WATCH_ADD, .name = vxc_slice_of_string("bulk"), .a = VXC_WATCH_MAP};
@@ -186,7 +186,7 @@ static void a_write_waits_for_the_quota_that_expired_entries_free(void **state)
     drain_and_destroy(&c);
 }
 
-static void a_sustained_load_pays_for_its_removal(void **state)
+static void the_expiry_backlog_stays_bounded_under_sustained_load(void **state)
 {
     enum { PER_TURN = 1500, TURNS = 40 };
     struct cluster c;
@@ -222,7 +222,7 @@ static void a_steady_load_in_bursts_needs_no_checkpoints(void **state)
     drain_and_destroy(&c);
 }
 
-static void it_continues_while_a_commit_lacks_disk_space(void **state)
+static void expired_rows_are_removed_while_a_commit_lacks_disk_space(void **state)
 {
     struct cluster c;
     const uint64_t id = start(&c, 1);
@@ -235,7 +235,7 @@ static void it_continues_while_a_commit_lacks_disk_space(void **state)
     drain_and_destroy(&c);
 }
 
-static void a_new_primary_serves_before_the_removal(void **state)
+static void a_new_primary_serves_reads_before_expired_rows_are_removed(void **state)
 {
     const struct vxc_command size = {.op = VXC_OP_MAP_SIZE, .name = vxc_slice_of_string("bulk")};
     struct vxc_result result;
@@ -297,14 +297,14 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(apply_does_not_wait_for_a_slow_commit),
-        cmocka_unit_test(a_slow_follower_delays_the_removal_but_cannot_stop_it),
-        cmocka_unit_test(a_new_primary_is_ready_while_events_are_owed),
+        cmocka_unit_test(a_slow_follower_delays_expired_row_removal_but_cannot_stop_it),
+        cmocka_unit_test(a_new_primary_is_ready_before_all_expiry_events_are_sent),
         cmocka_unit_test(an_idle_cluster_removes_marked_rows_across_a_failover),
         cmocka_unit_test(a_write_waits_for_the_quota_that_expired_entries_free),
-        cmocka_unit_test(a_sustained_load_pays_for_its_removal),
+        cmocka_unit_test(the_expiry_backlog_stays_bounded_under_sustained_load),
         cmocka_unit_test(a_steady_load_in_bursts_needs_no_checkpoints),
-        cmocka_unit_test(it_continues_while_a_commit_lacks_disk_space),
-        cmocka_unit_test(a_new_primary_serves_before_the_removal),
+        cmocka_unit_test(expired_rows_are_removed_while_a_commit_lacks_disk_space),
+        cmocka_unit_test(a_new_primary_serves_reads_before_expired_rows_are_removed),
         cmocka_unit_test(uncached_rows_are_removed_in_short_turns_and_small_batches),
         cmocka_unit_test(only_one_entry_in_flight_reads_expired_rows),
     };

@@ -65,7 +65,7 @@ static _Noreturn void verify(void)
     _exit(0);
 }
 
-static void a_sound_replica_passes(void **state)
+static void a_healthy_replica_passes_the_invariant_check(void **state)
 {
     (void)state;
     assert_detects((void)0, NULL);
@@ -166,7 +166,7 @@ static void larger_structures_are_scanned_less_often(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_sound_replica_passes),
+        cmocka_unit_test(a_healthy_replica_passes_the_invariant_check),
         cmocka_unit_test(a_corrupt_replica_is_detected),
         cmocka_unit_test(a_corrupt_log_is_detected),
         cmocka_unit_test(a_corrupt_table_is_detected),

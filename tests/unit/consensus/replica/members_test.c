@@ -44,7 +44,7 @@ static uint32_t voters(struct cluster *c, uint64_t id)
     return found;
 }
 
-static void three_of_five_remove_the_two_that_are_lost(void **state)
+static void three_of_five_voters_can_remove_the_two_failed_ones(void **state)
 {
     struct cluster c;
     uint64_t id;
@@ -65,7 +65,7 @@ static void three_of_five_remove_the_two_that_are_lost(void **state)
     cluster_destroy(&c);
 }
 
-static void the_new_one_may_come_before_the_lost_one_goes(void **state)
+static void a_replacement_can_be_promoted_before_the_failed_voter_is_removed(void **state)
 {
     struct cluster c;
     uint64_t id, lost, added;
@@ -88,7 +88,7 @@ static void the_new_one_may_come_before_the_lost_one_goes(void **state)
     cluster_destroy(&c);
 }
 
-static void a_standby_is_needed_while_no_failure_is_tolerated(void **state)
+static void a_standby_is_dispensable_only_if_the_voters_tolerate_a_failure(void **state)
 {
     struct cluster c;
     const struct vxc_replica *replica;
@@ -114,7 +114,7 @@ static void a_standby_is_needed_while_no_failure_is_tolerated(void **state)
 
 /* The configuration that makes the new one a voter has reached one of the others and not the new
  * one itself when the primary ends and comes back: it takes the new one's vote to elect anybody. */
-static void who_was_promoted_votes_before_it_knows(void **state)
+static void a_promoted_member_votes_before_it_learns_of_its_promotion(void **state)
 {
     struct cluster c;
     struct vxc_error err = {0};
@@ -147,7 +147,7 @@ static void who_was_promoted_votes_before_it_knows(void **state)
     cluster_destroy(&c);
 }
 
-static void nothing_is_changed_that_no_majority_could_decide(void **state)
+static void a_removal_that_would_lose_the_quorum_is_rejected(void **state)
 {
     struct cluster c;
     struct vxc_error err = {0};
@@ -213,11 +213,11 @@ static void guard_g11_rolls_back_only_the_truncated_change(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(three_of_five_remove_the_two_that_are_lost),
-        cmocka_unit_test(the_new_one_may_come_before_the_lost_one_goes),
-        cmocka_unit_test(a_standby_is_needed_while_no_failure_is_tolerated),
-        cmocka_unit_test(who_was_promoted_votes_before_it_knows),
-        cmocka_unit_test(nothing_is_changed_that_no_majority_could_decide),
+        cmocka_unit_test(three_of_five_voters_can_remove_the_two_failed_ones),
+        cmocka_unit_test(a_replacement_can_be_promoted_before_the_failed_voter_is_removed),
+        cmocka_unit_test(a_standby_is_dispensable_only_if_the_voters_tolerate_a_failure),
+        cmocka_unit_test(a_promoted_member_votes_before_it_learns_of_its_promotion),
+        cmocka_unit_test(a_removal_that_would_lose_the_quorum_is_rejected),
         cmocka_unit_test(guard_g11_rolls_back_only_the_truncated_change),
     };
 

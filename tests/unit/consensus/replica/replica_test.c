@@ -92,7 +92,7 @@ static void fresh_directory_becomes_a_cluster_of_one(void **state)
     world_destroy(&world);
 }
 
-static void proposals_before_readiness_are_busy(void **state)
+static void proposals_fail_with_busy_until_the_replica_is_ready(void **state)
 {
     struct world world;
     struct write write;
@@ -150,7 +150,7 @@ static void proposal_is_applied_and_answered_once_durable(void **state)
     world_destroy(&world);
 }
 
-static void one_write_at_a_time_costs_one_unit_of_the_log_each(void **state)
+static void sequential_writes_cost_one_log_unit_each(void **state)
 {
     struct world world;
     struct vxc_log_stats before, after;
@@ -172,7 +172,7 @@ static void one_write_at_a_time_costs_one_unit_of_the_log_each(void **state)
     world_destroy(&world);
 }
 
-static void what_is_proposed_in_one_turn_travels_in_one_entry(void **state)
+static void proposals_of_one_turn_are_batched_into_one_entry(void **state)
 {
     static struct write writes[1000];
     struct world world;
@@ -193,7 +193,7 @@ static void what_is_proposed_in_one_turn_travels_in_one_entry(void **state)
     world_destroy(&world);
 }
 
-static void nobody_has_to_wait_for_a_proposal(void **state)
+static void a_command_proposed_without_a_waiter_is_applied(void **state)
 {
     struct world world;
     struct vxc_command command = {
@@ -207,7 +207,7 @@ static void nobody_has_to_wait_for_a_proposal(void **state)
     world_destroy(&world);
 }
 
-static void full_answers_busy_and_recovers(void **state)
+static void writes_fail_with_busy_while_uncommitted_bytes_are_at_the_limit(void **state)
 {
     enum { VALUE = 100 * 1024, COUNT = 2000 };
     static struct write writes[COUNT];
@@ -238,7 +238,7 @@ static void full_answers_busy_and_recovers(void **state)
     world_destroy(&world);
 }
 
-static void largest_value_travels_in_an_entry_of_its_own(void **state)
+static void the_largest_value_gets_its_own_entry(void **state)
 {
     struct world world;
     struct write small, large, next;
@@ -264,7 +264,7 @@ static void largest_value_travels_in_an_entry_of_its_own(void **state)
     world_destroy(&world);
 }
 
-static void stop_answers_unknown_for_what_is_still_on_its_way(void **state)
+static void stop_fails_in_flight_writes_with_an_unknown_outcome(void **state)
 {
     struct world world;
     struct write first, second;
@@ -280,7 +280,7 @@ static void stop_answers_unknown_for_what_is_still_on_its_way(void **state)
     world_destroy(&world);
 }
 
-static void log_without_space_refuses_and_recovers(void **state)
+static void a_full_log_rejects_writes_until_space_is_available(void **state)
 {
     struct world world;
     struct write waiting, refused, later;
@@ -308,7 +308,7 @@ static void log_without_space_refuses_and_recovers(void **state)
     world_destroy(&world);
 }
 
-static void what_makes_room_fits_where_something_large_did_not(void **state)
+static void a_removal_succeeds_after_a_large_write_failed_for_lack_of_space(void **state)
 {
     static const uint8_t large[4096];
     struct world world;
@@ -349,7 +349,7 @@ static void log_without_space_at_the_start_delays_readiness(void **state)
     world_destroy(&world);
 }
 
-static void store_without_space_takes_removals_and_loses_nothing(void **state)
+static void a_full_store_accepts_removals_and_loses_no_acknowledged_write(void **state)
 {
     static uint8_t value[64 * 1024];
     struct world world;
@@ -430,7 +430,7 @@ static void commit_without_space_succeeds_after_its_rows_are_cleared(void **stat
 
 /* ---- time ---- */
 
-static void idle_primary_reaps_what_falls_due(void **state)
+static void an_idle_primary_expires_entries_on_time(void **state)
 {
     struct world world;
     struct write write;
@@ -452,7 +452,7 @@ static void idle_primary_reaps_what_falls_due(void **state)
     world_destroy(&world);
 }
 
-static void cluster_time_goes_on_from_the_last_stamp_after_a_reboot(void **state)
+static void cluster_time_continues_from_the_last_stamp_after_a_reboot(void **state)
 {
     struct world world;
     struct write write;
@@ -485,7 +485,7 @@ static void cluster_time_goes_on_from_the_last_stamp_after_a_reboot(void **state
 
 /* ---- write-behind and truncation ---- */
 
-static void idle_state_reaches_the_store_within_the_freeze_age(void **state)
+static void an_idle_replica_commits_its_state_after_the_idle_interval(void **state)
 {
     struct world world;
     struct write write;
@@ -569,7 +569,7 @@ static void put_much_at_once(struct world *world, int count, int keys)
     }
 }
 
-static void much_at_once_is_frozen_by_size_without_waiting_for_age(void **state)
+static void a_write_burst_triggers_a_commit_by_size_before_the_interval(void **state)
 {
     struct world world;
     struct vxc_replica_status status;
@@ -587,7 +587,7 @@ static void much_at_once_is_frozen_by_size_without_waiting_for_age(void **state)
     world_destroy(&world);
 }
 
-static void much_log_is_committed_though_few_rows_changed(void **state)
+static void log_growth_triggers_a_commit_even_if_few_rows_changed(void **state)
 {
     struct world world;
     uint64_t before;
@@ -736,7 +736,7 @@ static void closing_a_large_session_does_not_stop_the_reading_of_requests(void *
     world_destroy(&world);
 }
 
-static void settled_state_is_in_the_store(void **state)
+static void settle_commits_all_applied_entries_to_the_store(void **state)
 {
     struct world world;
     struct write write;
@@ -772,7 +772,7 @@ static void clean_stop_leaves_nothing_to_replay(void **state)
     world_destroy(&world);
 }
 
-static void log_is_dropped_behind_the_synced_state_and_restarts_work(void **state)
+static void the_log_is_compacted_up_to_the_synced_state_and_restarts_work(void **state)
 {
     enum { VALUE = 1000 * 1000, COUNT = 159, TURNS_MAX = 30000 }; /* more than between two syncs */
     static uint8_t value[VALUE];
@@ -1020,7 +1020,7 @@ static void copy_within(void *data, struct vxc_proposal *proposal, const struct 
     }
 }
 
-static void crash_within_an_entry_goes_on_behind_its_last_command(void **state)
+static void a_crash_within_an_entry_resumes_after_the_last_applied_command(void **state)
 {
     enum { COMMANDS = 10 };
 
@@ -1072,7 +1072,7 @@ static void put_and_wait(struct world *world, const char *key)
     assert_int_equal(write.code, 0);
 }
 
-static void log_that_ends_before_the_state_is_refused(void **state)
+static void start_fails_if_the_log_ends_before_the_state(void **state)
 {
     struct world world;
     char *old;
@@ -1100,7 +1100,7 @@ static void log_that_ends_before_the_state_is_refused(void **state)
     world_destroy(&world);
 }
 
-static void older_state_with_a_whole_log_is_replayed(void **state)
+static void an_older_state_catches_up_by_replaying_the_log(void **state)
 {
     struct world world;
     struct vxc_slice value;
@@ -1162,7 +1162,7 @@ static void the_trailing_log_stays_until_an_older_state_has_caught_up(void **sta
     world_destroy(&world);
 }
 
-static void replay_commits_once_it_is_done(void **state)
+static void log_replay_makes_no_intermediate_commit(void **state)
 {
     enum { VALUE = 1000 * 1000, COUNT = 80 }; /* more than starts a commit without a replay */
     static uint8_t value[VALUE];
@@ -1205,7 +1205,7 @@ static void replay_commits_once_it_is_done(void **state)
     world_destroy(&world);
 }
 
-static void lost_log_is_refused(void **state)
+static void start_fails_if_the_log_is_missing(void **state)
 {
     struct world world;
     char command[1024];
@@ -1220,7 +1220,7 @@ static void lost_log_is_refused(void **state)
     world_destroy(&world);
 }
 
-static void lost_log_and_state_beside_a_vote_are_refused(void **state)
+static void start_fails_if_a_vote_exists_without_log_and_state(void **state)
 {
     struct world world;
     char command[1024];
@@ -1235,7 +1235,7 @@ static void lost_log_and_state_beside_a_vote_are_refused(void **state)
     world_destroy(&world);
 }
 
-static void lost_vote_is_refused(void **state)
+static void start_fails_if_the_vote_is_missing(void **state)
 {
     struct world world;
     char command[1024];
@@ -1255,44 +1255,44 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(fresh_directory_becomes_a_cluster_of_one),
-        cmocka_unit_test(proposals_before_readiness_are_busy),
+        cmocka_unit_test(proposals_fail_with_busy_until_the_replica_is_ready),
         cmocka_unit_test(crash_at_any_turn_of_the_first_start_is_survived),
         cmocka_unit_test(proposal_is_applied_and_answered_once_durable),
-        cmocka_unit_test(one_write_at_a_time_costs_one_unit_of_the_log_each),
-        cmocka_unit_test(what_is_proposed_in_one_turn_travels_in_one_entry),
-        cmocka_unit_test(nobody_has_to_wait_for_a_proposal),
-        cmocka_unit_test(full_answers_busy_and_recovers),
-        cmocka_unit_test(largest_value_travels_in_an_entry_of_its_own),
-        cmocka_unit_test(stop_answers_unknown_for_what_is_still_on_its_way),
-        cmocka_unit_test(log_without_space_refuses_and_recovers),
-        cmocka_unit_test(what_makes_room_fits_where_something_large_did_not),
+        cmocka_unit_test(sequential_writes_cost_one_log_unit_each),
+        cmocka_unit_test(proposals_of_one_turn_are_batched_into_one_entry),
+        cmocka_unit_test(a_command_proposed_without_a_waiter_is_applied),
+        cmocka_unit_test(writes_fail_with_busy_while_uncommitted_bytes_are_at_the_limit),
+        cmocka_unit_test(the_largest_value_gets_its_own_entry),
+        cmocka_unit_test(stop_fails_in_flight_writes_with_an_unknown_outcome),
+        cmocka_unit_test(a_full_log_rejects_writes_until_space_is_available),
+        cmocka_unit_test(a_removal_succeeds_after_a_large_write_failed_for_lack_of_space),
         cmocka_unit_test(log_without_space_at_the_start_delays_readiness),
-        cmocka_unit_test(store_without_space_takes_removals_and_loses_nothing),
+        cmocka_unit_test(a_full_store_accepts_removals_and_loses_no_acknowledged_write),
         cmocka_unit_test(commit_without_space_succeeds_after_its_rows_are_cleared),
-        cmocka_unit_test(idle_primary_reaps_what_falls_due),
-        cmocka_unit_test(cluster_time_goes_on_from_the_last_stamp_after_a_reboot),
-        cmocka_unit_test(idle_state_reaches_the_store_within_the_freeze_age),
+        cmocka_unit_test(an_idle_primary_expires_entries_on_time),
+        cmocka_unit_test(cluster_time_continues_from_the_last_stamp_after_a_reboot),
+        cmocka_unit_test(an_idle_replica_commits_its_state_after_the_idle_interval),
         cmocka_unit_test(the_commit_interval_grows_with_the_changed_pages),
-        cmocka_unit_test(much_at_once_is_frozen_by_size_without_waiting_for_age),
-        cmocka_unit_test(much_log_is_committed_though_few_rows_changed),
+        cmocka_unit_test(a_write_burst_triggers_a_commit_by_size_before_the_interval),
+        cmocka_unit_test(log_growth_triggers_a_commit_even_if_few_rows_changed),
         cmocka_unit_test(log_written_during_a_commit_counts_for_the_next_sync),
         cmocka_unit_test(apply_waits_for_the_commit_and_keeps_its_backlog_on_disk),
         cmocka_unit_test(the_retry_of_an_applied_write_is_not_refused_for_space),
         cmocka_unit_test(closing_a_large_session_does_not_stop_the_reading_of_requests),
-        cmocka_unit_test(settled_state_is_in_the_store),
+        cmocka_unit_test(settle_commits_all_applied_entries_to_the_store),
         cmocka_unit_test(clean_stop_leaves_nothing_to_replay),
-        cmocka_unit_test(log_is_dropped_behind_the_synced_state_and_restarts_work),
+        cmocka_unit_test(the_log_is_compacted_up_to_the_synced_state_and_restarts_work),
         cmocka_unit_test(acknowledged_writes_survive_seeded_rounds_of_crashes),
         cmocka_unit_test(acknowledged_writes_survive_crashes_in_the_reference_mode),
         cmocka_unit_test(both_apply_modes_give_the_same_digest),
-        cmocka_unit_test(crash_within_an_entry_goes_on_behind_its_last_command),
-        cmocka_unit_test(log_that_ends_before_the_state_is_refused),
-        cmocka_unit_test(older_state_with_a_whole_log_is_replayed),
+        cmocka_unit_test(a_crash_within_an_entry_resumes_after_the_last_applied_command),
+        cmocka_unit_test(start_fails_if_the_log_ends_before_the_state),
+        cmocka_unit_test(an_older_state_catches_up_by_replaying_the_log),
         cmocka_unit_test(the_trailing_log_stays_until_an_older_state_has_caught_up),
-        cmocka_unit_test(replay_commits_once_it_is_done),
-        cmocka_unit_test(lost_log_is_refused),
-        cmocka_unit_test(lost_log_and_state_beside_a_vote_are_refused),
-        cmocka_unit_test(lost_vote_is_refused),
+        cmocka_unit_test(log_replay_makes_no_intermediate_commit),
+        cmocka_unit_test(start_fails_if_the_log_is_missing),
+        cmocka_unit_test(start_fails_if_a_vote_exists_without_log_and_state),
+        cmocka_unit_test(start_fails_if_the_vote_is_missing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -165,7 +165,7 @@ static void repeated_transfers_lose_only_their_own_duration(void **state)
     expires_within(&r, 5 * SLACK_MS, transfer, 1900, 5);
 }
 
-static void the_election_after_a_killed_primary_counts(void **state)
+static void cluster_time_includes_the_election_after_a_primary_crash(void **state)
 {
     struct run r;
 
@@ -174,7 +174,7 @@ static void the_election_after_a_killed_primary_counts(void **state)
     expires_within(&r, SLACK_MS, kill_primary, 7900, 1);
 }
 
-static void a_reboot_of_all_nodes_forgets_at_most_one_tick(void **state)
+static void a_reboot_of_all_nodes_loses_at_most_one_tick_of_cluster_time(void **state)
 {
     enum { ELECTION_MS_MAX = 2000 };
     struct run r;
@@ -195,7 +195,7 @@ static void time_advances_on_a_node_that_reboots_between_all_ticks(void **state)
     expires_within(&r, TTL_MS, reboot_and_restart_all, VXC_TICK_MS_MAX * 3 / 4, 100);
 }
 
-static void clean_reboots_of_a_single_node_forget_nothing(void **state)
+static void clean_reboots_of_a_single_node_lose_no_cluster_time(void **state)
 {
     struct run r;
 
@@ -216,7 +216,7 @@ static void has_expired(struct run *r)
     cluster_destroy(&r->c);
 }
 
-static void time_without_a_quorum_counts(void **state)
+static void cluster_time_includes_periods_without_a_quorum(void **state)
 {
     struct run r;
     uint64_t id;
@@ -233,7 +233,7 @@ static void time_without_a_quorum_counts(void **state)
     has_expired(&r);
 }
 
-static void downtime_within_a_boot_counts(void **state)
+static void cluster_time_includes_downtime_without_a_reboot(void **state)
 {
     void (*const ends[])(struct cluster * c) = {stop_all, kill_all};
     struct run r;
@@ -299,7 +299,7 @@ static void expires_during_outage_without(struct run *r, uint64_t id)
 }
 
 /* The next entry is a tick in the same term, or the first of a new term. */
-static void followers_that_were_killed_while_writing_the_record_count_the_downtime(void **state)
+static void followers_killed_while_writing_the_time_record_count_the_downtime(void **state)
 {
     struct run r;
 
@@ -319,7 +319,7 @@ static void followers_that_were_killed_while_writing_the_record_count_the_downti
     }
 }
 
-static void a_record_that_is_a_term_ahead_of_the_log_counts_the_downtime(void **state)
+static void a_time_record_one_term_ahead_of_the_log_still_counts_downtime(void **state)
 {
     struct run r;
 
@@ -338,7 +338,7 @@ static void a_record_that_is_a_term_ahead_of_the_log_counts_the_downtime(void **
     expires_during_outage_without(&r, id);
 }
 
-static void a_slow_record_delays_the_entry_but_not_the_loop(void **state)
+static void a_slow_time_record_write_delays_the_entry_but_not_the_event_loop(void **state)
 {
     struct write write;
     struct run r;
@@ -359,7 +359,7 @@ static void a_slow_record_delays_the_entry_but_not_the_loop(void **state)
     cluster_destroy(&r.c);
 }
 
-static void restarts_without_a_quorum_keep_the_downtime(void **state)
+static void downtime_accumulates_across_restarts_without_a_quorum(void **state)
 {
     struct run r;
 
@@ -376,7 +376,7 @@ static void restarts_without_a_quorum_keep_the_downtime(void **state)
 
 /* The primary's clock stands still for an hour, as in a paused virtual machine. Its next entry has
  * nearly the stamp of the one before, to which the followers' records refer. */
-static void an_entry_that_arrives_late_is_not_aged_by_an_earlier_record(void **state)
+static void an_earlier_time_record_does_not_expire_a_late_entry_early(void **state)
 {
     struct vxc_slice value;
     struct write write;
@@ -403,7 +403,7 @@ static void an_entry_that_arrives_late_is_not_aged_by_an_earlier_record(void **s
 }
 
 /* The same with a new term in between, and records that are restored from before it. */
-static void a_record_of_an_earlier_term_proves_nothing(void **state)
+static void a_time_record_of_an_earlier_term_adds_no_downtime(void **state)
 {
     struct vxc_time_record old[NODES_MAX + 1];
     struct vxc_slice value;
@@ -444,7 +444,7 @@ static void a_record_of_an_earlier_term_proves_nothing(void **state)
 }
 
 /* A power failure can bring back the record before the latest, for which the delays add up. */
-static void an_entry_that_is_late_only_for_the_replaced_record_waits_too(void **state)
+static void an_entry_waits_if_it_is_late_relative_to_the_previous_time_record(void **state)
 {
     struct run r;
 
@@ -474,7 +474,7 @@ static void reboot_for(struct run *r, uint64_t down_ms, bool trusts_wall_clock)
     start_all(&r->c);
 }
 
-static void a_reboot_counts_only_if_the_wall_clock_is_trusted(void **state)
+static void downtime_across_a_reboot_counts_only_with_a_trusted_wall_clock(void **state)
 {
     struct run r;
 
@@ -567,7 +567,7 @@ static void the_first_read_after_a_suspend_waits_for_expiry(void **state)
     }
 }
 
-static void the_record_costs_writes_only_on_busy_followers(void **state)
+static void only_busy_followers_write_the_time_record(void **state)
 {
     enum { LOAD_MS = 3000 };
     struct cluster c;
@@ -640,7 +640,7 @@ static void pass_ticks(struct cluster *c, uint64_t count)
     turns(c, VXC_TICK_MS_MAX / 2 / TURN_MS);
 }
 
-static void a_tick_costs_one_block_of_log_and_in_a_cluster_a_marker(void **state)
+static void a_tick_writes_one_log_unit_alone_and_two_in_a_cluster(void **state)
 {
     enum { TICKS = VXC_CHECKPOINT_MS / VXC_TICK_MS_MAX + 1 };
 
@@ -696,7 +696,7 @@ static void a_snapshot_gets_the_time_of_the_last_tick(void **state)
     cluster_destroy(&r.c);
 }
 
-static void ticks_leave_the_reserve_of_a_full_log_to_expiry(void **state)
+static void ticks_pause_on_a_nearly_full_log_but_entries_still_expire(void **state)
 {
     struct run r;
 
@@ -712,29 +712,29 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(repeated_transfers_lose_only_their_own_duration),
-        cmocka_unit_test(the_election_after_a_killed_primary_counts),
-        cmocka_unit_test(a_reboot_of_all_nodes_forgets_at_most_one_tick),
+        cmocka_unit_test(cluster_time_includes_the_election_after_a_primary_crash),
+        cmocka_unit_test(a_reboot_of_all_nodes_loses_at_most_one_tick_of_cluster_time),
         cmocka_unit_test(time_advances_on_a_node_that_reboots_between_all_ticks),
-        cmocka_unit_test(clean_reboots_of_a_single_node_forget_nothing),
-        cmocka_unit_test(time_without_a_quorum_counts),
-        cmocka_unit_test(downtime_within_a_boot_counts),
+        cmocka_unit_test(clean_reboots_of_a_single_node_lose_no_cluster_time),
+        cmocka_unit_test(cluster_time_includes_periods_without_a_quorum),
+        cmocka_unit_test(cluster_time_includes_downtime_without_a_reboot),
         cmocka_unit_test(followers_that_were_killed_under_load_count_the_downtime),
-        cmocka_unit_test(followers_that_were_killed_while_writing_the_record_count_the_downtime),
-        cmocka_unit_test(a_record_that_is_a_term_ahead_of_the_log_counts_the_downtime),
-        cmocka_unit_test(a_slow_record_delays_the_entry_but_not_the_loop),
-        cmocka_unit_test(restarts_without_a_quorum_keep_the_downtime),
-        cmocka_unit_test(an_entry_that_arrives_late_is_not_aged_by_an_earlier_record),
-        cmocka_unit_test(a_record_of_an_earlier_term_proves_nothing),
-        cmocka_unit_test(an_entry_that_is_late_only_for_the_replaced_record_waits_too),
-        cmocka_unit_test(a_reboot_counts_only_if_the_wall_clock_is_trusted),
+        cmocka_unit_test(followers_killed_while_writing_the_time_record_count_the_downtime),
+        cmocka_unit_test(a_time_record_one_term_ahead_of_the_log_still_counts_downtime),
+        cmocka_unit_test(a_slow_time_record_write_delays_the_entry_but_not_the_event_loop),
+        cmocka_unit_test(downtime_accumulates_across_restarts_without_a_quorum),
+        cmocka_unit_test(an_earlier_time_record_does_not_expire_a_late_entry_early),
+        cmocka_unit_test(a_time_record_of_an_earlier_term_adds_no_downtime),
+        cmocka_unit_test(an_entry_waits_if_it_is_late_relative_to_the_previous_time_record),
+        cmocka_unit_test(downtime_across_a_reboot_counts_only_with_a_trusted_wall_clock),
         cmocka_unit_test(a_wall_clock_that_is_set_while_the_node_runs_has_no_effect),
         cmocka_unit_test(a_primary_is_ready_only_after_all_overdue_entries_have_expired),
         cmocka_unit_test(the_first_read_after_a_suspend_waits_for_expiry),
-        cmocka_unit_test(the_record_costs_writes_only_on_busy_followers),
+        cmocka_unit_test(only_busy_followers_write_the_time_record),
         cmocka_unit_test(ticks_are_written_only_while_a_deadline_is_pending),
-        cmocka_unit_test(a_tick_costs_one_block_of_log_and_in_a_cluster_a_marker),
+        cmocka_unit_test(a_tick_writes_one_log_unit_alone_and_two_in_a_cluster),
         cmocka_unit_test(a_snapshot_gets_the_time_of_the_last_tick),
-        cmocka_unit_test(ticks_leave_the_reserve_of_a_full_log_to_expiry),
+        cmocka_unit_test(ticks_pause_on_a_nearly_full_log_but_entries_still_expire),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

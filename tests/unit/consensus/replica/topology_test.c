@@ -176,7 +176,7 @@ static void the_wait_for_a_delayed_response_is_limited(void **state)
                     VXC_PROMOTION_LAG_MS_MAX + 200);
 }
 
-static void a_response_from_before_the_request_does_not_count(void **state)
+static void a_response_to_an_earlier_probe_does_not_prove_a_voter_alive(void **state)
 {
     uint64_t round;
 
@@ -263,7 +263,8 @@ int main(void)
         cmocka_unit_test_teardown(a_switchover_waits_for_a_delayed_response, destroy),
         cmocka_unit_test_teardown(a_promotion_waits_for_a_delayed_response, destroy),
         cmocka_unit_test_teardown(the_wait_for_a_delayed_response_is_limited, destroy),
-        cmocka_unit_test_teardown(a_response_from_before_the_request_does_not_count, destroy),
+        cmocka_unit_test_teardown(a_response_to_an_earlier_probe_does_not_prove_a_voter_alive,
+                                  destroy),
         cmocka_unit_test_teardown(a_failed_voter_is_removed_without_waiting_for_it, destroy),
         cmocka_unit_test_teardown(a_waiting_change_has_no_effect_if_the_primary_stops, destroy),
         cmocka_unit_test_teardown(a_vacancy_survives_a_restart_of_the_cluster, destroy),

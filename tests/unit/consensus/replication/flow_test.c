@@ -19,7 +19,7 @@ static uint64_t fill(struct vxc_flow *flow, uint64_t index)
     return index;
 }
 
-static void it_closes_at_its_bound_and_opens_as_the_peer_stores(void **state)
+static void the_window_closes_at_its_limit_and_reopens_on_acknowledgments(void **state)
 {
     struct vxc_flow flow;
     uint64_t last;
@@ -39,7 +39,7 @@ static void it_closes_at_its_bound_and_opens_as_the_peer_stores(void **state)
     assert_int_equal(flow.bytes, 0);
 }
 
-static void one_message_may_be_larger_than_all(void **state)
+static void a_single_message_may_exceed_the_window(void **state)
 {
     struct vxc_flow flow;
 
@@ -52,7 +52,7 @@ static void one_message_may_be_larger_than_all(void **state)
     assert_true(vxc_flow_is_open(&flow, TERM));
 }
 
-static void what_is_sent_twice_counts_until_all_of_it_is_stored(void **state)
+static void resent_entries_count_until_all_earlier_sends_are_acknowledged(void **state)
 {
     struct vxc_flow flow;
 
@@ -67,7 +67,7 @@ static void what_is_sent_twice_counts_until_all_of_it_is_stored(void **state)
     assert_int_equal(flow.bytes, 0);
 }
 
-static void another_term_begins_anew(void **state)
+static void a_new_term_resets_the_window(void **state)
 {
     struct vxc_flow flow;
 
@@ -81,10 +81,10 @@ static void another_term_begins_anew(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(it_closes_at_its_bound_and_opens_as_the_peer_stores),
-        cmocka_unit_test(one_message_may_be_larger_than_all),
-        cmocka_unit_test(what_is_sent_twice_counts_until_all_of_it_is_stored),
-        cmocka_unit_test(another_term_begins_anew),
+        cmocka_unit_test(the_window_closes_at_its_limit_and_reopens_on_acknowledgments),
+        cmocka_unit_test(a_single_message_may_exceed_the_window),
+        cmocka_unit_test(resent_entries_count_until_all_earlier_sends_are_acknowledged),
+        cmocka_unit_test(a_new_term_resets_the_window),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

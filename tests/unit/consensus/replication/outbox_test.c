@@ -50,7 +50,7 @@ static void expect_probe(uint64_t round)
     vxc_outbox_pop(&outbox);
 }
 
-static void ranges_are_joined_however_long_they_get(void **state)
+static void adjacent_appends_are_merged_without_a_length_limit(void **state)
 {
     (void)state;
     vxc_outbox_clear(&outbox);
@@ -62,7 +62,7 @@ static void ranges_are_joined_however_long_they_get(void **state)
     assert_null(vxc_outbox_first(&outbox));
 }
 
-static void what_waits_already_is_not_sent_twice(void **state)
+static void overlapping_appends_are_queued_only_once(void **state)
 {
     (void)state;
     vxc_outbox_clear(&outbox);
@@ -74,7 +74,7 @@ static void what_waits_already_is_not_sent_twice(void **state)
     assert_null(vxc_outbox_first(&outbox));
 }
 
-static void what_does_not_follow_stays_apart(void **state)
+static void appends_with_a_gap_or_another_term_are_not_merged(void **state)
 {
     (void)state;
     vxc_outbox_clear(&outbox);
@@ -89,7 +89,7 @@ static void what_does_not_follow_stays_apart(void **state)
     assert_null(vxc_outbox_first(&outbox));
 }
 
-static void questions_do_not_wait_for_entries(void **state)
+static void probes_overtake_queued_entries(void **state)
 {
     (void)state;
     vxc_outbox_clear(&outbox);
@@ -110,10 +110,10 @@ static void questions_do_not_wait_for_entries(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(ranges_are_joined_however_long_they_get),
-        cmocka_unit_test(what_waits_already_is_not_sent_twice),
-        cmocka_unit_test(what_does_not_follow_stays_apart),
-        cmocka_unit_test(questions_do_not_wait_for_entries),
+        cmocka_unit_test(adjacent_appends_are_merged_without_a_length_limit),
+        cmocka_unit_test(overlapping_appends_are_queued_only_once),
+        cmocka_unit_test(appends_with_a_gap_or_another_term_are_not_merged),
+        cmocka_unit_test(probes_overtake_queued_entries),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

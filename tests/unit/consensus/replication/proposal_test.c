@@ -51,7 +51,7 @@ static void remember(void *data, struct vxc_proposal *proposal, int code)
 
 /* ---- proposals ---- */
 
-static void proposals_come_back_by_index_term_and_position(void **state)
+static void proposals_are_looked_up_by_index_term_and_position(void **state)
 {
     struct vxc_proposals proposals;
     struct vxc_proposal a, b, c;
@@ -101,7 +101,7 @@ static void entry_without_commands_is_a_tick(void **state)
     vxc_proposals_deinit(&proposals);
 }
 
-static void lost_primaryship_is_unknown_for_submitted_and_certain_for_open(void **state)
+static void step_down_fails_submitted_as_unknown_and_unsent_as_not_primary(void **state)
 {
     struct vxc_proposals proposals;
     struct vxc_proposal a, b, c;
@@ -151,7 +151,7 @@ static void entry_closes_at_its_target_size(void **state)
     vxc_proposals_deinit(&proposals);
 }
 
-static void one_larger_command_has_an_entry_to_itself(void **state)
+static void an_oversized_command_gets_its_own_entry(void **state)
 {
     struct vxc_proposals proposals;
     uint8_t *value = calloc(1, VXC_VALUE_SIZE_MAX);
@@ -171,7 +171,7 @@ static void one_larger_command_has_an_entry_to_itself(void **state)
     free(value);
 }
 
-static void entry_holds_no_more_commands_than_a_position_counts(void **state)
+static void the_number_of_commands_per_entry_is_limited(void **state)
 {
     struct vxc_proposals proposals;
     struct vxc_command command = {.op = VXC_OP_CHECKPOINT};
@@ -187,7 +187,7 @@ static void entry_holds_no_more_commands_than_a_position_counts(void **state)
     vxc_proposals_deinit(&proposals);
 }
 
-static void tiny_commands_are_bounded_by_their_overhead(void **state)
+static void the_number_of_pending_tiny_commands_is_limited(void **state)
 {
     struct vxc_proposals proposals;
     struct vxc_command command = {.op = VXC_OP_CHECKPOINT};
@@ -216,7 +216,7 @@ static void tiny_commands_are_bounded_by_their_overhead(void **state)
     vxc_proposals_deinit(&proposals);
 }
 
-static void refused_command_leaves_the_entry_as_it_was(void **state)
+static void a_rejected_command_leaves_the_open_entry_unchanged(void **state)
 {
     struct vxc_proposals proposals;
     struct vxc_command good = put("v", 1);
@@ -235,7 +235,7 @@ static void refused_command_leaves_the_entry_as_it_was(void **state)
 
 /* ---- admission ---- */
 
-static void only_what_makes_room_is_taken_without_space(void **state)
+static void only_commands_that_free_space_are_classified_as_removals(void **state)
 {
     static const uint16_t shrinking[] = {VXC_OP_MAP_REMOVE, VXC_OP_SESSION_EXPIRE,
                                          VXC_OP_LOCK_RELEASE, VXC_OP_SET_DESTROY};
@@ -256,15 +256,15 @@ static void only_what_makes_room_is_taken_without_space(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(proposals_come_back_by_index_term_and_position),
+        cmocka_unit_test(proposals_are_looked_up_by_index_term_and_position),
         cmocka_unit_test(entry_without_commands_is_a_tick),
-        cmocka_unit_test(lost_primaryship_is_unknown_for_submitted_and_certain_for_open),
+        cmocka_unit_test(step_down_fails_submitted_as_unknown_and_unsent_as_not_primary),
         cmocka_unit_test(entry_closes_at_its_target_size),
-        cmocka_unit_test(one_larger_command_has_an_entry_to_itself),
-        cmocka_unit_test(entry_holds_no_more_commands_than_a_position_counts),
-        cmocka_unit_test(tiny_commands_are_bounded_by_their_overhead),
-        cmocka_unit_test(refused_command_leaves_the_entry_as_it_was),
-        cmocka_unit_test(only_what_makes_room_is_taken_without_space),
+        cmocka_unit_test(an_oversized_command_gets_its_own_entry),
+        cmocka_unit_test(the_number_of_commands_per_entry_is_limited),
+        cmocka_unit_test(the_number_of_pending_tiny_commands_is_limited),
+        cmocka_unit_test(a_rejected_command_leaves_the_open_entry_unchanged),
+        cmocka_unit_test(only_commands_that_free_space_are_classified_as_removals),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

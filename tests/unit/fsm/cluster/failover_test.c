@@ -452,7 +452,7 @@ static uint64_t from_environment(const char *name, uint64_t otherwise)
     return value == NULL ? otherwise : strtoull(value, NULL, 10);
 }
 
-static void a_resumed_session_hears_all_that_it_missed_and_nothing_twice(void **state)
+static void a_resumed_session_receives_each_missed_event_exactly_once(void **state)
 {
     const uint64_t first_seed = test_seed(1);
     uint64_t steps = from_environment("VXC_FAILOVER_STEPS", STEPS_DEFAULT);
@@ -474,7 +474,7 @@ int main(void)
         assert_int_equal(setenv("TMPDIR", "/dev/shm", 1), 0);
     }
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_resumed_session_hears_all_that_it_missed_and_nothing_twice),
+        cmocka_unit_test(a_resumed_session_receives_each_missed_event_exactly_once),
     };
 
     return fixture_run_in_all_formats(tests);

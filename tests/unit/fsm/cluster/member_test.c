@@ -53,7 +53,7 @@ static void expect_members(struct harness *h, const char *expected)
     assert_string_equal(ids, expected);
 }
 
-static void members_come_by_id_and_last(void **state)
+static void members_are_listed_by_id_and_survive_a_restart(void **state)
 {
     struct harness *h = *state;
     struct vxc_member_view view;
@@ -73,7 +73,7 @@ static void members_come_by_id_and_last(void **state)
     }
 }
 
-static void only_what_is_given_changes(void **state)
+static void member_set_changes_only_the_given_fields(void **state)
 {
     struct harness *h = *state;
 
@@ -104,7 +104,7 @@ static void an_incarnation_is_set_once(void **state)
     assert_slice_is(member(h, 1).address, "a:1");
 }
 
-static void a_life_only_rises(void **state)
+static void a_member_update_from_an_earlier_run_is_rejected(void **state)
 {
     struct harness *h = *state;
 
@@ -115,7 +115,7 @@ static void a_life_only_rises(void **state)
     assert_true(member(h, 1).life == UINT64_MAX);
 }
 
-static void who_is_gone_never_comes_back(void **state)
+static void a_removed_member_id_cannot_be_reused(void **state)
 {
     struct harness *h = *state;
 
@@ -136,7 +136,7 @@ static void who_is_gone_never_comes_back(void **state)
     }
 }
 
-static void what_cannot_be_a_member_is_refused(void **state)
+static void invalid_member_fields_are_rejected(void **state)
 {
     struct harness *h = *state;
     char address[VXC_MEMBER_ADDRESS_SIZE_MAX + 2];
@@ -156,7 +156,7 @@ static void what_cannot_be_a_member_is_refused(void **state)
     assert_int_equal(member(h, 1).address.size, VXC_MEMBER_ADDRESS_SIZE_MAX);
 }
 
-static void there_is_a_bound_for_members_but_a_removed_one_gives_room(void **state)
+static void the_member_count_is_limited_and_a_removal_frees_a_slot(void **state)
 {
     struct harness *h = *state;
     char address[32];
@@ -173,7 +173,7 @@ static void there_is_a_bound_for_members_but_a_removed_one_gives_room(void **sta
     assert_int_equal(set(h, 1001, 1, 1, "b:2")->code, VXC_ELIMIT);
 }
 
-static void there_is_a_bound_for_those_who_are_gone(void **state)
+static void the_number_of_removed_members_is_limited(void **state)
 {
     struct harness *h = *state;
 
@@ -211,7 +211,7 @@ static void members_are_in_the_digest(void **state)
     assert_true(digest(h) != with_one);
 }
 
-static void a_new_cluster_knows_no_member_of_the_old_one(void **state)
+static void a_restore_drops_all_members_of_the_old_cluster(void **state)
 {
     struct harness *h = *state;
     struct vxc_fsm_restore_options options = {.configuration = text("alone"),
@@ -235,7 +235,7 @@ static void a_new_cluster_knows_no_member_of_the_old_one(void **state)
     assert_int_equal(set(h, 2, 99, 1, "c:2")->code, 0); /* an id of the old cluster, used anew */
 }
 
-static void rows_are_shown(void **state)
+static void a_dump_shows_member_rows_as_json(void **state)
 {
     struct harness *h = *state;
     struct vxc_command query = {.op = VXC_OP_DUMP};
@@ -258,7 +258,7 @@ static void rows_are_shown(void **state)
                     "\"incarnation\":\"0000000000000000\",\"life\":0,\"gone\":true}");
 }
 
-static void a_damaged_row_is_no_member(void **state)
+static void a_corrupt_member_row_fails_the_load(void **state)
 {
     struct harness *h = *state;
     struct vxc_error err = {0};
@@ -277,18 +277,18 @@ static void a_damaged_row_is_no_member(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(members_come_by_id_and_last),
-        TEST(only_what_is_given_changes),
+        TEST(members_are_listed_by_id_and_survive_a_restart),
+        TEST(member_set_changes_only_the_given_fields),
         TEST(an_incarnation_is_set_once),
-        TEST(a_life_only_rises),
-        TEST(who_is_gone_never_comes_back),
-        TEST(what_cannot_be_a_member_is_refused),
-        TEST(there_is_a_bound_for_members_but_a_removed_one_gives_room),
-        TEST(there_is_a_bound_for_those_who_are_gone),
+        TEST(a_member_update_from_an_earlier_run_is_rejected),
+        TEST(a_removed_member_id_cannot_be_reused),
+        TEST(invalid_member_fields_are_rejected),
+        TEST(the_member_count_is_limited_and_a_removal_frees_a_slot),
+        TEST(the_number_of_removed_members_is_limited),
         TEST(members_are_in_the_digest),
-        TEST(a_new_cluster_knows_no_member_of_the_old_one),
-        TEST(rows_are_shown),
-        TEST(a_damaged_row_is_no_member),
+        TEST(a_restore_drops_all_members_of_the_old_cluster),
+        TEST(a_dump_shows_member_rows_as_json),
+        TEST(a_corrupt_member_row_fails_the_load),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

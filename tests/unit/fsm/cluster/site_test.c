@@ -50,7 +50,7 @@ static void the_number_of_sites_is_limited_like_that_of_members(void **state)
     assert_true(set_site(*state, 1, "b")->found);
 }
 
-static void a_failover_expires_all_sessions_and_grants_nothing(void **state)
+static void a_failover_expires_all_sessions_without_granting_their_locks(void **state)
 {
     struct harness *h = *state;
     const uint64_t holder = open_session(h, "holder");
@@ -102,7 +102,7 @@ static void a_failover_is_recorded_once_per_epoch(void **state)
     assert_true(member.is_removed);
 }
 
-static void tokens_also_jump_over_an_epoch_that_was_missed(void **state)
+static void fencing_tokens_jump_once_per_epoch_including_skipped_epochs(void **state)
 {
     struct harness *h = *state;
 
@@ -132,9 +132,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_site_lasts_until_its_member_is_removed),
         TEST(the_number_of_sites_is_limited_like_that_of_members),
-        TEST(a_failover_expires_all_sessions_and_grants_nothing),
+        TEST(a_failover_expires_all_sessions_without_granting_their_locks),
         TEST(a_failover_is_recorded_once_per_epoch),
-        TEST(tokens_also_jump_over_an_epoch_that_was_missed),
+        TEST(fencing_tokens_jump_once_per_epoch_including_skipped_epochs),
         cmocka_unit_test(an_older_format_has_no_sites),
     };
 

@@ -39,7 +39,7 @@ static void only_watched_objects_make_events(void **state)
     assert_int_equal(h->events[0].index, h->f.index - 2);
 }
 
-static void a_watch_may_be_of_one_key(void **state)
+static void a_key_watch_gets_only_events_for_its_key_and_clears(void **state)
 {
     struct harness *h = *state;
     uint64_t session = open_session(h, "c");
@@ -53,7 +53,7 @@ static void a_watch_may_be_of_one_key(void **state)
     assert_int_equal(h->events[1].type, VXC_EVENT_CLEAR);
 }
 
-static void one_place_in_the_order_for_all_watchers(void **state)
+static void all_watchers_get_the_same_index_and_ordinal_for_an_event(void **state)
 {
     struct harness *h = *state;
     uint64_t sessions[2] = {open_session(h, "c"), open_session(h, "c")};
@@ -69,7 +69,7 @@ static void one_place_in_the_order_for_all_watchers(void **state)
     }
 }
 
-static void a_removed_watch_is_silent(void **state)
+static void a_removed_watch_gets_no_events(void **state)
 {
     struct harness *h = *state;
     uint64_t session = open_session(h, "c");
@@ -210,7 +210,7 @@ static void some_of_everything(struct harness *h, uint64_t session, uint64_t oth
     put(h, "m", "k2", "v3");
 }
 
-static void replay_gives_what_was_missed_in_order(void **state)
+static void replay_delivers_missed_events_in_order(void **state)
 {
     struct harness *h = *state;
     uint64_t session = open_session(h, "c");
@@ -261,7 +261,7 @@ static void state_events_are_replayed_after_a_restart(void **state)
     }
 }
 
-static void lost_data_events_are_told_never_skipped(void **state)
+static void data_events_lost_in_a_restart_cause_a_resync(void **state)
 {
     struct harness *h = *state;
     uint64_t session = open_session(h, "c");
@@ -281,7 +281,7 @@ static void lost_data_events_are_told_never_skipped(void **state)
     assert_int_equal(harness_replay(h, session + 1, 0), VXC_ESESSION);
 }
 
-static void a_grant_lost_by_a_restart_is_told(void **state)
+static void a_lock_grant_event_lost_in_a_restart_causes_a_resync(void **state)
 {
     struct harness *h = *state;
     uint64_t holder = open_session(h, "c");
@@ -300,7 +300,7 @@ static void a_grant_lost_by_a_restart_is_told(void **state)
     assert_int_equal(harness_replay(h, waiter, h->f.index - 1), 0);
 }
 
-static void kept_rows_are_bounded_and_then_resynchronise(void **state)
+static void stored_events_are_bounded_and_older_replays_get_a_resync(void **state)
 {
     struct harness *h = *state;
     uint64_t session = open_session(h, "c");
@@ -432,7 +432,7 @@ static void events_expire_only_after_a_period_under_one_primary(void **state)
     assert_int_equal(harness_replay(h, session, 0), VXC_ERESYNC);
 }
 
-static void an_expired_grant_causes_a_resync(void **state)
+static void an_expired_lock_grant_event_causes_a_resync(void **state)
 {
     struct harness *h = *state;
     const uint64_t waiter = open_session(h, "c");
@@ -458,22 +458,22 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         test(only_watched_objects_make_events),
-        test(a_watch_may_be_of_one_key),
-        test(one_place_in_the_order_for_all_watchers),
-        test(a_removed_watch_is_silent),
+        test(a_key_watch_gets_only_events_for_its_key_and_clears),
+        test(all_watchers_get_the_same_index_and_ordinal_for_an_event),
+        test(a_removed_watch_gets_no_events),
         test(bad_watches_are_refused),
         test(a_session_has_a_bounded_number_of_watches),
         test(list_shows_own_or_all_watches),
-        test(replay_gives_what_was_missed_in_order),
+        test(replay_delivers_missed_events_in_order),
         test(replay_begins_where_the_watch_was_added),
         test(state_events_are_replayed_after_a_restart),
-        test(lost_data_events_are_told_never_skipped),
-        test(a_grant_lost_by_a_restart_is_told),
-        test(kept_rows_are_bounded_and_then_resynchronise),
+        test(data_events_lost_in_a_restart_cause_a_resync),
+        test(a_lock_grant_event_lost_in_a_restart_causes_a_resync),
+        test(stored_events_are_bounded_and_older_replays_get_a_resync),
         test(an_event_larger_than_the_history_is_delivered_but_not_replayed),
         test(old_events_expire_without_a_resync_for_idle_watchers),
         test(events_expire_only_after_a_period_under_one_primary),
-        test(an_expired_grant_causes_a_resync),
+        test(an_expired_lock_grant_event_causes_a_resync),
         cmocka_unit_test(the_ring_is_bounded_by_bytes),
     };
 

@@ -48,7 +48,7 @@ static int setup_format_5(void **state)
     return rv;
 }
 
-static void reaping_stops_at_its_bound_and_time_with_it(void **state)
+static void reaping_is_limited_per_entry_and_holds_back_cluster_time(void **state)
 {
     struct fixture *f = *state;
     unsigned count = VXC_REAP_ROWS_PER_ENTRY + 10;
@@ -71,7 +71,7 @@ static void reaping_stops_at_its_bound_and_time_with_it(void **state)
     assert_int_equal(size_of(f), 0);
 }
 
-static void time_never_goes_back(void **state)
+static void cluster_time_never_decreases(void **state)
 {
     struct fixture *f = *state;
 
@@ -82,7 +82,7 @@ static void time_never_goes_back(void **state)
     assert_int_equal(vxc_fsm_next_deadline_ms(f->fsm), 1110);
 }
 
-static void expiry_frees_quota_and_is_told_to_watchers(void **state)
+static void expiry_frees_quota_and_notifies_watchers(void **state)
 {
     struct fixture *f = *state;
     uint8_t secret[16] = {1};
@@ -115,10 +115,10 @@ int main(void)
 #define T(name) cmocka_unit_test_setup_teardown(name, fixture_setup, fixture_teardown)
     const struct CMUnitTest tests[] = {
         T(the_next_deadline_is_known_also_after_a_restart),
-        cmocka_unit_test_setup_teardown(reaping_stops_at_its_bound_and_time_with_it, setup_format_5,
-                                        fixture_teardown),
-        T(time_never_goes_back),
-        T(expiry_frees_quota_and_is_told_to_watchers),
+        cmocka_unit_test_setup_teardown(reaping_is_limited_per_entry_and_holds_back_cluster_time,
+                                        setup_format_5, fixture_teardown),
+        T(cluster_time_never_decreases),
+        T(expiry_frees_quota_and_notifies_watchers),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

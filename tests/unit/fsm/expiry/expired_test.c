@@ -54,7 +54,7 @@ static void remove_rows(struct harness *h, uint64_t rows)
     (void)fixture_reclaim_some(&h->f, rows);
 }
 
-static void they_are_invisible_also_after_a_restart(void **state)
+static void expired_entries_are_invisible_even_after_a_restart(void **state)
 {
     struct harness *h = *state;
 
@@ -76,7 +76,7 @@ static void keep_runs(void *data, const struct vxc_command *command)
     assert_int_equal(vxc_buffer_append(data, command->value.data, command->value.size), 0);
 }
 
-static void entries_and_commands_remove_a_limited_number(void **state)
+static void each_log_entry_or_command_removes_a_limited_number_of_expired_rows(void **state)
 {
     struct harness *h = *state;
     struct vxc_buffer runs = {0};
@@ -98,7 +98,7 @@ static struct vxc_command scan_of(const char *map)
     return (struct vxc_command){.op = VXC_OP_MAP_SCAN, .name = text(map), .a = VXC_SCAN_KEYS};
 }
 
-static void a_page_has_a_row_and_then_skips_a_limited_number(void **state)
+static void a_scan_page_skips_limited_expired_rows_after_its_first_live_row(void **state)
 {
     struct harness *h = *state;
     struct vxc_command scan = scan_of("m");
@@ -115,7 +115,7 @@ static void a_page_has_a_row_and_then_skips_a_limited_number(void **state)
     harness_drop(scan.key);
 }
 
-static void a_scan_passes_them_in_steps_and_sees_writes_meanwhile(void **state)
+static void a_scan_skips_expired_rows_in_steps_and_sees_concurrent_writes(void **state)
 {
     struct harness *h = *state;
     const struct vxc_command scan = scan_of("m");
@@ -153,7 +153,7 @@ static void abandoned_scans_do_not_block_others(void **state)
     assert_true(calls > 1);
 }
 
-static void an_expiry_is_sent_once_and_before_the_next_write(void **state)
+static void an_expiry_event_is_sent_once_and_before_the_next_write(void **state)
 {
     struct harness *h = *state;
     const uint64_t session = open_session(h, "watcher");
@@ -174,7 +174,7 @@ static void an_expiry_is_sent_once_and_before_the_next_write(void **state)
 }
 
 /* A cache that follows the events, such as the near cache of Vert.x, must agree with the reads. */
-static void an_entry_exists_until_its_event(void **state)
+static void a_watched_entry_stays_visible_until_its_expiry_event_is_sent(void **state)
 {
     enum { ROWS = 2 * VXC_REAP_ROWS_PER_ENTRY + 1 };
     struct harness *h = *state;
@@ -200,7 +200,7 @@ static void an_entry_exists_until_its_event(void **state)
     assert_int_equal(count_rows(h, VXC_DB_CLUSTER, "x"), 0);
 }
 
-static void a_clear_covers_only_the_entries_without_an_event(void **state)
+static void a_clear_counts_only_entries_whose_expiry_event_was_not_sent(void **state)
 {
     enum { SENT = 2 * VXC_REAP_ROWS_PER_ENTRY };
     struct harness *h = *state;
@@ -230,7 +230,7 @@ static int64_t set_limit(struct harness *h, uint64_t bytes)
         ->number;
 }
 
-static void they_do_not_count_against_a_limit(void **state)
+static void expired_entries_do_not_count_against_the_namespace_limit(void **state)
 {
     enum { MAP_USAGE = 1 + VXC_USAGE_ITEM_BYTES, LIMIT = MAP_USAGE + 2 * ENTRY_USAGE };
     struct harness *h = *state;
@@ -245,7 +245,7 @@ static void they_do_not_count_against_a_limit(void **state)
     assert_int_equal(set_limit(h, LIMIT), MAP_USAGE);
 }
 
-static void other_tenants_and_maps_do_not_queue_behind_them(void **state)
+static void an_expiry_backlog_does_not_delay_other_tenants_and_maps(void **state)
 {
     struct harness *h = *state;
     const uint64_t session = open_session(h, "watcher");
@@ -269,7 +269,7 @@ static void other_tenants_and_maps_do_not_queue_behind_them(void **state)
     assert_int_equal(backlog(h), 202 - 10);
 }
 
-static void only_what_needs_the_count_waits_for_it(void **state)
+static void only_operations_that_need_the_expired_row_count_wait_for_it(void **state)
 {
     enum { WORK = 100, ROWS = 1000 };
     struct harness *h = *state;
@@ -294,7 +294,7 @@ static void only_what_needs_the_count_waits_for_it(void **state)
     assert_int_equal(h->f.result.number, 1);
 }
 
-static void beyond_its_memory_the_count_continues_on_demand(void **state)
+static void counting_expired_rows_beyond_the_memory_limit_continues_on_demand(void **state)
 {
     enum { MAPS = VXC_EXPIRY_COUNT_BYTES_MAX / 160 };
     struct harness *h = *state;
@@ -312,7 +312,7 @@ static void beyond_its_memory_the_count_continues_on_demand(void **state)
     assert_int_equal(backlog(h), MAPS);
 }
 
-static void the_migration_keeps_all_deadlines_and_lock_waits_overtake(void **state)
+static void the_migration_keeps_deadlines_and_lock_timeouts_skip_the_backlog(void **state)
 {
     (void)state;
     for (unsigned format = VXC_FORMAT_LISTS; format < VXC_FORMAT_EXPIRY; format++) {
@@ -355,19 +355,19 @@ int main(void)
 {
 #define T(name) cmocka_unit_test_setup_teardown(name, setup, harness_teardown)
     const struct CMUnitTest tests[] = {
-        T(they_are_invisible_also_after_a_restart),
-        T(entries_and_commands_remove_a_limited_number),
-        T(a_page_has_a_row_and_then_skips_a_limited_number),
-        T(a_scan_passes_them_in_steps_and_sees_writes_meanwhile),
+        T(expired_entries_are_invisible_even_after_a_restart),
+        T(each_log_entry_or_command_removes_a_limited_number_of_expired_rows),
+        T(a_scan_page_skips_limited_expired_rows_after_its_first_live_row),
+        T(a_scan_skips_expired_rows_in_steps_and_sees_concurrent_writes),
         T(abandoned_scans_do_not_block_others),
-        T(an_expiry_is_sent_once_and_before_the_next_write),
-        T(an_entry_exists_until_its_event),
-        T(a_clear_covers_only_the_entries_without_an_event),
-        T(they_do_not_count_against_a_limit),
-        T(other_tenants_and_maps_do_not_queue_behind_them),
-        T(only_what_needs_the_count_waits_for_it),
-        T(beyond_its_memory_the_count_continues_on_demand),
-        cmocka_unit_test(the_migration_keeps_all_deadlines_and_lock_waits_overtake),
+        T(an_expiry_event_is_sent_once_and_before_the_next_write),
+        T(a_watched_entry_stays_visible_until_its_expiry_event_is_sent),
+        T(a_clear_counts_only_entries_whose_expiry_event_was_not_sent),
+        T(expired_entries_do_not_count_against_the_namespace_limit),
+        T(an_expiry_backlog_does_not_delay_other_tenants_and_maps),
+        T(only_operations_that_need_the_expired_row_count_wait_for_it),
+        T(counting_expired_rows_beyond_the_memory_limit_continues_on_demand),
+        cmocka_unit_test(the_migration_keeps_deadlines_and_lock_timeouts_skip_the_backlog),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -68,7 +68,7 @@ static void an_unwatched_map_expires_on_time(void **state)
     assert_true(contains(h, "busy", "09999"));
 }
 
-static void another_watched_map_overtakes_the_backlog(void **state)
+static void a_watched_map_expires_ahead_of_the_backlog_of_another_map(void **state)
 {
     struct harness *h = *state;
 
@@ -85,7 +85,7 @@ static void another_watched_map_overtakes_the_backlog(void **state)
     assert_int_equal(count_rows(h, VXC_DB_CLUSTER, "y"), 0);
 }
 
-static void a_new_watch_does_not_revive_an_entry(void **state)
+static void a_new_watch_does_not_revive_an_expired_entry(void **state)
 {
     struct harness *h = *state;
     const uint64_t session = begin_backlog(h, false);
@@ -99,7 +99,7 @@ static void a_new_watch_does_not_revive_an_entry(void **state)
     assert_int_equal(events_of(h, "other"), 0);
 }
 
-static void keys_that_no_watch_matches_cost_no_event(void **state)
+static void unwatched_keys_expire_without_an_event_or_a_backlog(void **state)
 {
     struct harness *h = *state;
 
@@ -110,7 +110,7 @@ static void keys_that_no_watch_matches_cost_no_event(void **state)
     assert_int_equal(h->event_count, 1);
 }
 
-static void only_reads_of_the_late_entries_are_late(void **state)
+static void only_reads_of_overdue_entries_are_flagged_as_late(void **state)
 {
     struct harness *h = *state;
     const struct vxc_command late = fixture_command(VXC_OP_MAP_GET, "busy", "09999", NULL);
@@ -126,7 +126,7 @@ static void only_reads_of_the_late_entries_are_late(void **state)
     assert_false(vxc_fsm_query_is_late(h->f.fsm, &other, h->f.stamp_ms));
 }
 
-static void a_write_sends_the_late_event_of_its_key_first(void **state)
+static void a_write_first_sends_the_overdue_expiry_event_of_its_key(void **state)
 {
     struct harness *h = *state;
 
@@ -139,7 +139,7 @@ static void a_write_sends_the_late_event_of_its_key_first(void **state)
     assert_int_equal(events_of(h, "busy"), BACKLOG + 1);
 }
 
-static void the_size_of_a_small_map_does_not_wait_for_the_count(void **state)
+static void the_size_of_a_small_map_does_not_wait_for_the_expired_row_count(void **state)
 {
     struct harness *h = *state;
     const struct vxc_command size = fixture_command(VXC_OP_MAP_SIZE, "other", NULL, NULL);
@@ -156,12 +156,12 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         test(an_unwatched_map_expires_on_time),
-        test(another_watched_map_overtakes_the_backlog),
-        test(a_new_watch_does_not_revive_an_entry),
-        test(keys_that_no_watch_matches_cost_no_event),
-        test(only_reads_of_the_late_entries_are_late),
-        test(a_write_sends_the_late_event_of_its_key_first),
-        test(the_size_of_a_small_map_does_not_wait_for_the_count),
+        test(a_watched_map_expires_ahead_of_the_backlog_of_another_map),
+        test(a_new_watch_does_not_revive_an_expired_entry),
+        test(unwatched_keys_expire_without_an_event_or_a_backlog),
+        test(only_reads_of_overdue_entries_are_flagged_as_late),
+        test(a_write_first_sends_the_overdue_expiry_event_of_its_key),
+        test(the_size_of_a_small_map_does_not_wait_for_the_expired_row_count),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

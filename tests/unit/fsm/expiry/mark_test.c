@@ -78,7 +78,7 @@ static void start(struct harness *h, uint64_t session, const char *pattern)
 
 /* ---- names ---- */
 
-static void names_vanish_at_once_and_their_rows_later(void **state)
+static void marked_objects_vanish_at_once_and_their_rows_are_removed_later(void **state)
 {
     struct harness *h = *state;
 
@@ -99,7 +99,7 @@ static void names_vanish_at_once_and_their_rows_later(void **state)
     assert_int_equal(vxc_fsm_quota_used(h->f.fsm), 2 * strlen("user.00000") + strlen("kold") + 8);
 }
 
-static void a_write_in_the_entry_of_a_mark_survives(void **state)
+static void a_write_after_a_mark_in_the_same_entry_survives(void **state)
 {
     struct harness *h = *state;
     const struct vxc_command add = {.op = VXC_OP_COUNTER_ADD, .name = text("tmp.00099"), .a = 5};
@@ -129,7 +129,7 @@ static void a_write_in_the_entry_of_a_mark_survives(void **state)
     vxc_buffer_free(&list);
 }
 
-static void a_second_start_covers_what_the_first_has_passed(void **state)
+static void a_second_ephemeral_cleanup_covers_objects_created_during_the_first(void **state)
 {
     struct harness *h = *state;
     const uint64_t session = open_session(h, "c");
@@ -145,7 +145,7 @@ static void a_second_start_covers_what_the_first_has_passed(void **state)
     assert_int_equal(vxc_fsm_quota_used(h->f.fsm), 0);
 }
 
-static void a_watched_name_gets_one_event_at_once(void **state)
+static void a_marked_watched_object_gets_one_destroy_event_at_once(void **state)
 {
     struct harness *h = *state;
     const uint64_t session = open_session(h, "c");
@@ -163,7 +163,7 @@ static void a_watched_name_gets_one_event_at_once(void **state)
     assert_int_equal(h->event_count, 2);
 }
 
-static void a_list_passes_marked_names_in_steps(void **state)
+static void a_listing_skips_marked_objects_in_steps(void **state)
 {
     struct harness *h = *state;
     const struct vxc_command list = {.op = VXC_OP_MAP_LIST};
@@ -191,7 +191,7 @@ static void fill_values(struct harness *h, const char *key, unsigned count)
     }
 }
 
-static void the_values_of_a_key_vanish_at_once(void **state)
+static void the_values_of_a_removed_multimap_key_vanish_at_once(void **state)
 {
     struct harness *h = *state;
 
@@ -210,7 +210,7 @@ static void the_values_of_a_key_vanish_at_once(void **state)
     assert_int_equal(vxc_fsm_quota_used(h->f.fsm), strlen("mm") + strlen("kv00050"));
 }
 
-static void a_small_mark_does_not_queue_behind_a_large_one(void **state)
+static void a_small_removal_does_not_wait_behind_a_large_one(void **state)
 {
     struct harness *h = *state;
 
@@ -268,7 +268,7 @@ static void assert_has_no_node(struct harness *h)
     assert_int_equal(ask(h, VXC_OP_NODE_GET, NULL, "n")->code, VXC_ENOTFOUND);
 }
 
-static void a_large_session_ends_at_once_and_its_node_leaves_last(void **state)
+static void a_large_session_expires_at_once_and_its_node_left_event_is_last(void **state)
 {
     struct harness *h = *state;
     const uint64_t session = open_large(h, "n");
@@ -301,7 +301,7 @@ static void a_large_session_ends_at_once_and_its_node_leaves_last(void **state)
                      0);
 }
 
-static void a_successor_takes_over_ahead_of_the_removal(void **state)
+static void new_sessions_take_over_locks_and_nodes_before_old_rows_are_removed(void **state)
 {
     struct harness *h = *state;
     const uint64_t session = open_large(h, "n");
@@ -321,7 +321,7 @@ static void a_successor_takes_over_ahead_of_the_removal(void **state)
     assert_int_equal(ask(h, VXC_OP_LOCK_LIST, NULL, NULL)->number, 2);
 }
 
-static void a_wait_does_not_time_out_on_a_marked_holder(void **state)
+static void a_waiter_behind_a_marked_holder_gets_the_lock_instead_of_a_timeout(void **state)
 {
     struct harness *h = *state;
     const uint64_t session = open_large(h, "n");
@@ -359,7 +359,7 @@ static void many_marked_waiters_delay_a_grant_but_keep_the_order(void **state)
     assert_int_equal(h->events[0].session, first);
 }
 
-static void a_node_that_has_left_can_return_before_the_removal(void **state)
+static void a_node_can_rejoin_before_its_old_rows_are_removed(void **state)
 {
     struct harness *h = *state;
     const uint64_t session = open_large(h, "n");
@@ -380,7 +380,7 @@ static void a_node_that_has_left_can_return_before_the_removal(void **state)
     assert_int_equal(count_rows(h, VXC_DB_REGISTRATIONS, ""), 2);
 }
 
-static void a_marked_node_does_not_keep_the_next_from_being_first(void **state)
+static void a_marked_node_does_not_prevent_the_ephemeral_cleanup(void **state)
 {
     struct harness *h = *state;
 
@@ -448,7 +448,7 @@ static void resync(struct harness *h, uint64_t session, uint32_t count)
     vxc_buffer_free(&list);
 }
 
-static void a_resync_that_marks_is_judged_by_its_result(void **state)
+static void a_resync_of_a_full_address_is_checked_against_its_final_size(void **state)
 {
     struct harness *h = *state;
 
@@ -457,7 +457,7 @@ static void a_resync_that_marks_is_judged_by_its_result(void **state)
     assert_int_equal(count_rows(h, VXC_DB_REGISTRATIONS, ""), 1 + MANY / 2);
 }
 
-static void marked_registrations_do_not_fill_an_address(void **state)
+static void marked_registrations_do_not_count_against_the_address_limit(void **state)
 {
     struct harness *h = *state;
     const uint64_t next = open_session(h, "next");
@@ -468,7 +468,7 @@ static void marked_registrations_do_not_fill_an_address(void **state)
     assert_int_equal(add_registration(h, next, "a", "old", 1, large_data())->code, VXC_ELIMIT);
 }
 
-static void the_list_of_a_join_has_no_marked_node(void **state)
+static void the_node_list_of_a_join_omits_marked_nodes(void **state)
 {
     struct harness *h = *state;
     struct vxc_buffer list = {0};
@@ -500,25 +500,25 @@ static void a_lock_with_only_marked_waiters_is_free(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        test(names_vanish_at_once_and_their_rows_later),
-        test(a_write_in_the_entry_of_a_mark_survives),
-        test(a_second_start_covers_what_the_first_has_passed),
-        test(a_watched_name_gets_one_event_at_once),
-        test(a_list_passes_marked_names_in_steps),
-        test(the_values_of_a_key_vanish_at_once),
-        test(a_small_mark_does_not_queue_behind_a_large_one),
+        test(marked_objects_vanish_at_once_and_their_rows_are_removed_later),
+        test(a_write_after_a_mark_in_the_same_entry_survives),
+        test(a_second_ephemeral_cleanup_covers_objects_created_during_the_first),
+        test(a_marked_watched_object_gets_one_destroy_event_at_once),
+        test(a_listing_skips_marked_objects_in_steps),
+        test(the_values_of_a_removed_multimap_key_vanish_at_once),
+        test(a_small_removal_does_not_wait_behind_a_large_one),
         test(the_deadlines_of_a_cleared_map_are_removed_before_they_are_due),
-        test(a_large_session_ends_at_once_and_its_node_leaves_last),
-        test(a_successor_takes_over_ahead_of_the_removal),
-        test(a_wait_does_not_time_out_on_a_marked_holder),
+        test(a_large_session_expires_at_once_and_its_node_left_event_is_last),
+        test(new_sessions_take_over_locks_and_nodes_before_old_rows_are_removed),
+        test(a_waiter_behind_a_marked_holder_gets_the_lock_instead_of_a_timeout),
         test(many_marked_waiters_delay_a_grant_but_keep_the_order),
-        test(a_node_that_has_left_can_return_before_the_removal),
+        test(a_node_can_rejoin_before_its_old_rows_are_removed),
         test(marked_events_are_not_replayed_to_a_later_watch),
-        test(a_resync_that_marks_is_judged_by_its_result),
-        test(marked_registrations_do_not_fill_an_address),
-        test(the_list_of_a_join_has_no_marked_node),
+        test(a_resync_of_a_full_address_is_checked_against_its_final_size),
+        test(marked_registrations_do_not_count_against_the_address_limit),
+        test(the_node_list_of_a_join_omits_marked_nodes),
         test(a_lock_with_only_marked_waiters_is_free),
-        test(a_marked_node_does_not_keep_the_next_from_being_first),
+        test(a_marked_node_does_not_prevent_the_ephemeral_cleanup),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

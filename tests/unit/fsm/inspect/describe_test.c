@@ -124,7 +124,7 @@ static void rows_of_cleared_generations_are_not_shown(void **state)
     json_decref(lines);
 }
 
-static void a_command_is_one_line(void **state)
+static void a_command_is_described_as_one_line_of_json(void **state)
 {
     struct vxc_command put = fixture_command(VXC_OP_MAP_PUT, "m", "k", "\x01");
     struct vxc_command transaction = {.op = VXC_OP_TRANSACTION};
@@ -155,7 +155,7 @@ static void a_command_is_one_line(void **state)
     vxc_buffer_free(&list);
 }
 
-static void a_member_is_shown_by_the_names_of_its_fields(void **state)
+static void a_member_command_is_described_with_named_fields(void **state)
 {
     static const uint8_t life[8] = {3};
     struct vxc_command set = {.op = VXC_OP_MEMBER_SET,
@@ -201,8 +201,8 @@ int main(void)
         T(a_dump_shows_every_kind_of_row),
         T(pages_of_a_dump_add_up_to_the_whole),
         T(rows_of_cleared_generations_are_not_shown),
-        T(a_command_is_one_line),
-        T(a_member_is_shown_by_the_names_of_its_fields),
+        T(a_command_is_described_as_one_line_of_json),
+        T(a_member_command_is_described_with_named_fields),
         T(a_state_sync_shows_its_operations),
     };
 

@@ -41,7 +41,7 @@ static void an_absent_counter_is_zero(void **state)
     assert_true(f->result.found);
 }
 
-static void add_gives_the_new_value_or_the_old(void **state)
+static void add_returns_the_new_or_the_old_value_as_requested(void **state)
 {
     struct fixture *f = *state;
 
@@ -74,7 +74,7 @@ static void sums_wrap_around_at_64_bits(void **state)
     assert_true(add(f, "c", -1, false)->number == INT64_MAX);
 }
 
-static void destroy_starts_it_over(void **state)
+static void destroy_resets_the_counter_and_frees_its_quota(void **state)
 {
     struct fixture *f = *state;
     struct vxc_command c = fixture_command(VXC_OP_COUNTER_DESTROY, "c", NULL, NULL);
@@ -89,7 +89,7 @@ static void destroy_starts_it_over(void **state)
     assert_int_equal(add(f, "c", 1, false)->number, 1);
 }
 
-static void the_list_gives_names_and_values(void **state)
+static void list_returns_names_and_values(void **state)
 {
     struct fixture *f = *state;
     struct vxc_command list = fixture_command(VXC_OP_COUNTER_LIST, NULL, NULL, NULL);
@@ -110,11 +110,11 @@ int main(void)
 #define T(name) cmocka_unit_test_setup_teardown(name, fixture_setup, fixture_teardown)
     const struct CMUnitTest tests[] = {
         T(an_absent_counter_is_zero),
-        T(add_gives_the_new_value_or_the_old),
+        T(add_returns_the_new_or_the_old_value_as_requested),
         T(compare_and_set_needs_the_expected_value),
         T(sums_wrap_around_at_64_bits),
-        T(destroy_starts_it_over),
-        T(the_list_gives_names_and_values),
+        T(destroy_resets_the_counter_and_frees_its_quota),
+        T(list_returns_names_and_values),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -102,7 +102,7 @@ static void names_and_prefixes_select_objects_of_each_kind(void **state)
     }
 }
 
-static void only_the_first_node_destroys_them(void **state)
+static void only_the_first_node_to_join_destroys_ephemeral_objects(void **state)
 {
     struct harness *h = *state;
     const uint64_t first = open_session(h, "c");
@@ -155,7 +155,7 @@ static void the_state_records_whether_the_last_node_expired(void **state)
     assert_int_equal(presence_after_restart(h), VXC_PRESENCE_NONE);
 }
 
-static void watchers_get_an_event(void **state)
+static void watchers_get_a_destroy_event_for_each_ephemeral_object(void **state)
 {
     struct harness *h = *state;
     const uint64_t watcher = open_session(h, "w");
@@ -173,7 +173,7 @@ static void watchers_get_an_event(void **state)
     }
 }
 
-static void no_read_sees_a_partial_result(void **state)
+static void no_read_sees_a_partial_ephemeral_cleanup(void **state)
 {
     enum { OBJECTS = 3000, WORK = 500 };
     struct harness *h = *state;
@@ -210,7 +210,7 @@ static void no_read_sees_a_partial_result(void **state)
     assert_int_equal(vxc_fsm_quota_used(h->f.fsm), 0);
 }
 
-static void they_do_not_keep_a_node_out_of_a_full_namespace(void **state)
+static void ephemeral_objects_do_not_block_a_join_in_a_full_namespace(void **state)
 {
     struct harness *h = *state;
     const uint64_t session = open_session(h, "c");
@@ -250,7 +250,7 @@ static void invalid_patterns_change_nothing(void **state)
 }
 
 /* A member of an older release ignores the patterns, and all members must produce the same rows. */
-static void they_need_format_5(void **state)
+static void ephemeral_patterns_are_ignored_before_format_5(void **state)
 {
     struct harness *h = *state;
     uint64_t session;
@@ -274,13 +274,13 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(names_and_prefixes_select_objects_of_each_kind),
-        TEST(only_the_first_node_destroys_them),
+        TEST(only_the_first_node_to_join_destroys_ephemeral_objects),
         TEST(the_state_records_whether_the_last_node_expired),
-        TEST(watchers_get_an_event),
-        TEST(no_read_sees_a_partial_result),
-        TEST(they_do_not_keep_a_node_out_of_a_full_namespace),
+        TEST(watchers_get_a_destroy_event_for_each_ephemeral_object),
+        TEST(no_read_sees_a_partial_ephemeral_cleanup),
+        TEST(ephemeral_objects_do_not_block_a_join_in_a_full_namespace),
         TEST(invalid_patterns_change_nothing),
-        TEST(they_need_format_5),
+        TEST(ephemeral_patterns_are_ignored_before_format_5),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -65,7 +65,7 @@ static void a_free_lock_is_not_held_with_token_zero(void **state)
     assert_false(compare(h, "l", 0)->found);
 }
 
-static void a_retry_after_the_loss_gets_the_original_result(void **state)
+static void a_retried_fenced_write_gets_its_result_after_the_lock_is_lost(void **state)
 {
     struct harness *h = *state;
     const uint64_t holder = open_session(h, "a");
@@ -104,7 +104,7 @@ static int setup_older_format(void **state)
     return rv;
 }
 
-static void an_older_format_rejects_both_forms(void **state)
+static void an_older_format_rejects_lock_compares_and_fenced_writes(void **state)
 {
     struct harness *h = *state;
     const uint64_t token = acquire(h, open_session(h, "a"), "l", 1, 0)->token;
@@ -120,10 +120,10 @@ int main(void)
     const struct CMUnitTest tests[] = {
         test(a_token_is_valid_for_one_grant_of_one_lock),
         test(a_free_lock_is_not_held_with_token_zero),
-        test(a_retry_after_the_loss_gets_the_original_result),
+        test(a_retried_fenced_write_gets_its_result_after_the_lock_is_lost),
         cmocka_unit_test(the_codec_rejects_a_fence_that_would_be_ignored),
-        cmocka_unit_test_setup_teardown(an_older_format_rejects_both_forms, setup_older_format,
-                                        harness_teardown),
+        cmocka_unit_test_setup_teardown(an_older_format_rejects_lock_compares_and_fenced_writes,
+                                        setup_older_format, harness_teardown),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

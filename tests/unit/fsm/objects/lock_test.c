@@ -84,7 +84,7 @@ static const struct vxc_result *acquire_at(struct harness *h, uint64_t session, 
                                        .a = wait_ms});
 }
 
-static void a_retry_below_the_floor_is_answered_from_the_rows(void **state)
+static void an_acquire_retried_below_the_sequence_floor_uses_the_lock_state(void **state)
 {
     enum { RELEASED = 1, GRANTED, QUEUED, TIMED_OUT, CANCELED, LAST };
     struct harness *h = *state;
@@ -113,7 +113,7 @@ static void a_retry_below_the_floor_is_answered_from_the_rows(void **state)
     assert_false(info(h, "l")->found);
 }
 
-static void a_spared_holder_keeps_its_node_and_remembers_the_withdrawal(void **state)
+static void an_expiry_that_spares_a_lock_holder_removes_only_its_registrations(void **state)
 {
     struct harness *h = *state;
     const uint64_t session = open_session(h, "c");
@@ -151,7 +151,7 @@ static void without_wait_a_held_lock_is_refused(void **state)
     assert_int_equal(h->event_count, 0);
 }
 
-static void the_same_session_waits_for_itself(void **state)
+static void a_second_acquire_by_the_holding_session_waits(void **state)
 {
     struct harness *h = *state;
     uint64_t session = open_session(h, "c");
@@ -164,7 +164,7 @@ static void the_same_session_waits_for_itself(void **state)
     assert_true(held(h, session, "l")->found);
 }
 
-static void the_same_ticket_reattaches(void **state)
+static void an_acquire_with_the_same_ticket_is_idempotent(void **state)
 {
     struct harness *h = *state;
     uint64_t holder = open_session(h, "c");
@@ -178,7 +178,7 @@ static void the_same_ticket_reattaches(void **state)
     assert_int_equal(info(h, "l")->number, 1);
 }
 
-static void a_retried_acquire_follows_the_outcome(void **state)
+static void a_retried_acquire_returns_the_grant_made_meanwhile(void **state)
 {
     struct harness *h = *state;
     uint64_t holder = open_session(h, "c");
@@ -212,7 +212,7 @@ static void an_acquire_needs_a_live_session_and_a_ticket(void **state)
 
 /* ---- time ---- */
 
-static void a_wait_ends_at_its_deadline(void **state)
+static void a_lock_wait_times_out_at_its_deadline(void **state)
 {
     struct harness *h = *state;
     uint64_t holder = open_session(h, "c");
@@ -235,7 +235,7 @@ static void a_wait_ends_at_its_deadline(void **state)
     assert_int_equal(count_rows(h, VXC_DB_LOCKS, ""), 0);
 }
 
-static void released_twice_exactly_one_waiter_wins(void **state)
+static void a_repeated_release_grants_the_lock_to_only_one_waiter(void **state)
 {
     struct harness *h = *state;
     uint64_t holder = open_session(h, "c");
@@ -257,7 +257,7 @@ static void released_twice_exactly_one_waiter_wins(void **state)
 
 /* ---- release and cancel ---- */
 
-static void release_wants_the_right_holder_and_token(void **state)
+static void release_requires_the_holders_session_and_token(void **state)
 {
     struct harness *h = *state;
     uint64_t holder = open_session(h, "c");
@@ -271,7 +271,7 @@ static void release_wants_the_right_holder_and_token(void **state)
     assert_true(release(h, holder, "l", token)->found);
 }
 
-static void cancel_leaves_the_queue_or_gives_the_lock_back(void **state)
+static void cancel_dequeues_a_waiter_or_releases_a_granted_lock(void **state)
 {
     struct harness *h = *state;
     uint64_t holder = open_session(h, "c");
@@ -306,7 +306,7 @@ static const struct vxc_result *legacy_acquire(struct harness *h, uint64_t sessi
                                        .b = ticket});
 }
 
-static void a_legacy_owner_asking_again_is_told_acquired(void **state)
+static void a_repeated_legacy_acquire_by_the_owner_returns_the_same_token(void **state)
 {
     struct harness *h = *state;
     uint64_t owner = open_session(h, "c");
@@ -445,7 +445,7 @@ static void a_long_queue_is_listed_in_pages(void **state)
     assert_int_equal(harness_ask(h, query)->code, VXC_ENOTFOUND);
 }
 
-static void names_up_to_64_kib_of_any_bytes(void **state)
+static void lock_names_may_be_any_bytes_up_to_64_kib(void **state)
 {
     static uint8_t name[VXC_NAME_SIZE_MAX];
     struct harness *h = *state;
@@ -467,7 +467,7 @@ static void names_up_to_64_kib_of_any_bytes(void **state)
     assert_int_equal(count_rows(h, VXC_DB_LOCKS, ""), 0);
 }
 
-static void watchers_hear_of_lock_and_unlock(void **state)
+static void watchers_get_lock_and_unlock_events(void **state)
 {
     struct harness *h = *state;
     uint64_t watcher = open_session(h, "c");
@@ -502,7 +502,7 @@ static void a_session_holds_a_bounded_number_of_locks(void **state)
     assert_true(acquire(h, session, "one more", 1, -1)->found);
 }
 
-static void a_queue_is_long_but_bounded(void **state)
+static void the_number_of_waiters_per_lock_is_limited(void **state)
 {
     struct harness *h = *state;
     uint64_t holder = open_session(h, "c");
@@ -864,25 +864,25 @@ int main(void)
         test(a_free_lock_is_acquired_with_a_rising_token),
         test(waiters_are_granted_in_fifo_order),
         test(without_wait_a_held_lock_is_refused),
-        test(the_same_session_waits_for_itself),
-        test(the_same_ticket_reattaches),
-        test(a_retried_acquire_follows_the_outcome),
+        test(a_second_acquire_by_the_holding_session_waits),
+        test(an_acquire_with_the_same_ticket_is_idempotent),
+        test(a_retried_acquire_returns_the_grant_made_meanwhile),
         test(an_acquire_needs_a_live_session_and_a_ticket),
-        test(a_wait_ends_at_its_deadline),
-        test(released_twice_exactly_one_waiter_wins),
-        test(release_wants_the_right_holder_and_token),
-        test(cancel_leaves_the_queue_or_gives_the_lock_back),
-        test(a_legacy_owner_asking_again_is_told_acquired),
+        test(a_lock_wait_times_out_at_its_deadline),
+        test(a_repeated_release_grants_the_lock_to_only_one_waiter),
+        test(release_requires_the_holders_session_and_token),
+        test(cancel_dequeues_a_waiter_or_releases_a_granted_lock),
+        test(a_repeated_legacy_acquire_by_the_owner_returns_the_same_token),
         test(a_created_lock_stays_until_destroyed),
         test(a_lock_row_is_laid_out_as_documented),
         test(info_and_list_show_holder_and_queue),
         test(a_long_queue_is_listed_in_pages),
-        test(names_up_to_64_kib_of_any_bytes),
-        test(watchers_hear_of_lock_and_unlock),
+        test(lock_names_may_be_any_bytes_up_to_64_kib),
+        test(watchers_get_lock_and_unlock_events),
         test(a_session_holds_a_bounded_number_of_locks),
-        test(a_retry_below_the_floor_is_answered_from_the_rows),
-        test(a_spared_holder_keeps_its_node_and_remembers_the_withdrawal),
-        test(a_queue_is_long_but_bounded),
+        test(an_acquire_retried_below_the_sequence_floor_uses_the_lock_state),
+        test(an_expiry_that_spares_a_lock_holder_removes_only_its_registrations),
+        test(the_number_of_waiters_per_lock_is_limited),
         cmocka_unit_test(locks_agree_with_a_naive_model),
     };
 

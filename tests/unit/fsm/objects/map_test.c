@@ -31,7 +31,7 @@ static int64_t size_of(struct fixture *f)
     return fixture_ask(f, &c)->number;
 }
 
-static void put_gives_the_old_value_when_asked(void **state)
+static void put_returns_the_old_value_on_request(void **state)
 {
     struct fixture *f = *state;
     const struct vxc_result *r = put(f, "k", "1", 0);
@@ -47,7 +47,7 @@ static void put_gives_the_old_value_when_asked(void **state)
     assert_int_equal(size_of(f), 1);
 }
 
-static void empty_keys_and_values_are_values(void **state)
+static void empty_keys_and_values_are_allowed(void **state)
 {
     struct fixture *f = *state;
 
@@ -58,7 +58,7 @@ static void empty_keys_and_values_are_values(void **state)
     assert_false(get(f, "x")->found);
 }
 
-static void put_if_absent_leaves_what_is_there(void **state)
+static void put_if_absent_keeps_an_existing_value_and_its_ttl(void **state)
 {
     struct fixture *f = *state;
     struct vxc_command c = fixture_command(VXC_OP_MAP_PUT_IF_ABSENT, "m", "k", "new");
@@ -74,7 +74,7 @@ static void put_if_absent_leaves_what_is_there(void **state)
     assert_slice_is(get(f, "k")->value, "new");
 }
 
-static void remove_and_replace_act_only_on_what_is_there(void **state)
+static void remove_and_replace_affect_only_existing_keys(void **state)
 {
     struct fixture *f = *state;
     struct vxc_command remove = fixture_command(VXC_OP_MAP_REMOVE, "m", "k", NULL);
@@ -182,7 +182,7 @@ static void destroy_frees_name_and_quota(void **state)
     assert_false(get(f, "a")->found);
 }
 
-static void the_quota_refuses_growth_and_nothing_else(void **state)
+static void the_quota_rejects_only_writes_that_grow_the_state(void **state)
 {
     struct fixture *f = *state;
     struct vxc_command remove = fixture_command(VXC_OP_MAP_REMOVE, "m", "k", NULL);
@@ -207,7 +207,7 @@ static void format_2_has_the_larger_quota(void **state)
     assert_int_equal(put(f, "j", "", 0)->code, VXC_ENOSPC);
 }
 
-static void long_keys_are_told_apart_by_their_whole(void **state)
+static void long_keys_that_differ_only_in_the_last_byte_are_distinct(void **state)
 {
     struct fixture *f = *state;
     char *a = malloc(VXC_KEY_SIZE_MAX + 1);
@@ -231,7 +231,7 @@ static void long_keys_are_told_apart_by_their_whole(void **state)
     free(b);
 }
 
-static void keys_with_one_hash_are_refused_and_not_mixed_up(void **state)
+static void a_hash_collision_of_long_keys_is_rejected(void **state)
 {
     struct fixture *f = *state;
     struct vxc_row_key row;
@@ -256,7 +256,7 @@ static void keys_with_one_hash_are_refused_and_not_mixed_up(void **state)
     assert_slice_is(get(f, key)->value, "1");
 }
 
-static void scans_come_in_pages_in_key_order(void **state)
+static void scans_are_paged_in_key_order(void **state)
 {
     struct fixture *f = *state;
     struct vxc_command scan = fixture_command(VXC_OP_MAP_SCAN, "m", NULL, NULL);
@@ -288,7 +288,7 @@ static void scans_come_in_pages_in_key_order(void **state)
     assert_int_equal(fixture_ask(f, &scan)->code, VXC_EINVAL);
 }
 
-static void a_scan_tells_when_entries_expire(void **state)
+static void a_timed_scan_returns_expiry_times(void **state)
 {
     struct fixture *f = *state;
     struct vxc_command scan = fixture_command(VXC_OP_MAP_SCAN, "m", NULL, NULL);
@@ -320,7 +320,7 @@ static void a_page_holds_at_least_one_row(void **state)
     assert_non_null(f->result.next.data);
 }
 
-static void namespaces_keep_maps_apart(void **state)
+static void maps_are_isolated_by_namespace(void **state)
 {
     struct fixture *f = *state;
     struct vxc_command ensure = fixture_command(VXC_OP_NAMESPACE_ENSURE, "app", NULL, NULL);
@@ -387,24 +387,24 @@ int main(void)
 {
 #define T(name) cmocka_unit_test_setup_teardown(name, fixture_setup, fixture_teardown)
     const struct CMUnitTest tests[] = {
-        T(put_gives_the_old_value_when_asked),
-        T(empty_keys_and_values_are_values),
-        T(put_if_absent_leaves_what_is_there),
-        T(remove_and_replace_act_only_on_what_is_there),
+        T(put_returns_the_old_value_on_request),
+        T(empty_keys_and_values_are_allowed),
+        T(put_if_absent_keeps_an_existing_value_and_its_ttl),
+        T(remove_and_replace_affect_only_existing_keys),
         T(conditional_writes_compare_bytes),
         T(a_put_without_ttl_cancels_the_ttl),
         T(a_ttl_counts_from_the_stamp_of_its_write),
-        T(a_scan_tells_when_entries_expire),
+        T(a_timed_scan_returns_expiry_times),
         T(a_negative_ttl_is_refused),
         T(clear_empties_in_one_step_and_forgets_ttls),
         T(destroy_frees_name_and_quota),
         T(format_2_has_the_larger_quota),
-        T(the_quota_refuses_growth_and_nothing_else),
-        T(long_keys_are_told_apart_by_their_whole),
-        T(keys_with_one_hash_are_refused_and_not_mixed_up),
-        T(scans_come_in_pages_in_key_order),
+        T(the_quota_rejects_only_writes_that_grow_the_state),
+        T(long_keys_that_differ_only_in_the_last_byte_are_distinct),
+        T(a_hash_collision_of_long_keys_is_rejected),
+        T(scans_are_paged_in_key_order),
         T(a_page_holds_at_least_one_row),
-        T(namespaces_keep_maps_apart),
+        T(maps_are_isolated_by_namespace),
         T(namespaces_are_found_by_id),
         T(lists_show_count_and_bytes),
     };

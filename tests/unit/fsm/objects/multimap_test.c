@@ -22,7 +22,7 @@ static const struct vxc_result *scan(struct fixture *f, enum vxc_scan_mode what)
     return fixture_ask(f, &c);
 }
 
-static void a_key_holds_several_values_each_once(void **state)
+static void a_key_holds_multiple_distinct_values(void **state)
 {
     struct fixture *f = *state;
 
@@ -43,7 +43,7 @@ static void a_key_holds_several_values_each_once(void **state)
     assert_false(run(f, VXC_OP_MULTIMAP_CONTAINS_ENTRY, "j", "1")->found);
 }
 
-static void the_last_value_takes_its_key_along(void **state)
+static void removing_the_last_value_removes_the_key(void **state)
 {
     struct fixture *f = *state;
 
@@ -76,7 +76,7 @@ static void remove_key_removes_its_values_and_no_others(void **state)
     assert_slice_is(fixture_item(f->result.value, 1), "3");
 }
 
-static void keys_come_once_and_in_order(void **state)
+static void a_key_scan_returns_each_key_once_in_order(void **state)
 {
     struct fixture *f = *state;
 
@@ -90,7 +90,7 @@ static void keys_come_once_and_in_order(void **state)
     assert_slice_is(fixture_item(f->result.value, 0), "1");
 }
 
-static void long_keys_and_values_keep_their_whole(void **state)
+static void long_keys_and_values_are_stored_in_full(void **state)
 {
     struct fixture *f = *state;
     char *key = malloc(VXC_KEY_SIZE_MAX + 1);
@@ -117,9 +117,11 @@ int main(void)
 {
 #define T(name) cmocka_unit_test_setup_teardown(name, fixture_setup, fixture_teardown)
     const struct CMUnitTest tests[] = {
-        T(a_key_holds_several_values_each_once),        T(the_last_value_takes_its_key_along),
-        T(remove_key_removes_its_values_and_no_others), T(keys_come_once_and_in_order),
-        T(long_keys_and_values_keep_their_whole),
+        T(a_key_holds_multiple_distinct_values),
+        T(removing_the_last_value_removes_the_key),
+        T(remove_key_removes_its_values_and_no_others),
+        T(a_key_scan_returns_each_key_once_in_order),
+        T(long_keys_and_values_are_stored_in_full),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

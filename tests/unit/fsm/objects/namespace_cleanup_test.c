@@ -74,7 +74,7 @@ static void watchers_learn_of_the_destroy_of_a_vanished_object(void **state)
     assert_int_equal(count_rows(h, VXC_DB_CLUSTER, ""), 0);
 }
 
-static void an_object_that_another_client_has_created_stays(void **state)
+static void an_object_also_created_without_the_transient_flag_survives_emptying(void **state)
 {
     struct harness *h = *state;
 
@@ -158,7 +158,7 @@ static void a_namespace_in_use_is_not_removed(void **state)
     assert_int_equal(count_rows(h, VXC_DB_NODES, ""), 0);
 }
 
-static void a_removed_namespace_leaves_nothing_and_takes_no_write(void **state)
+static void a_removed_namespace_leaves_no_rows_and_rejects_writes(void **state)
 {
     struct harness *h = *state;
     const uint64_t space = ensure(h, "shop");
@@ -204,11 +204,11 @@ int main(void)
     const struct CMUnitTest tests[] = {
         test(a_transient_object_vanishes_however_it_is_emptied),
         test(watchers_learn_of_the_destroy_of_a_vanished_object),
-        test(an_object_that_another_client_has_created_stays),
+        test(an_object_also_created_without_the_transient_flag_survives_emptying),
         test(a_prune_destroys_the_empty_objects_of_one_namespace),
         test(a_queued_event_of_a_removed_namespace_is_skipped),
         test(a_namespace_in_use_is_not_removed),
-        test(a_removed_namespace_leaves_nothing_and_takes_no_write),
+        test(a_removed_namespace_leaves_no_rows_and_rejects_writes),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -35,7 +35,7 @@ static void a_member_is_removed_once(void **state)
     assert_int_equal(run(f, VXC_OP_SET_SIZE, NULL)->number, 0);
 }
 
-static void members_come_in_order(void **state)
+static void a_scan_returns_members_in_order(void **state)
 {
     struct fixture *f = *state;
 
@@ -66,7 +66,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         T(a_member_is_added_once),
         T(a_member_is_removed_once),
-        T(members_come_in_order),
+        T(a_scan_returns_members_in_order),
         T(clear_and_destroy_work_as_for_maps),
     };
 

@@ -91,7 +91,7 @@ static void each_operation_sees_the_ones_before_it(void **state)
     vxc_buffer_free(&then.bytes);
 }
 
-static void compares_choose_the_list(void **state)
+static void compares_select_the_then_or_the_else_branch(void **state)
 {
     struct fixture *f = *state;
     struct list compares = {0}, then = {0}, otherwise = {0};
@@ -107,7 +107,7 @@ static void compares_choose_the_list(void **state)
     vxc_buffer_free(&otherwise.bytes);
 }
 
-static void every_compare_means_what_it_says(void **state)
+static void each_compare_operator_evaluates_correctly(void **state)
 {
     struct fixture *f = *state;
     struct vxc_command put = fixture_command(VXC_OP_MAP_PUT, "m", "k", "1");
@@ -162,7 +162,7 @@ static void nothing_is_written_when_one_operation_is_refused(void **state)
     vxc_buffer_free(&then.bytes);
 }
 
-static void a_compare_of_another_kind_is_refused(void **state)
+static void a_compare_operator_that_does_not_fit_the_operation_is_rejected(void **state)
 {
     struct fixture *f = *state;
     struct list compares = {0};
@@ -188,7 +188,7 @@ static void the_number_of_operations_is_bounded(void **state)
     vxc_buffer_free(&then.bytes);
 }
 
-static void answers_that_would_not_fit_a_reply_are_refused_before_the_writes(void **state)
+static void a_transaction_with_an_oversized_reply_is_rejected_without_effect(void **state)
 {
     struct fixture *f = *state;
     struct list then = {0};
@@ -214,12 +214,12 @@ int main(void)
 #define T(name) cmocka_unit_test_setup_teardown(name, fixture_setup, fixture_teardown)
     const struct CMUnitTest tests[] = {
         T(each_operation_sees_the_ones_before_it),
-        T(compares_choose_the_list),
-        T(every_compare_means_what_it_says),
+        T(compares_select_the_then_or_the_else_branch),
+        T(each_compare_operator_evaluates_correctly),
         T(nothing_is_written_when_one_operation_is_refused),
-        T(a_compare_of_another_kind_is_refused),
+        T(a_compare_operator_that_does_not_fit_the_operation_is_rejected),
         T(the_number_of_operations_is_bounded),
-        T(answers_that_would_not_fit_a_reply_are_refused_before_the_writes),
+        T(a_transaction_with_an_oversized_reply_is_rejected_without_effect),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

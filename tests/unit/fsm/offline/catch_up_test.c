@@ -120,7 +120,7 @@ static void check_map(struct world *w, const char *key, const char *value, int64
 
 /* ---- tests ---- */
 
-static void a_state_without_anything_gets_all_of_the_log(void **state)
+static void an_empty_state_applies_the_whole_log(void **state)
 {
     struct world *w = *state;
     struct vxc_fsm_catch_up_report report;
@@ -136,7 +136,7 @@ static void a_state_without_anything_gets_all_of_the_log(void **state)
     check_map(w, "k", "first", 1);
 }
 
-static void only_what_is_behind_the_state_is_applied(void **state)
+static void only_entries_after_the_applied_index_are_applied(void **state)
 {
     struct world *w = *state;
     const struct vxc_command count = {.op = VXC_OP_COUNTER_ADD, .name = text("c"), .a = 1};
@@ -185,7 +185,7 @@ static void a_long_log_is_committed_in_parts(void **state)
     free(commands);
 }
 
-static void a_log_that_begins_behind_the_state_is_refused(void **state)
+static void a_gap_between_the_state_and_the_log_is_rejected(void **state)
 {
     const struct vxc_log_base base = {.index = 9, .term = 3, .configuration = text("members")};
     struct world *w = *state;
@@ -201,7 +201,7 @@ static void a_log_that_begins_behind_the_state_is_refused(void **state)
                         "state is missing or is an outdated copy");
 }
 
-static void without_a_log_the_state_speaks_for_itself(void **state)
+static void without_a_log_the_report_describes_the_existing_state(void **state)
 {
     struct world *w = *state;
     struct vxc_fsm_catch_up_report report;
@@ -218,11 +218,11 @@ static void without_a_log_the_state_speaks_for_itself(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(a_state_without_anything_gets_all_of_the_log),
-        TEST(only_what_is_behind_the_state_is_applied),
+        TEST(an_empty_state_applies_the_whole_log),
+        TEST(only_entries_after_the_applied_index_are_applied),
         TEST(a_long_log_is_committed_in_parts),
-        TEST(a_log_that_begins_behind_the_state_is_refused),
-        TEST(without_a_log_the_state_speaks_for_itself),
+        TEST(a_gap_between_the_state_and_the_log_is_rejected),
+        TEST(without_a_log_the_report_describes_the_existing_state),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -194,7 +194,7 @@ static void entries_that_the_member_has_not_applied_are_left_out(void **state)
 }
 
 /* As during the installation of a snapshot, which replaces the state first. */
-static void a_state_of_another_term_proves_only_the_base(void **state)
+static void on_a_term_mismatch_only_the_log_base_counts_as_committed(void **state)
 {
     struct world *w = *state;
 
@@ -206,7 +206,7 @@ static void a_state_of_another_term_proves_only_the_base(void **state)
     assert_int_equal(w->replay.committed_index, 5);
 }
 
-static void a_tail_that_is_replaced_meanwhile_does_not_matter(void **state)
+static void replacing_the_uncommitted_tail_does_not_affect_the_replay(void **state)
 {
     struct world *w = *state;
 
@@ -221,7 +221,7 @@ static void a_tail_that_is_replaced_meanwhile_does_not_matter(void **state)
 
 /* ---- where it stops ---- */
 
-static void it_stops_within_an_entry_and_continues_from_there(void **state)
+static void replay_can_stop_within_an_entry_and_resume_there(void **state)
 {
     struct world *w = *state;
 
@@ -238,7 +238,7 @@ static void it_stops_within_an_entry_and_continues_from_there(void **state)
     assert_int_equal(counter(w), 24);
 }
 
-static void it_stops_before_the_first_later_stamp(void **state)
+static void replay_to_a_time_stops_before_the_first_later_entry(void **state)
 {
     struct world *w = *state;
 
@@ -251,7 +251,7 @@ static void it_stops_before_the_first_later_stamp(void **state)
     assert_int_equal(w->report.index, 7);
 }
 
-static void configurations_are_replayed_and_have_no_time(void **state)
+static void configuration_entries_are_replayed_but_have_no_timestamp(void **state)
 {
     struct world *w = *state;
 
@@ -273,7 +273,7 @@ static bool is_canceled(void *data)
     return true;
 }
 
-static void it_can_be_canceled(void **state)
+static void replay_can_be_canceled(void **state)
 {
     struct world *w = *state;
     struct vxc_fsm_catch_up_options limit = until(10, 0);
@@ -307,7 +307,7 @@ static void the_trailing_log_is_read_from_its_first_entry(void **state)
     assert_int_equal(counter(w), 78 * 3);
 }
 
-static void a_backup_after_the_committed_entries_is_refused(void **state)
+static void a_backup_newer_than_the_committed_entries_is_rejected(void **state)
 {
     struct world *w = *state;
 
@@ -316,7 +316,7 @@ static void a_backup_after_the_committed_entries_is_refused(void **state)
     assert_int_equal(prepare(w), VXC_EINVAL);
 }
 
-static void another_cluster_is_refused(void **state)
+static void a_log_of_another_cluster_is_rejected(void **state)
 {
     struct world *w = *state;
 
@@ -326,7 +326,7 @@ static void another_cluster_is_refused(void **state)
     assert_int_equal(prepare(w), VXC_EFOREIGN);
 }
 
-static void another_term_at_the_end_of_the_backup_is_refused(void **state)
+static void a_term_mismatch_between_backup_and_log_is_rejected(void **state)
 {
     struct world *w = *state;
 
@@ -337,7 +337,7 @@ static void another_term_at_the_end_of_the_backup_is_refused(void **state)
     assert_int_equal(prepare(w), VXC_EFOREIGN);
 }
 
-static void another_stamp_at_the_end_of_the_backup_is_refused(void **state)
+static void a_stamp_mismatch_between_backup_and_log_is_rejected(void **state)
 {
     struct world *w = *state;
 
@@ -359,7 +359,7 @@ static void a_partly_applied_entry_that_a_failover_replaced_is_refused(void **st
     assert_int_equal(prepare(w), VXC_EFOREIGN);
 }
 
-static void a_result_that_differs_from_the_member_is_refused(void **state)
+static void a_replayed_state_that_differs_from_the_members_state_is_rejected(void **state)
 {
     struct world *w = *state;
 
@@ -375,19 +375,19 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(entries_that_the_member_has_not_applied_are_left_out),
-        TEST(a_state_of_another_term_proves_only_the_base),
-        TEST(a_tail_that_is_replaced_meanwhile_does_not_matter),
-        TEST(it_stops_within_an_entry_and_continues_from_there),
-        TEST(it_stops_before_the_first_later_stamp),
-        TEST(configurations_are_replayed_and_have_no_time),
-        TEST(it_can_be_canceled),
+        TEST(on_a_term_mismatch_only_the_log_base_counts_as_committed),
+        TEST(replacing_the_uncommitted_tail_does_not_affect_the_replay),
+        TEST(replay_can_stop_within_an_entry_and_resume_there),
+        TEST(replay_to_a_time_stops_before_the_first_later_entry),
+        TEST(configuration_entries_are_replayed_but_have_no_timestamp),
+        TEST(replay_can_be_canceled),
         TEST(the_trailing_log_is_read_from_its_first_entry),
-        TEST(a_backup_after_the_committed_entries_is_refused),
-        TEST(another_cluster_is_refused),
-        TEST(another_term_at_the_end_of_the_backup_is_refused),
-        TEST(another_stamp_at_the_end_of_the_backup_is_refused),
+        TEST(a_backup_newer_than_the_committed_entries_is_rejected),
+        TEST(a_log_of_another_cluster_is_rejected),
+        TEST(a_term_mismatch_between_backup_and_log_is_rejected),
+        TEST(a_stamp_mismatch_between_backup_and_log_is_rejected),
         TEST(a_partly_applied_entry_that_a_failover_replaced_is_refused),
-        TEST(a_result_that_differs_from_the_member_is_refused),
+        TEST(a_replayed_state_that_differs_from_the_members_state_is_rejected),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

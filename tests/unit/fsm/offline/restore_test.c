@@ -50,7 +50,7 @@ static void bootstrap(struct harness *h)
     assert_int_equal(harness_run(h, command)->code, 0);
 }
 
-static void data_stays_and_the_cluster_is_another(void **state)
+static void restore_keeps_the_data_and_changes_the_cluster_id(void **state)
 {
     struct harness *h = *state;
     struct vxc_fsm_restore_report report;
@@ -66,7 +66,7 @@ static void data_stays_and_the_cluster_is_another(void **state)
     assert_memory_equal(vxc_fsm_cluster_id(h->f.fsm), NEW_ID, 16);
 }
 
-static void sessions_end_with_all_they_owned(void **state)
+static void restore_removes_all_sessions_and_everything_they_own(void **state)
 {
     struct harness *h = *state;
     struct vxc_fsm_restore_report report;
@@ -112,7 +112,7 @@ static uint64_t token_of_next_grant(struct harness *h)
 }
 
 /* The entry that a restored node has in its log, as every release applies it. */
-static void the_log_decides_where_tokens_go_on(void **state)
+static void the_restore_entry_sets_the_next_token_but_never_lowers_it(void **state)
 {
     struct harness *h = *state;
     struct vxc_command begin = {
@@ -132,7 +132,7 @@ static void the_log_decides_where_tokens_go_on(void **state)
     assert_int_equal(token_of_next_grant(h), 1700000000000001);
 }
 
-static void what_happened_is_recorded_with_its_reason(void **state)
+static void restore_records_its_origin_and_reason(void **state)
 {
     struct harness *h = *state;
     struct vxc_fsm_restore_report report;
@@ -151,7 +151,7 @@ static void what_happened_is_recorded_with_its_reason(void **state)
     assert_memory_equal(body.data + body.size - (sizeof reason - 1), reason, sizeof reason - 1);
 }
 
-static void a_hundred_thousand_registrations_end_in_several_commits(void **state)
+static void restore_removes_a_hundred_thousand_registrations(void **state)
 {
     struct harness *h = *state;
     struct vxc_fsm_restore_report report;
@@ -176,7 +176,7 @@ static void a_hundred_thousand_registrations_end_in_several_commits(void **state
     assert_int_equal(count_rows(h, VXC_DB_SESSIONS, ""), 0);
 }
 
-static void an_empty_state_can_begin_too(void **state)
+static void an_empty_state_can_be_restored(void **state)
 {
     struct harness *h = *state;
     struct vxc_fsm_restore_report report = restore(h, 12);
@@ -187,7 +187,7 @@ static void an_empty_state_can_begin_too(void **state)
 }
 
 /* Also from a snapshot of format 4, which has no record of them. */
-static void the_sites_that_voted_are_remembered(void **state)
+static void restore_remembers_the_voting_sites(void **state)
 {
     struct harness *h = *state;
     const struct vxc_intended_topology *intended;
@@ -207,7 +207,7 @@ static void the_sites_that_voted_are_remembered(void **state)
 }
 
 /* The snapshot has three voters, and a record from before the third was promoted. */
-static void the_voters_count_unless_the_record_has_a_vacancy(void **state)
+static void restore_discards_an_intended_topology_older_than_the_voters(void **state)
 {
     struct harness *h = *state;
     struct vxc_intended_topology stale = {.voters = 2};
@@ -228,14 +228,14 @@ static void the_voters_count_unless_the_record_has_a_vacancy(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(data_stays_and_the_cluster_is_another),
-        TEST(sessions_end_with_all_they_owned),
-        TEST(the_log_decides_where_tokens_go_on),
-        TEST(what_happened_is_recorded_with_its_reason),
-        TEST(a_hundred_thousand_registrations_end_in_several_commits),
-        TEST(an_empty_state_can_begin_too),
-        TEST(the_sites_that_voted_are_remembered),
-        TEST(the_voters_count_unless_the_record_has_a_vacancy),
+        TEST(restore_keeps_the_data_and_changes_the_cluster_id),
+        TEST(restore_removes_all_sessions_and_everything_they_own),
+        TEST(the_restore_entry_sets_the_next_token_but_never_lowers_it),
+        TEST(restore_records_its_origin_and_reason),
+        TEST(restore_removes_a_hundred_thousand_registrations),
+        TEST(an_empty_state_can_be_restored),
+        TEST(restore_remembers_the_voting_sites),
+        TEST(restore_discards_an_intended_topology_older_than_the_voters),
     };
 
     return fixture_run_in_all_formats(tests);

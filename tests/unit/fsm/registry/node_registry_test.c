@@ -27,7 +27,7 @@ static const struct vxc_result *leave(struct harness *h, uint64_t session)
     return run_as(h, session, (struct vxc_command){.op = VXC_OP_NODE_LEAVE});
 }
 
-static void join_gives_the_view_in_join_order(void **state)
+static void nodes_are_listed_in_join_order(void **state)
 {
     struct harness *h = *state;
     uint64_t first = open_session(h, "c");
@@ -47,7 +47,7 @@ static void join_gives_the_view_in_join_order(void **state)
     assert_string_equal(members(h), "zeta i1 alpha i2");
 }
 
-static void the_order_is_of_joining_even_after_leaving(void **state)
+static void a_node_that_rejoins_moves_to_the_end_of_the_list(void **state)
 {
     struct harness *h = *state;
     uint64_t sessions[3];
@@ -65,7 +65,7 @@ static void the_order_is_of_joining_even_after_leaving(void **state)
     assert_string_equal(members(h), "b x c x a x");
 }
 
-static void info_is_set_later_or_not_at_all(void **state)
+static void node_info_is_optional_and_can_be_set_after_the_join(void **state)
 {
     struct harness *h = *state;
     uint64_t session = open_session(h, "c");
@@ -127,7 +127,7 @@ static void all_watchers_see_the_same_ordered_views(void **state)
     assert_slice_is(h->events[4].value, "new");
 }
 
-static void a_rejoin_under_a_new_session_is_quiet(void **state)
+static void a_rejoin_under_a_new_session_sends_no_event(void **state)
 {
     struct harness *h = *state;
     uint64_t watcher = open_session(h, "w");
@@ -152,7 +152,7 @@ static void a_rejoin_under_a_new_session_is_quiet(void **state)
     assert_int_equal(h->events[2].type, VXC_EVENT_NODE_LEFT);
 }
 
-static void a_session_is_one_node_at_most(void **state)
+static void a_session_can_join_as_at_most_one_node(void **state)
 {
     struct harness *h = *state;
     uint64_t session = open_session(h, "c");
@@ -164,7 +164,7 @@ static void a_session_is_one_node_at_most(void **state)
     assert_string_equal(members(h), "n i");
 }
 
-static void the_first_member_finds_the_map_empty(void **state)
+static void only_the_first_node_to_join_clears_the_named_map(void **state)
 {
     struct harness *h = *state;
     uint64_t first = open_session(h, "c");
@@ -188,7 +188,7 @@ static void the_first_member_finds_the_map_empty(void **state)
     assert_int_equal(harness_ask(h, size)->number, 1);
 }
 
-static void leaving_takes_the_registrations_first(void **state)
+static void leave_removes_registrations_before_the_node_left_event(void **state)
 {
     struct harness *h = *state;
     uint64_t watcher = open_session(h, "w");
@@ -206,7 +206,7 @@ static void leaving_takes_the_registrations_first(void **state)
     assert_int_equal(h->f.fsm->stats.locks_held, 1); /* the session goes on */
 }
 
-static void namespaces_have_members_of_their_own(void **state)
+static void each_namespace_has_its_own_node_list(void **state)
 {
     struct harness *h = *state;
     uint64_t here = open_session(h, "c");
@@ -258,7 +258,7 @@ static void many_members_are_listed_whole_or_in_pages(void **state)
     assert_int_equal(seen, MEMBERS);
 }
 
-static void node_ids_take_a_bounded_room(void **state)
+static void the_total_size_of_node_ids_is_limited(void **state)
 {
     static uint8_t name[VXC_NAME_SIZE_MAX];
     struct harness *h = *state;
@@ -287,17 +287,17 @@ static void node_ids_take_a_bounded_room(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        test(join_gives_the_view_in_join_order),
-        test(the_order_is_of_joining_even_after_leaving),
-        test(info_is_set_later_or_not_at_all),
+        test(nodes_are_listed_in_join_order),
+        test(a_node_that_rejoins_moves_to_the_end_of_the_list),
+        test(node_info_is_optional_and_can_be_set_after_the_join),
         test(all_watchers_see_the_same_ordered_views),
-        test(a_rejoin_under_a_new_session_is_quiet),
-        test(a_session_is_one_node_at_most),
-        test(the_first_member_finds_the_map_empty),
-        test(leaving_takes_the_registrations_first),
-        test(namespaces_have_members_of_their_own),
+        test(a_rejoin_under_a_new_session_sends_no_event),
+        test(a_session_can_join_as_at_most_one_node),
+        test(only_the_first_node_to_join_clears_the_named_map),
+        test(leave_removes_registrations_before_the_node_left_event),
+        test(each_namespace_has_its_own_node_list),
         test(many_members_are_listed_whole_or_in_pages),
-        test(node_ids_take_a_bounded_room),
+        test(the_total_size_of_node_ids_is_limited),
     };
 
     return fixture_run_in_all_formats(tests);

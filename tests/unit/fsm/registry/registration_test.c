@@ -118,7 +118,7 @@ static void every_change_is_an_event_with_the_whole_list(void **state)
     assert_non_null(h->events[3].view.data);
 }
 
-static void a_watch_may_be_of_one_address(void **state)
+static void an_address_watch_gets_only_events_for_its_address(void **state)
 {
     struct harness *h = *state;
     uint64_t watcher = open_session(h, "w");
@@ -131,7 +131,7 @@ static void a_watch_may_be_of_one_address(void **state)
     assert_slice_is(h->events[0].name, "b");
 }
 
-static void expiry_is_one_event_per_address(void **state)
+static void session_expiry_sends_one_event_per_address(void **state)
 {
     struct harness *h = *state;
     uint64_t watcher = open_session(h, "w");
@@ -154,7 +154,7 @@ static void expiry_is_one_event_per_address(void **state)
     assert_int_equal(h->f.fsm->stats.registrations, 1);
 }
 
-static void a_returning_node_takes_its_own_over(void **state)
+static void re_adding_a_registration_moves_it_to_the_new_session(void **state)
 {
     struct harness *h = *state;
     uint64_t watcher = open_session(h, "w");
@@ -175,7 +175,7 @@ static void a_returning_node_takes_its_own_over(void **state)
     assert_int_equal(count_rows(h, VXC_DB_SESSIONS, "o"), 1); /* the watch */
 }
 
-static void resync_makes_the_own_set_exactly_that(void **state)
+static void resync_replaces_the_sessions_registrations_with_the_given_set(void **state)
 {
     struct harness *h = *state;
     uint64_t watcher = open_session(h, "w");
@@ -227,7 +227,7 @@ static void resync_takes_over_from_the_old_session(void **state)
     assert_int_equal(count_rows(h, VXC_DB_SESSIONS, ""), 0);
 }
 
-static void resync_refuses_what_it_cannot_do_as_a_whole(void **state)
+static void an_invalid_resync_is_rejected_without_effect(void **state)
 {
     struct harness *h = *state;
     uint64_t session = open_session(h, "c");
@@ -307,7 +307,7 @@ static void a_dump_continues_after_an_address_that_grew(void **state)
     vxc_buffer_free(&cursor);
 }
 
-static void addresses_up_to_64_kib_of_any_bytes(void **state)
+static void addresses_may_be_any_bytes_up_to_64_kib(void **state)
 {
     static uint8_t address[VXC_NAME_SIZE_MAX];
     struct harness *h = *state;
@@ -362,7 +362,7 @@ static void list_pages_through_addresses(void **state)
     assert_int_equal(seen, 10);
 }
 
-static void a_session_with_100000_addresses_ends_completely(void **state)
+static void expiry_removes_all_100000_registrations_of_a_session(void **state)
 {
     enum { ADDRESSES = 100000 };
     struct harness *h = *state;
@@ -393,18 +393,18 @@ int main(void)
     const struct CMUnitTest tests[] = {
         test(add_and_remove_are_idempotent),
         test(every_change_is_an_event_with_the_whole_list),
-        test(a_watch_may_be_of_one_address),
-        test(expiry_is_one_event_per_address),
-        test(a_returning_node_takes_its_own_over),
-        test(resync_makes_the_own_set_exactly_that),
+        test(an_address_watch_gets_only_events_for_its_address),
+        test(session_expiry_sends_one_event_per_address),
+        test(re_adding_a_registration_moves_it_to_the_new_session),
+        test(resync_replaces_the_sessions_registrations_with_the_given_set),
         test(resync_takes_over_from_the_old_session),
-        test(resync_refuses_what_it_cannot_do_as_a_whole),
+        test(an_invalid_resync_is_rejected_without_effect),
         test(bad_registrations_are_refused),
         test(the_list_of_an_address_is_bounded),
         test(a_dump_continues_after_an_address_that_grew),
-        test(addresses_up_to_64_kib_of_any_bytes),
+        test(addresses_may_be_any_bytes_up_to_64_kib),
         test(list_pages_through_addresses),
-        test(a_session_with_100000_addresses_ends_completely),
+        test(expiry_removes_all_100000_registrations_of_a_session),
     };
 
     return fixture_run_in_all_formats(tests);

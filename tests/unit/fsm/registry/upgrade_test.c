@@ -152,7 +152,7 @@ static void format_7_keeps_the_rows_of_format_6(void **state)
     assert_migration_keeps_rows(*state, VXC_FORMAT_ORDER);
 }
 
-static void a_later_format_needs_a_newer_version(void **state)
+static void an_upgrade_to_an_unknown_format_requires_a_newer_release(void **state)
 {
     struct vxc_command command = {.op = VXC_OP_UPGRADE, .a = VXC_FORMAT_LATEST + 1};
     struct vxc_buffer bytes = {0};
@@ -179,7 +179,7 @@ static void ignore_events(struct harness *h)
     h->f.fsm->hooks.on_event = NULL;
 }
 
-static void a_change_costs_the_same_at_any_size(void **state)
+static void the_cost_of_a_write_is_independent_of_registration_and_watch_counts(void **state)
 {
     struct harness *h = *state;
     const uint64_t session = open_session(h, "a");
@@ -206,7 +206,7 @@ static void a_change_costs_the_same_at_any_size(void **state)
     assert_int_equal(work_of(h, session, put), early[1]);
 }
 
-static void an_event_has_what_one_command_changed(void **state)
+static void a_delta_event_contains_the_changes_of_one_command(void **state)
 {
     struct harness *h = *state;
     const uint64_t watcher = open_session(h, "watcher");
@@ -343,9 +343,9 @@ int main(void)
         test(a_listing_continues_across_the_migration, 1),
         test(format_3_keeps_the_rows_of_format_2, 2),
         test(format_7_keeps_the_rows_of_format_6, 2),
-        cmocka_unit_test(a_later_format_needs_a_newer_version),
-        test(a_change_costs_the_same_at_any_size, 2),
-        test(an_event_has_what_one_command_changed, 2),
+        cmocka_unit_test(an_upgrade_to_an_unknown_format_requires_a_newer_release),
+        test(the_cost_of_a_write_is_independent_of_registration_and_watch_counts, 2),
+        test(a_delta_event_contains_the_changes_of_one_command, 2),
         test(address_watches_have_a_limit_of_their_own, 2),
         test(long_commands_pause_within_the_work_limit, 1),
         test(a_paused_state_machine_can_be_freed, 2),

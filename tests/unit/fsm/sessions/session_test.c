@@ -24,7 +24,7 @@ static void open_gives_an_id_and_remembers_name_and_secret(void **state)
     assert_int_equal(vxc_fsm_session(h->f.fsm, id + 1, &view), VXC_ESESSION);
 }
 
-static void the_process_of_a_session_survives_a_restart(void **state)
+static void the_process_info_of_a_session_survives_a_restart(void **state)
 {
     struct harness *h = *state;
     const struct vxc_command open = {.op = VXC_OP_SESSION_OPEN,
@@ -112,7 +112,7 @@ static void a_retried_command_takes_effect_once(void **state)
     assert_true(h->f.result.replayed);
 }
 
-static void below_the_floor_a_command_is_stale(void **state)
+static void a_sequence_at_or_below_the_floor_is_rejected(void **state)
 {
     struct harness *h = *state;
     uint64_t session = open_session(h, "c");
@@ -126,7 +126,7 @@ static void below_the_floor_a_command_is_stale(void **state)
     assert_int_equal(add_once(h, session + 1, 3, 0)->code, VXC_ESESSION);
 }
 
-static void a_full_window_is_busy_before_anything_is_done(void **state)
+static void a_full_reply_window_rejects_new_commands_without_effect(void **state)
 {
     struct harness *h = *state;
     uint64_t session = open_session(h, "c");
@@ -159,7 +159,7 @@ static void a_full_window_admits_the_oldest_unanswered_request(void **state)
     assert_int_equal(add_once(h, session, LAST + 1, 2)->code, VXC_EBUSY);
 }
 
-static void an_ordered_session_awaits_its_restart_across_a_node_restart(void **state)
+static void an_ordered_session_stays_blocked_until_a_retry_even_after_a_restart(void **state)
 {
     enum { REFUSED = VXC_SESSION_REPLIES_MAX + 1 };
     struct harness *h = *state;
@@ -183,7 +183,7 @@ static void an_ordered_session_awaits_its_restart_across_a_node_restart(void **s
     assert_int_equal(run_as(h, session, add)->number, REFUSED);
 }
 
-static void large_results_fill_the_window_by_their_bytes(void **state)
+static void large_results_fill_the_reply_window_by_size(void **state)
 {
     struct harness *h = *state;
     uint64_t session = open_session(h, "c");
@@ -206,7 +206,7 @@ static void large_results_fill_the_window_by_their_bytes(void **state)
     free(value);
 }
 
-static void failures_are_remembered_like_results(void **state)
+static void a_retry_of_a_failed_command_gets_the_cached_error(void **state)
 {
     struct harness *h = *state;
     uint64_t session = open_session(h, "c");
@@ -219,7 +219,7 @@ static void failures_are_remembered_like_results(void **state)
     assert_non_null(h->f.result.text);
 }
 
-static void a_sequence_that_comes_again_for_another_operation_is_refused(void **state)
+static void reusing_a_sequence_for_another_operation_is_rejected(void **state)
 {
     struct harness *h = *state;
     uint64_t session = open_session(h, "c");
@@ -238,7 +238,7 @@ static void a_sequence_that_comes_again_for_another_operation_is_refused(void **
     assert_true(h->f.result.replayed);
 }
 
-static void window_agrees_with_a_naive_one(void **state)
+static void the_reply_window_agrees_with_a_naive_model(void **state)
 {
     enum { SEQUENCES = 400, OP = VXC_OP_COUNTER_ADD };
     static const uint8_t bytes[300];
@@ -298,7 +298,7 @@ static void window_agrees_with_a_naive_one(void **state)
     vxc_reply_window_deinit(&window);
 }
 
-static void a_damaged_window_row_is_refused(void **state)
+static void a_corrupt_reply_window_row_is_rejected(void **state)
 {
     enum { OP = VXC_OP_COUNTER_ADD };
     struct vxc_reply_window window = {0};
@@ -329,7 +329,7 @@ static uint64_t now_ns(void)
 
 /* No bound is asserted: the machine is shared. The number is for the eye; it should stay below 100.
  */
-static void the_gate_costs_little(void **state)
+static void benchmark_of_session_admit_and_remember(void **state)
 {
     enum { SESSIONS = 1000, ROUNDS = 1000, IN_FLIGHT = 16 };
     struct harness *h = *state;
@@ -368,7 +368,7 @@ static void own_some_of_everything(struct harness *h, uint64_t session)
     (void)watch(h, session, VXC_WATCH_MAP, "m", NULL);
 }
 
-static void the_end_takes_all_away_in_order(void **state)
+static void expiry_releases_all_session_resources_with_events_in_order(void **state)
 {
     struct harness *h = *state;
     uint64_t watcher = open_session(h, "watcher");
@@ -403,7 +403,7 @@ static void the_end_takes_all_away_in_order(void **state)
     assert_int_equal(h->f.fsm->stats.registrations, 0);
 }
 
-static void expiring_twice_or_closing_the_dead_is_harmless(void **state)
+static void a_second_expiry_is_a_no_op_and_a_later_close_fails(void **state)
 {
     struct harness *h = *state;
     uint64_t session = open_session(h, "c");
@@ -414,7 +414,7 @@ static void expiring_twice_or_closing_the_dead_is_harmless(void **state)
     assert_int_equal(close_session(h, session)->code, VXC_ESESSION);
 }
 
-static void a_guard_spares_a_session_heard_since(void **state)
+static void a_conditional_expiry_spares_a_session_that_was_active_since(void **state)
 {
     struct harness *h = *state;
     uint64_t session = open_session(h, "c");
@@ -428,7 +428,7 @@ static void a_guard_spares_a_session_heard_since(void **state)
     assert_true(harness_run(h, expire)->found);
 }
 
-static void closing_is_answered_and_told(void **state)
+static void close_succeeds_and_sends_a_session_closed_event(void **state)
 {
     struct harness *h = *state;
     uint64_t session = open_session(h, "c");
@@ -441,7 +441,7 @@ static void closing_is_answered_and_told(void **state)
     assert_int_equal(harness_run(h, close)->code, VXC_ESESSION);
 }
 
-static void a_session_with_100000_locks_ends_completely(void **state)
+static void expiry_releases_all_100000_locks_of_a_session(void **state)
 {
     enum { LOCKS = 100000 };
     struct harness *h = *state;
@@ -472,7 +472,7 @@ static void a_session_with_100000_locks_ends_completely(void **state)
 
 /* ---- listing ---- */
 
-static void list_pages_through_all_by_id(void **state)
+static void list_pages_through_all_sessions_in_id_order(void **state)
 {
     struct harness *h = *state;
     struct vxc_command list = {.op = VXC_OP_SESSION_LIST, .b = UINT64_C(2) << 32};
@@ -596,7 +596,7 @@ static void act(struct harness *h, unsigned step, uint64_t session)
     fixture_pass_time(&h->f, 50);
 }
 
-static void rows_do_not_depend_on_when_they_were_written(void **state)
+static void the_digest_does_not_depend_on_commit_timing(void **state)
 {
     struct harness *rare = *state;
     struct harness often;
@@ -632,29 +632,29 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         test(open_gives_an_id_and_remembers_name_and_secret),
-        test(the_process_of_a_session_survives_a_restart),
+        test(the_process_info_of_a_session_survives_a_restart),
         test(open_refuses_bad_secrets_and_timeouts),
         test(a_legacy_node_has_one_session_per_namespace),
         test(a_retried_command_takes_effect_once),
-        test(below_the_floor_a_command_is_stale),
-        test(a_full_window_is_busy_before_anything_is_done),
+        test(a_sequence_at_or_below_the_floor_is_rejected),
+        test(a_full_reply_window_rejects_new_commands_without_effect),
         test(a_full_window_admits_the_oldest_unanswered_request),
-        test(an_ordered_session_awaits_its_restart_across_a_node_restart),
-        test(large_results_fill_the_window_by_their_bytes),
-        test(failures_are_remembered_like_results),
-        test(a_sequence_that_comes_again_for_another_operation_is_refused),
-        cmocka_unit_test(window_agrees_with_a_naive_one),
-        cmocka_unit_test(a_damaged_window_row_is_refused),
-        test(the_gate_costs_little),
-        test(the_end_takes_all_away_in_order),
-        test(expiring_twice_or_closing_the_dead_is_harmless),
-        test(a_guard_spares_a_session_heard_since),
-        test(closing_is_answered_and_told),
-        test(a_session_with_100000_locks_ends_completely),
-        test(list_pages_through_all_by_id),
+        test(an_ordered_session_stays_blocked_until_a_retry_even_after_a_restart),
+        test(large_results_fill_the_reply_window_by_size),
+        test(a_retry_of_a_failed_command_gets_the_cached_error),
+        test(reusing_a_sequence_for_another_operation_is_rejected),
+        cmocka_unit_test(the_reply_window_agrees_with_a_naive_model),
+        cmocka_unit_test(a_corrupt_reply_window_row_is_rejected),
+        test(benchmark_of_session_admit_and_remember),
+        test(expiry_releases_all_session_resources_with_events_in_order),
+        test(a_second_expiry_is_a_no_op_and_a_later_close_fails),
+        test(a_conditional_expiry_spares_a_session_that_was_active_since),
+        test(close_succeeds_and_sends_a_session_closed_event),
+        test(expiry_releases_all_100000_locks_of_a_session),
+        test(list_pages_through_all_sessions_in_id_order),
         test(get_shows_a_session_without_its_secret),
         test(every_row_can_be_described),
-        test(rows_do_not_depend_on_when_they_were_written),
+        test(the_digest_does_not_depend_on_commit_timing),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

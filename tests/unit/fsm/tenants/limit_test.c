@@ -60,7 +60,7 @@ static void append(struct vxc_buffer *list, struct vxc_command command)
 
 /* ---- namespace bytes ---- */
 
-static void each_item_fits_at_exactly_its_cost(void **state)
+static void each_item_is_charged_its_exact_cost_against_the_limit(void **state)
 {
     static const struct {
         uint16_t op;
@@ -433,7 +433,7 @@ static void limits_and_owners_begin_with_format_3(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(each_item_fits_at_exactly_its_cost),
+        TEST(each_item_is_charged_its_exact_cost_against_the_limit),
         TEST(a_namespace_above_its_limit_can_shrink),
         TEST(measuring_a_large_namespace_pauses),
         TEST(deadlines_of_cleared_maps_do_not_accumulate),

@@ -84,7 +84,7 @@ static struct vxc_user_view user(struct harness *h, const char *name)
 
 /* ---- tests ---- */
 
-static void a_user_lasts_with_all_that_it_has(void **state)
+static void grants_tokens_and_certificates_of_a_user_survive_a_restart(void **state)
 {
     struct harness *h = *state;
     struct wanted w = {{0}, {0}, {0}, {0}};
@@ -113,7 +113,7 @@ static void a_user_lasts_with_all_that_it_has(void **state)
     assert_int_equal(active_owner(h, "shop.example").size, 0);
 }
 
-static void what_is_kept_stays_and_the_oldest_tokens_leave(void **state)
+static void keep_flags_preserve_fields_and_the_oldest_tokens_are_evicted(void **state)
 {
     struct harness *h = *state;
     struct wanted w = {{0}, {0}, {0}, {0}};
@@ -162,7 +162,7 @@ static void a_certificate_belongs_to_one_user(void **state)
     assert_slice_is(active_owner(h, "one.example"), "b");
 }
 
-static void what_is_no_user_is_refused(void **state)
+static void invalid_user_definitions_are_rejected(void **state)
 {
     struct harness *h = *state;
     struct wanted w = {{0}, {0}, {0}, {0}};
@@ -199,7 +199,7 @@ static void what_is_no_user_is_refused(void **state)
     assert_true(vxc_fsm_user_changes(h->f.fsm) == changes);
 }
 
-static void users_are_as_many_as_their_bound(void **state)
+static void the_number_of_users_is_limited(void **state)
 {
     struct harness *h = *state;
     struct wanted w = {{0}, {0}, {0}, {0}};
@@ -256,7 +256,7 @@ static void a_dump_shows_a_user_without_its_hashes(void **state)
     vxc_buffer_free(&w.value);
 }
 
-static void users_are_listed_by_name_and_page(void **state)
+static void users_are_listed_in_pages_in_name_order(void **state)
 {
     struct harness *h = *state;
     struct wanted w = {{0}, {0}, {0}, {0}};
@@ -301,13 +301,13 @@ static void a_restored_state_keeps_its_users(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(a_user_lasts_with_all_that_it_has),
-        TEST(what_is_kept_stays_and_the_oldest_tokens_leave),
+        TEST(grants_tokens_and_certificates_of_a_user_survive_a_restart),
+        TEST(keep_flags_preserve_fields_and_the_oldest_tokens_are_evicted),
         TEST(a_certificate_belongs_to_one_user),
-        TEST(what_is_no_user_is_refused),
-        TEST(users_are_as_many_as_their_bound),
+        TEST(invalid_user_definitions_are_rejected),
+        TEST(the_number_of_users_is_limited),
         TEST(a_dump_shows_a_user_without_its_hashes),
-        TEST(users_are_listed_by_name_and_page),
+        TEST(users_are_listed_in_pages_in_name_order),
         TEST(a_restored_state_keeps_its_users),
     };
 

@@ -97,7 +97,7 @@ static void a_change_is_logged_with_the_address_of_a_client_that_has_left(void *
     assert_int_equal(logged(" audit "), 3);
 }
 
-static void requests_that_never_reach_the_log_are_logged(void **state)
+static void requests_rejected_before_the_raft_log_are_audited(void **state)
 {
     struct world *w = world_before_migration(state);
     const struct vxc_message set = user_set("shop");
@@ -138,7 +138,7 @@ static void unknown_outcomes_are_logged(void **state)
     assert_int_equal(logged("what=user_set name=shop result=EUNKNOWN"), 1);
 }
 
-static void the_largest_grants_continue_on_further_lines(void **state)
+static void a_long_grant_list_is_split_across_audit_lines(void **state)
 {
     enum { GRANTS = 12, NAME_SIZE = 160 };
     struct world *w = *state;
@@ -176,7 +176,7 @@ static void the_largest_grants_continue_on_further_lines(void **state)
     vxc_buffer_free(&item);
 }
 
-static void a_dump_cannot_hide_behind_a_cursor(void **state)
+static void a_dump_is_audited_even_if_it_has_a_cursor(void **state)
 {
     struct world *w = *state;
     struct vxc_message dump = message_of(VXC_KIND_DUMP);
@@ -223,7 +223,7 @@ static void get_prune_cursor(struct world *w, struct vxc_buffer *cursor)
     vxc_buffer_clear(&lines);
 }
 
-static void a_prune_is_logged_once_and_cannot_hide_behind_a_cursor(void **state)
+static void a_prune_is_audited_once_even_if_it_starts_with_a_cursor(void **state)
 {
     struct vxc_message m = message_of(VXC_KIND_USE_NAMESPACE);
     struct vxc_buffer cursor = {0};
@@ -294,7 +294,7 @@ static void greet_anonymously(struct world *w, uint64_t features)
     client_close(&c);
 }
 
-static void a_check_of_the_cluster_id_is_not_a_denial(void **state)
+static void a_cluster_id_probe_is_not_audited_as_a_denial(void **state)
 {
     enum { PROBE = 16 };
     struct world *w = *state;
@@ -309,7 +309,7 @@ static void a_check_of_the_cluster_id_is_not_a_denial(void **state)
     assert_int_equal(logged("what=hello name=- result=EDENIED"), 1);
 }
 
-static void a_noisy_client_hides_no_other_and_its_count_is_logged(void **state)
+static void denials_are_rate_limited_per_client_and_the_omitted_count_is_logged(void **state)
 {
     struct world *w = *state;
 
@@ -332,7 +332,7 @@ static void a_noisy_client_hides_no_other_and_its_count_is_logged(void **state)
     assert_int_equal(logged("name=/at-the-end result=EDENIED left_out=0 "), 1);
 }
 
-static void counters_are_bounded_and_no_client_can_take_them_all(void **state)
+static void rate_limit_counters_are_bounded_and_one_user_cannot_exhaust_them(void **state)
 {
     struct world *w = *state;
 
@@ -354,16 +354,16 @@ static void counters_are_bounded_and_no_client_can_take_them_all(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(a_check_of_the_cluster_id_is_not_a_denial),
+        TEST(a_cluster_id_probe_is_not_audited_as_a_denial),
         TEST(a_change_is_logged_with_the_address_of_a_client_that_has_left),
-        TEST(requests_that_never_reach_the_log_are_logged),
+        TEST(requests_rejected_before_the_raft_log_are_audited),
         TEST(unknown_outcomes_are_logged),
-        TEST(the_largest_grants_continue_on_further_lines),
-        TEST(a_dump_cannot_hide_behind_a_cursor),
-        TEST(a_prune_is_logged_once_and_cannot_hide_behind_a_cursor),
+        TEST(a_long_grant_list_is_split_across_audit_lines),
+        TEST(a_dump_is_audited_even_if_it_has_a_cursor),
+        TEST(a_prune_is_audited_once_even_if_it_starts_with_a_cursor),
         TEST(a_refused_resume_names_the_session),
-        TEST(a_noisy_client_hides_no_other_and_its_count_is_logged),
-        TEST(counters_are_bounded_and_no_client_can_take_them_all),
+        TEST(denials_are_rate_limited_per_client_and_the_omitted_count_is_logged),
+        TEST(rate_limit_counters_are_bounded_and_one_user_cannot_exhaust_them),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -15,7 +15,7 @@
 
 /* ---- tests ---- */
 
-static void a_token_gives_the_rights_of_its_user(void **state)
+static void a_token_grants_the_permissions_of_its_user(void **state)
 {
     struct world *w = *state;
     struct client c;
@@ -34,7 +34,7 @@ static void a_token_gives_the_rights_of_its_user(void **state)
     client_close(&c);
 }
 
-static void who_reads_makes_no_namespace(void **state)
+static void a_read_only_user_creates_no_namespace(void **state)
 {
     struct world *w = *state;
     struct client c;
@@ -53,7 +53,7 @@ static void who_reads_makes_no_namespace(void **state)
     client_close(&c);
 }
 
-static void a_wrong_token_is_told_with_each_request(void **state)
+static void a_wrong_token_is_reported_on_every_request(void **state)
 {
     static const char *const wrong[] = {"shop." OTHER, "nobody." SECRET,   "shop",
                                         "." SECRET,    "shop." SECRET "A", "two words." SECRET};
@@ -78,7 +78,7 @@ static void a_wrong_token_is_told_with_each_request(void **state)
     client_close(&c);
 }
 
-static void a_prefix_is_for_names_that_begin_so(void **state)
+static void a_prefix_grant_covers_only_names_with_that_prefix(void **state)
 {
     struct world *w = *state;
     struct vxc_message m;
@@ -129,7 +129,7 @@ static uint32_t send_transaction(struct client *c, const char *first, const char
     return id;
 }
 
-static void one_foreign_name_refuses_a_transaction(void **state)
+static void one_name_without_permission_rejects_the_whole_transaction(void **state)
 {
     struct world *w = *state;
     struct vxc_message m;
@@ -165,7 +165,7 @@ static uint32_t send_fenced_put(struct client *c, const char *lock, const char *
     return id;
 }
 
-static void a_fenced_write_also_needs_to_read_its_lock(void **state)
+static void a_fenced_write_also_needs_read_permission_on_its_lock(void **state)
 {
     struct world *w = *state;
     struct client c;
@@ -247,7 +247,7 @@ static void a_foreign_session_cannot_be_expired_while_it_opens(void **state)
     client_close(&other);
 }
 
-static void a_resumed_session_brings_the_rights_of_its_namespace(void **state)
+static void a_resumed_session_uses_the_permissions_for_its_own_namespace(void **state)
 {
     struct world *w = *state;
     struct vxc_msg_session_reply s;
@@ -279,7 +279,7 @@ static void a_resumed_session_brings_the_rights_of_its_namespace(void **state)
     client_close(&c);
 }
 
-static void a_changed_user_comes_again(void **state)
+static void changing_a_user_closes_its_connections_and_applies_on_reconnect(void **state)
 {
     struct world *w = *state;
     struct client c, stranger, admin;
@@ -333,7 +333,7 @@ static void set_certificate(struct world *w, const char *name, const char *certi
     client_close(&c);
 }
 
-static void a_certificate_says_who_it_is(void **state)
+static void a_client_certificate_determines_the_user(void **state)
 {
     struct world *w = *state;
     struct vxc_message m;
@@ -376,7 +376,7 @@ static void a_certificate_says_who_it_is(void **state)
     client_close(&c);
 }
 
-static void the_usual_client_writes_until_it_is_a_user(void **state)
+static void the_generic_client_certificate_may_write_until_a_user_is_defined(void **state)
 {
     struct world *w = *state;
     struct client c;
@@ -396,7 +396,7 @@ static void the_usual_client_writes_until_it_is_a_user(void **state)
     client_close(&c);
 }
 
-static void a_refused_certificate_is_of_no_use(void **state)
+static void a_revoked_certificate_is_denied_even_with_a_valid_token(void **state)
 {
     struct world *w = *state;
     struct vxc_message m = message_of(VXC_KIND_USER_SET);
@@ -443,7 +443,7 @@ static void a_refused_certificate_is_of_no_use(void **state)
     client_close(&admin);
 }
 
-static void a_migrated_state_proves_support_for_users(void **state)
+static void users_can_be_created_once_the_state_is_migrated(void **state)
 {
     struct world *w = *state;
 
@@ -451,7 +451,7 @@ static void a_migrated_state_proves_support_for_users(void **state)
     SET_USER(w, "a", {VXC_LEVEL_READ, "*", ""});
 }
 
-static void users_wait_for_all_members(void **state)
+static void creating_a_user_requires_all_members_to_be_upgraded(void **state)
 {
     struct world *w = world_before_migration(state);
     struct client c;
@@ -473,21 +473,21 @@ static void users_wait_for_all_members(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(a_token_gives_the_rights_of_its_user),
-        TEST(who_reads_makes_no_namespace),
-        TEST(a_wrong_token_is_told_with_each_request),
-        TEST(a_prefix_is_for_names_that_begin_so),
-        TEST(one_foreign_name_refuses_a_transaction),
-        TEST(a_fenced_write_also_needs_to_read_its_lock),
+        TEST(a_token_grants_the_permissions_of_its_user),
+        TEST(a_read_only_user_creates_no_namespace),
+        TEST(a_wrong_token_is_reported_on_every_request),
+        TEST(a_prefix_grant_covers_only_names_with_that_prefix),
+        TEST(one_name_without_permission_rejects_the_whole_transaction),
+        TEST(a_fenced_write_also_needs_read_permission_on_its_lock),
         TEST(sessions_of_other_namespaces_are_not_shown),
         TEST(a_foreign_session_cannot_be_expired_while_it_opens),
-        TEST(a_resumed_session_brings_the_rights_of_its_namespace),
-        TEST(a_changed_user_comes_again),
-        TEST(a_certificate_says_who_it_is),
-        TEST(the_usual_client_writes_until_it_is_a_user),
-        TEST(a_refused_certificate_is_of_no_use),
-        TEST(a_migrated_state_proves_support_for_users),
-        TEST(users_wait_for_all_members),
+        TEST(a_resumed_session_uses_the_permissions_for_its_own_namespace),
+        TEST(changing_a_user_closes_its_connections_and_applies_on_reconnect),
+        TEST(a_client_certificate_determines_the_user),
+        TEST(the_generic_client_certificate_may_write_until_a_user_is_defined),
+        TEST(a_revoked_certificate_is_denied_even_with_a_valid_token),
+        TEST(users_can_be_created_once_the_state_is_migrated),
+        TEST(creating_a_user_requires_all_members_to_be_upgraded),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

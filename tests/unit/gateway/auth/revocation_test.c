@@ -145,7 +145,7 @@ static void expect_identity(struct world *w, const char *names, const char *user
 
 /* ---- requests ---- */
 
-static void a_write_behind_a_revocation_is_not_proposed(void **state)
+static void a_write_received_after_a_revocation_is_not_proposed(void **state)
 {
     struct world *w = *state;
     struct client c, other, admin;
@@ -213,7 +213,7 @@ static void a_write_waits_until_a_new_primary_has_applied_its_log(void **state)
     client_close(&c);
 }
 
-static void a_waiting_read_does_not_see_past_a_revocation(void **state)
+static void a_pending_read_is_not_answered_after_a_revocation(void **state)
 {
     struct world *w = *state;
     struct client c, admin;
@@ -324,7 +324,7 @@ static void repeated_hellos_and_resumes_do_not_scan_the_session_again(void **sta
     client_close(&c);
 }
 
-static void refused_resumes_do_not_keep_a_lock(void **state)
+static void rejected_resumes_do_not_keep_a_lock_holders_session_alive(void **state)
 {
     struct world *w = *state;
     const struct vxc_message acquire = acquire_of("l");
@@ -561,7 +561,7 @@ static void assigning_a_name_to_a_user_closes_its_connections(void **state)
     client_close(&admin);
 }
 
-static void a_refusal_covers_every_certificate_of_the_key(void **state)
+static void revoking_a_key_denies_every_certificate_with_that_key(void **state)
 {
     struct world *w = *state;
     struct client c, admin;
@@ -586,7 +586,7 @@ static void a_refusal_covers_every_certificate_of_the_key(void **state)
     client_close(&admin);
 }
 
-static void a_mixed_cluster_refuses_what_needs_format_3(void **state)
+static void a_mixed_cluster_rejects_user_changes_that_need_format_3(void **state)
 {
     struct world *w = *state;
     const struct granted monitor = {VXC_LEVEL_MONITOR, "*", ""};
@@ -608,7 +608,7 @@ static void a_mixed_cluster_refuses_what_needs_format_3(void **state)
     client_close(&other);
 }
 
-static void a_mixed_cluster_keeps_the_generic_name_with_its_user(void **state)
+static void a_mixed_cluster_refuses_to_unassign_the_generic_certificate_name(void **state)
 {
     struct client admin;
 
@@ -659,16 +659,16 @@ static int setup_format_1(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(a_write_behind_a_revocation_is_not_proposed),
+        TEST(a_write_received_after_a_revocation_is_not_proposed),
         TEST(a_write_proceeds_after_a_change_that_failed),
         TEST(a_write_waits_until_a_new_primary_has_applied_its_log),
-        TEST(a_waiting_read_does_not_see_past_a_revocation),
+        TEST(a_pending_read_is_not_answered_after_a_revocation),
         TEST(no_event_follows_a_revocation_in_the_same_turn),
         TEST(a_session_resumes_only_with_permission_for_all_it_owns),
         cmocka_unit_test_setup_teardown(a_session_resumes_only_with_permission_for_all_it_owns,
                                         setup_format_1, world_teardown),
         TEST(repeated_hellos_and_resumes_do_not_scan_the_session_again),
-        TEST(refused_resumes_do_not_keep_a_lock),
+        TEST(rejected_resumes_do_not_keep_a_lock_holders_session_alive),
         TEST(a_change_that_keeps_the_permission_loses_no_event),
         TEST(events_from_a_time_without_permission_are_never_replayed),
         TEST(another_identity_does_not_inherit_a_watch),
@@ -677,11 +677,12 @@ int main(void)
         TEST(a_wider_grant_reveals_no_history_from_before_a_takeover),
         TEST(removing_a_user_gives_its_certificate_no_other_identity),
         TEST(assigning_a_name_to_a_user_closes_its_connections),
-        TEST(a_refusal_covers_every_certificate_of_the_key),
-        cmocka_unit_test_setup_teardown(a_mixed_cluster_refuses_what_needs_format_3, setup_format_1,
-                                        world_teardown),
-        cmocka_unit_test_setup_teardown(a_mixed_cluster_keeps_the_generic_name_with_its_user,
+        TEST(revoking_a_key_denies_every_certificate_with_that_key),
+        cmocka_unit_test_setup_teardown(a_mixed_cluster_rejects_user_changes_that_need_format_3,
                                         setup_format_1, world_teardown),
+        cmocka_unit_test_setup_teardown(
+            a_mixed_cluster_refuses_to_unassign_the_generic_certificate_name, setup_format_1,
+            world_teardown),
         TEST(a_denied_connection_is_closed_after_a_second),
     };
 

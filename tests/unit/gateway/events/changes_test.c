@@ -171,7 +171,7 @@ static void every_write_reports_the_previous_state(void **state)
     client_close(&old.client);
 }
 
-static void legacy_requests_and_lists_report_it_too(void **state)
+static void legacy_writes_transactions_and_syncs_report_the_old_value(void **state)
 {
     static const uint16_t lists[] = {VXC_OP_TRANSACTION, VXC_OP_STATE_SYNC};
     const struct vxc_command parts[] = {fixture_command(VXC_OP_MAP_PUT, "m", "k", "b"),
@@ -206,7 +206,7 @@ static void legacy_requests_and_lists_report_it_too(void **state)
     client_close(&old.client);
 }
 
-static void a_put_after_the_deadline_follows_the_expiry(void **state)
+static void a_put_after_the_deadline_is_reported_after_the_expiry_event(void **state)
 {
     struct world *w = *state;
     struct watcher old;
@@ -221,7 +221,7 @@ static void a_put_after_the_deadline_follows_the_expiry(void **state)
 }
 
 /* Reads still return such an entry, and it gets no expiry event. */
-static void a_write_to_an_entry_whose_expiry_is_delayed_follows_its_event(void **state)
+static void a_delayed_expiry_event_is_sent_before_a_write_to_the_same_key(void **state)
 {
     struct world *w = *state;
     struct watcher old;
@@ -241,7 +241,7 @@ static void a_write_to_an_entry_whose_expiry_is_delayed_follows_its_event(void *
 
 /* ---- replay and restart ---- */
 
-static void a_new_primary_replays_each_watch_in_its_form(void **state)
+static void a_new_primary_replays_events_at_each_watchs_detail_level(void **state)
 {
     struct world *w = *state;
     struct watcher plain, existed, old;
@@ -315,7 +315,7 @@ static uint64_t history_cost(struct world *w, const char *key)
     return vxc_history_bytes(w->state.fsm) - before;
 }
 
-static void an_old_value_is_kept_only_while_a_watch_of_its_key_asks(void **state)
+static void an_old_value_is_stored_only_while_a_watch_on_its_key_requests_it(void **state)
 {
     struct world *w = *state;
     struct watcher existed, old;
@@ -392,7 +392,7 @@ static void the_old_value_is_omitted_if_both_do_not_fit_in_a_frame(void **state)
 }
 
 /* The request fits in a frame, but its event has more fields. */
-static void the_value_is_omitted_if_it_does_not_fit_beside_its_key(void **state)
+static void the_value_is_omitted_if_it_does_not_fit_in_a_frame_with_its_key(void **state)
 {
     struct vxc_message m = message_of(VXC_KIND_MAP_PUT);
     struct world *w = *state;
@@ -423,15 +423,15 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         test(every_write_reports_the_previous_state),
-        test(legacy_requests_and_lists_report_it_too),
-        test(a_put_after_the_deadline_follows_the_expiry),
-        test(a_write_to_an_entry_whose_expiry_is_delayed_follows_its_event),
-        test(a_new_primary_replays_each_watch_in_its_form),
+        test(legacy_writes_transactions_and_syncs_report_the_old_value),
+        test(a_put_after_the_deadline_is_reported_after_the_expiry_event),
+        test(a_delayed_expiry_event_is_sent_before_a_write_to_the_same_key),
+        test(a_new_primary_replays_events_at_each_watchs_detail_level),
         test(the_detail_of_a_watch_survives_a_restart),
-        test(an_old_value_is_kept_only_while_a_watch_of_its_key_asks),
+        test(an_old_value_is_stored_only_while_a_watch_on_its_key_requests_it),
         test(a_flood_of_old_values_is_bounded_and_resyncs_only_their_watchers),
         test(the_old_value_is_omitted_if_both_do_not_fit_in_a_frame),
-        test(the_value_is_omitted_if_it_does_not_fit_beside_its_key),
+        test(the_value_is_omitted_if_it_does_not_fit_in_a_frame_with_its_key),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

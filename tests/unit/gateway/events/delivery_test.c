@@ -128,7 +128,7 @@ static void expect_added(struct client *c, uint32_t request_id)
 
 /* ---- tests ---- */
 
-static void the_last_list_of_a_turn_is_told_and_before_the_replies(void **state)
+static void registration_lists_are_coalesced_per_turn_and_precede_the_replies(void **state)
 {
     struct world *w = *state;
     struct client node;
@@ -217,7 +217,7 @@ static void a_new_identity_gets_lists_once_the_queue_has_drained(void **state)
     client_close(&admin);
 }
 
-static void a_read_comes_behind_what_it_shows_and_before_what_it_does_not(void **state)
+static void a_read_reply_is_ordered_between_earlier_and_later_events(void **state)
 {
     struct world *w = *state;
     struct client node;
@@ -243,7 +243,7 @@ static void a_read_comes_behind_what_it_shows_and_before_what_it_does_not(void *
 }
 
 /* As docs/reference/protocol.md warns: whoever keeps lists must not keep this reply's. */
-static void a_read_that_waits_for_its_round_comes_behind_newer_lists(void **state)
+static void a_read_that_awaits_its_quorum_round_is_answered_after_newer_events(void **state)
 {
     struct world *w = *state;
     struct client node;
@@ -265,7 +265,7 @@ static void a_read_that_waits_for_its_round_comes_behind_newer_lists(void **stat
     client_close(&node);
 }
 
-static void other_events_keep_their_place(void **state)
+static void a_coalesced_list_keeps_its_position_before_later_events(void **state)
 {
     struct world *w = *state;
     struct client node;
@@ -289,7 +289,7 @@ static void other_events_keep_their_place(void **state)
     client_close(&other);
 }
 
-static void lists_come_in_the_order_of_their_last_changes(void **state)
+static void coalesced_lists_are_sent_in_the_order_of_their_last_changes(void **state)
 {
     struct world *w = *state;
     struct client node;
@@ -312,7 +312,7 @@ static void lists_come_in_the_order_of_their_last_changes(void **state)
     client_close(&other);
 }
 
-static void who_does_not_read_gets_the_last_list_when_he_does(void **state)
+static void a_blocked_client_gets_only_the_latest_list_when_it_resumes_reading(void **state)
 {
     struct world *w = *state;
     struct client node;
@@ -336,7 +336,7 @@ static void who_does_not_read_gets_the_last_list_when_he_does(void **state)
     client_close(&other);
 }
 
-static void more_addresses_than_are_coalesced_are_all_sent(void **state)
+static void addresses_beyond_the_coalescing_limit_are_all_sent(void **state)
 {
     struct world *w = *state;
     struct client node;
@@ -364,7 +364,7 @@ static void more_addresses_than_are_coalesced_are_all_sent(void **state)
     client_close(&other);
 }
 
-static void what_waited_when_the_connection_broke_is_resumed(void **state)
+static void events_queued_at_a_disconnect_are_delivered_on_resume(void **state)
 {
     struct world *w = *state;
     struct client node;
@@ -398,7 +398,7 @@ static void what_waited_when_the_connection_broke_is_resumed(void **state)
     client_close(&other);
 }
 
-static void who_is_sent_away_gets_what_waited(void **state)
+static void queued_events_are_sent_before_a_step_down_closes_the_connection(void **state)
 {
     struct world *w = *state;
     struct client node;
@@ -454,7 +454,7 @@ static void join(struct client *c, struct vxc_slice node_id)
     (void)client_send(c, &m);
 }
 
-static void deltas_are_not_coalesced_and_precede_the_departure(void **state)
+static void deltas_are_not_coalesced_and_precede_the_node_left_event(void **state)
 {
     struct world *w = *state;
     struct client node;
@@ -628,7 +628,7 @@ static void pass_time(struct world *w, uint64_t ms)
     world_settle(w);
 }
 
-static void a_burst_throttles_its_writer_and_disconnects_nobody(void **state)
+static void a_burst_throttles_its_writer_and_disconnects_no_client(void **state)
 {
     struct world *w = *state;
     struct vxc_message m;
@@ -670,7 +670,7 @@ static void a_watcher_that_stops_reading_is_disconnected(void **state)
     expect_cut(&b, "stopped reading");
 }
 
-static void a_watcher_cannot_throttle_writers_for_ever(void **state)
+static void a_slow_watcher_cannot_throttle_writers_forever(void **state)
 {
     struct burst b;
 
@@ -725,7 +725,7 @@ static void queued_replies_stop_the_reading_of_requests(void **state)
 
 /* ---- while the end of a session is paused ---- */
 
-static void reads_never_see_half_a_session(void **state)
+static void reads_never_see_a_partially_closed_session(void **state)
 {
     struct world *w = *state;
     struct vxc_message get = message_of(VXC_KIND_REGISTRATION_GET);
@@ -775,27 +775,27 @@ static void reads_never_see_half_a_session(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        test(the_last_list_of_a_turn_is_told_and_before_the_replies),
+        test(registration_lists_are_coalesced_per_turn_and_precede_the_replies),
         test(a_queued_list_is_not_built_after_the_identity_changed),
         test(a_new_identity_gets_lists_once_the_queue_has_drained),
-        test(a_read_comes_behind_what_it_shows_and_before_what_it_does_not),
-        test(a_read_that_waits_for_its_round_comes_behind_newer_lists),
-        test(other_events_keep_their_place),
-        test(lists_come_in_the_order_of_their_last_changes),
-        test(who_does_not_read_gets_the_last_list_when_he_does),
-        test(more_addresses_than_are_coalesced_are_all_sent),
-        test(what_waited_when_the_connection_broke_is_resumed),
-        test(who_is_sent_away_gets_what_waited),
-        test(deltas_are_not_coalesced_and_precede_the_departure),
+        test(a_read_reply_is_ordered_between_earlier_and_later_events),
+        test(a_read_that_awaits_its_quorum_round_is_answered_after_newer_events),
+        test(a_coalesced_list_keeps_its_position_before_later_events),
+        test(coalesced_lists_are_sent_in_the_order_of_their_last_changes),
+        test(a_blocked_client_gets_only_the_latest_list_when_it_resumes_reading),
+        test(addresses_beyond_the_coalescing_limit_are_all_sent),
+        test(events_queued_at_a_disconnect_are_delivered_on_resume),
+        test(queued_events_are_sent_before_a_step_down_closes_the_connection),
+        test(deltas_are_not_coalesced_and_precede_the_node_left_event),
         test(every_member_event_has_its_own_list),
         test(member_lists_beyond_the_limit_are_skipped),
         test(a_delayed_join_reply_has_the_list_of_its_epoch),
-        test(a_burst_throttles_its_writer_and_disconnects_nobody),
+        test(a_burst_throttles_its_writer_and_disconnects_no_client),
         test(a_watcher_that_stops_reading_is_disconnected),
-        test(a_watcher_cannot_throttle_writers_for_ever),
+        test(a_slow_watcher_cannot_throttle_writers_forever),
         test(the_backlog_has_a_hard_limit),
         test(queued_replies_stop_the_reading_of_requests),
-        test(reads_never_see_half_a_session),
+        test(reads_never_see_a_partially_closed_session),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

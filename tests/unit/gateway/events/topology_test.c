@@ -32,7 +32,7 @@ static void open_and_list(struct world *w, struct client *c, uint64_t features)
     client_expect(c, client_send(c, &m), VXC_KIND_PAGE_REPLY, &m);
 }
 
-static void a_change_is_sent_once_to_the_clients_that_asked_for_it(void **state)
+static void a_topology_change_is_sent_once_to_subscribed_clients(void **state)
 {
     struct world *w = *state;
     struct client current, older, closed;
@@ -64,7 +64,7 @@ static void a_change_is_sent_once_to_the_clients_that_asked_for_it(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(a_change_is_sent_once_to_the_clients_that_asked_for_it),
+        TEST(a_topology_change_is_sent_once_to_subscribed_clients),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

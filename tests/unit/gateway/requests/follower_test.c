@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-static void losing_the_role_refuses_reads_and_tells_where_to_go(void **state)
+static void a_step_down_rejects_pending_reads_and_names_the_new_primary(void **state)
 {
     struct world *w = *state;
     struct client c;
@@ -30,7 +30,7 @@ static void losing_the_role_refuses_reads_and_tells_where_to_go(void **state)
     client_close(&c);
 }
 
-static void stale_reads_are_answered_by_any_node_and_say_what_they_saw(void **state)
+static void stale_reads_are_answered_by_any_node_with_the_applied_index(void **state)
 {
     struct world *w = *state;
     struct vxc_message m = get_of("k");
@@ -60,7 +60,7 @@ static uint64_t say_hello_with_limit(struct client *c, uint32_t max_staleness_ms
     return m.hello_reply.epoch;
 }
 
-static void a_read_that_would_be_too_stale_is_linearizable(void **state)
+static void a_stale_read_beyond_the_lag_limit_becomes_linearizable(void **state)
 {
     const uint8_t stale = VXC_FRAME_REQUEST | VXC_FRAME_STALE;
     const struct vxc_message m = get_of("k");
@@ -84,7 +84,7 @@ static void a_read_that_would_be_too_stale_is_linearizable(void **state)
     client_close(&c);
 }
 
-static void a_connection_does_not_outlive_its_epoch(void **state)
+static void a_connection_is_closed_when_the_epoch_changes(void **state)
 {
     struct world *w = *state;
     struct client c;
@@ -103,7 +103,7 @@ static void a_connection_does_not_outlive_its_epoch(void **state)
 }
 
 /* The lag measurement starts such rounds. */
-static void a_round_without_reads_does_not_count_for_the_next_replica(void **state)
+static void a_round_confirmed_before_a_replica_change_answers_no_later_read(void **state)
 {
     struct world *w = *state;
     struct client c;
@@ -120,7 +120,7 @@ static void a_round_without_reads_does_not_count_for_the_next_replica(void **sta
     client_close(&c);
 }
 
-static void stale_writes_are_writes(void **state)
+static void a_follower_rejects_a_write_despite_the_stale_flag(void **state)
 {
     struct world *w = *state;
     struct vxc_message m = put_of("k", "v");
@@ -133,7 +133,7 @@ static void stale_writes_are_writes(void **state)
     client_close(&c);
 }
 
-static void the_original_protocol_is_redirected(void **state)
+static void a_follower_redirects_legacy_requests(void **state)
 {
     static const uint16_t kinds[] = {VXC_KIND_LEGACY_MAP_GET, VXC_KIND_LEGACY_MAP_PUT,
                                      VXC_KIND_JOIN,           VXC_KIND_LEGACY_LOCK_ACQUIRE,
@@ -177,7 +177,7 @@ static void ping_status_and_members_are_answered_by_any_node(void **state)
     client_close(&c);
 }
 
-static void a_backup_answers_hello_and_proposes_nothing(void **state)
+static void a_follower_answers_hello_and_proposes_nothing(void **state)
 {
     struct world *w = *state;
     struct client c;
@@ -218,7 +218,7 @@ static void hello_reports_the_primary_only_with_a_cluster_id(void **state)
     client_close(&c);
 }
 
-static void a_namespace_that_a_backup_has_not_got_is_empty_until_it_has(void **state)
+static void a_namespace_unknown_to_a_follower_reads_as_empty_until_replicated(void **state)
 {
     struct world *w = *state;
     struct vxc_message m;
@@ -257,17 +257,17 @@ static void a_namespace_that_a_backup_has_not_got_is_empty_until_it_has(void **s
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(losing_the_role_refuses_reads_and_tells_where_to_go),
-        TEST(stale_reads_are_answered_by_any_node_and_say_what_they_saw),
-        TEST(a_read_that_would_be_too_stale_is_linearizable),
-        TEST(a_connection_does_not_outlive_its_epoch),
-        TEST(a_round_without_reads_does_not_count_for_the_next_replica),
-        TEST(stale_writes_are_writes),
-        TEST(the_original_protocol_is_redirected),
+        TEST(a_step_down_rejects_pending_reads_and_names_the_new_primary),
+        TEST(stale_reads_are_answered_by_any_node_with_the_applied_index),
+        TEST(a_stale_read_beyond_the_lag_limit_becomes_linearizable),
+        TEST(a_connection_is_closed_when_the_epoch_changes),
+        TEST(a_round_confirmed_before_a_replica_change_answers_no_later_read),
+        TEST(a_follower_rejects_a_write_despite_the_stale_flag),
+        TEST(a_follower_redirects_legacy_requests),
         TEST(ping_status_and_members_are_answered_by_any_node),
-        TEST(a_backup_answers_hello_and_proposes_nothing),
+        TEST(a_follower_answers_hello_and_proposes_nothing),
         TEST(hello_reports_the_primary_only_with_a_cluster_id),
-        TEST(a_namespace_that_a_backup_has_not_got_is_empty_until_it_has),
+        TEST(a_namespace_unknown_to_a_follower_reads_as_empty_until_replicated),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -99,7 +99,7 @@ static void put(struct world *w, const char *space, uint16_t op, const char *nam
 
 /* ---- processes ---- */
 
-static void a_session_keeps_its_process_without_a_connection(void **state)
+static void a_disconnected_session_keeps_its_process_info(void **state)
 {
     struct world *w = *state;
     struct client app, viewer;
@@ -118,7 +118,7 @@ static void a_session_keeps_its_process_without_a_connection(void **state)
     client_close(&viewer);
 }
 
-static void a_session_has_no_process_in_an_older_format(void **state)
+static void a_session_has_no_process_info_in_an_older_format(void **state)
 {
     struct world *w = world_before_migration(state);
     struct client app;
@@ -387,7 +387,7 @@ static const char *found_locks(struct client *c, uint8_t what, uint64_t holder, 
     return keys_of(c, &m, &m.lock_search.cursor, &pages);
 }
 
-static void a_search_covers_the_namespaces_that_the_user_may_read(void **state)
+static void a_lock_search_covers_only_namespaces_that_the_user_may_read(void **state)
 {
     struct world *w = *state;
     static struct client shop, bank, tenant; /* outlive a failure */
@@ -619,8 +619,8 @@ static void keeping_a_ttl_is_refused_in_an_older_format(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(a_session_keeps_its_process_without_a_connection),
-        TEST(a_session_has_no_process_in_an_older_format),
+        TEST(a_disconnected_session_keeps_its_process_info),
+        TEST(a_session_has_no_process_info_in_an_older_format),
         TEST(connections_are_sorted_by_their_current_rate),
         TEST(connections_are_sorted_by_bytes),
         TEST(a_long_program_name_is_truncated),
@@ -628,7 +628,7 @@ int main(void)
         TEST(pipelined_connection_lists_yield_to_other_clients),
         TEST(a_tenant_sees_only_the_connections_of_its_namespace),
         TEST(awaited_locks_are_found_without_reading_the_others),
-        TEST(a_search_covers_the_namespaces_that_the_user_may_read),
+        TEST(a_lock_search_covers_only_namespaces_that_the_user_may_read),
         TEST(usage_is_measured_in_bounded_pages),
         TEST(every_list_takes_a_prefix),
         TEST(a_prefix_bounds_the_work_of_a_page),

@@ -94,7 +94,7 @@ static void members_are_listed_with_role_and_address(void **state)
     client_close(&c);
 }
 
-static void a_member_is_noted_before_it_is_added(void **state)
+static void a_member_row_is_committed_before_the_configuration_change(void **state)
 {
     struct world *w = *state;
     struct vxc_member_view view;
@@ -137,7 +137,7 @@ static void ids_of_members_are_never_used_again(void **state)
     client_close(&c);
 }
 
-static void an_add_that_was_refused_is_asked_again_under_its_id(void **state)
+static void a_retried_member_add_reuses_the_id_of_the_failed_attempt(void **state)
 {
     struct world *w = *state;
     struct client c;
@@ -156,7 +156,7 @@ static void an_add_that_was_refused_is_asked_again_under_its_id(void **state)
     client_close(&c);
 }
 
-static void a_removal_that_stopped_half_way_goes_on(void **state)
+static void a_retry_completes_an_interrupted_member_removal(void **state)
 {
     struct world *w = *state;
     struct vxc_member_view view;
@@ -178,7 +178,7 @@ static void a_removal_that_stopped_half_way_goes_on(void **state)
     client_close(&c);
 }
 
-static void a_new_primary_forgets_who_was_removed(void **state)
+static void a_new_primary_marks_members_outside_the_configuration_as_removed(void **state)
 {
     struct world *w = *state;
     uint8_t life[8] = {1};
@@ -201,7 +201,7 @@ static void a_new_primary_forgets_who_was_removed(void **state)
     assert_true(view.is_removed);
 }
 
-static void one_change_of_the_members_at_a_time(void **state)
+static void a_concurrent_membership_change_is_rejected_as_busy(void **state)
 {
     struct world *w = *state;
     struct vxc_message m;
@@ -223,7 +223,7 @@ static void one_change_of_the_members_at_a_time(void **state)
     client_close(&b);
 }
 
-static void a_change_waits_for_its_turn_and_what_follows_waits_for_it(void **state)
+static void a_membership_change_is_serialized_with_pipelined_requests(void **state)
 {
     struct world *w = *state;
     struct vxc_message m = put_of("k", "v");
@@ -246,7 +246,7 @@ static void a_change_waits_for_its_turn_and_what_follows_waits_for_it(void **sta
     client_close(&c);
 }
 
-static void a_refused_change_says_why(void **state)
+static void a_rejected_membership_change_reports_the_reason(void **state)
 {
     struct world *w = *state;
     struct client c;
@@ -277,7 +277,7 @@ static void a_transfer_is_answered_when_the_role_has_changed(void **state)
     client_close(&c);
 }
 
-static void a_transfer_that_nobody_takes_times_out(void **state)
+static void a_transfer_that_does_not_complete_times_out(void **state)
 {
     struct world *w = *state;
     struct client c;
@@ -327,7 +327,7 @@ static void a_write_waits_for_the_outcome_of_a_remote_transfer(void **state)
     client_close(&c);
 }
 
-static void a_change_whose_client_left_ends_all_the_same(void **state)
+static void a_membership_change_completes_after_its_client_disconnects(void **state)
 {
     struct world *w = *state;
     struct vxc_member_view view;
@@ -356,7 +356,7 @@ static void a_change_whose_client_left_ends_all_the_same(void **state)
     client_close(&other);
 }
 
-static void a_checkpoint_says_where_it_is(void **state)
+static void a_checkpoint_reply_contains_its_log_index(void **state)
 {
     struct world *w = *state;
     struct vxc_message m = message_of(VXC_KIND_CHECKPOINT);
@@ -380,19 +380,19 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(members_are_listed_with_role_and_address),
-        TEST(a_member_is_noted_before_it_is_added),
+        TEST(a_member_row_is_committed_before_the_configuration_change),
         TEST(ids_of_members_are_never_used_again),
-        TEST(an_add_that_was_refused_is_asked_again_under_its_id),
-        TEST(a_removal_that_stopped_half_way_goes_on),
-        TEST(a_new_primary_forgets_who_was_removed),
-        TEST(one_change_of_the_members_at_a_time),
-        TEST(a_change_waits_for_its_turn_and_what_follows_waits_for_it),
-        TEST(a_refused_change_says_why),
+        TEST(a_retried_member_add_reuses_the_id_of_the_failed_attempt),
+        TEST(a_retry_completes_an_interrupted_member_removal),
+        TEST(a_new_primary_marks_members_outside_the_configuration_as_removed),
+        TEST(a_concurrent_membership_change_is_rejected_as_busy),
+        TEST(a_membership_change_is_serialized_with_pipelined_requests),
+        TEST(a_rejected_membership_change_reports_the_reason),
         TEST(a_transfer_is_answered_when_the_role_has_changed),
-        TEST(a_transfer_that_nobody_takes_times_out),
+        TEST(a_transfer_that_does_not_complete_times_out),
         TEST(a_write_waits_for_the_outcome_of_a_remote_transfer),
-        TEST(a_change_whose_client_left_ends_all_the_same),
-        TEST(a_checkpoint_says_where_it_is),
+        TEST(a_membership_change_completes_after_its_client_disconnects),
+        TEST(a_checkpoint_reply_contains_its_log_index),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -205,7 +205,7 @@ static void a_waiting_write_is_not_proposed_after_a_failover(void **state)
     client_close(&c);
 }
 
-static void replies_kept_between_two_writes_are_limited(void **state)
+static void buffered_read_replies_between_two_writes_are_limited(void **state)
 {
     enum { GETS = 2 * VXC_CONN_OUTBOUND_BYTES_MAX / VXC_MIB };
     static const uint8_t value[VXC_MIB];
@@ -262,7 +262,7 @@ static void a_deposed_primary_reports_no_index_beyond_its_events(void **state)
     client_close(&c);
 }
 
-static void a_size_between_writes_waits_for_the_count_of_expired_rows(void **state)
+static void a_map_size_between_writes_waits_for_the_count_of_expired_rows(void **state)
 {
     struct world *w = *state;
     struct vxc_message m = message_of(VXC_KIND_MAP_SIZE);
@@ -363,7 +363,7 @@ static bool has_found(struct world *w, struct client *c)
     return m.value_reply.value.present;
 }
 
-static void a_new_primary_holds_only_the_reads_of_overdue_entries(void **state)
+static void a_new_primary_delays_only_reads_of_overdue_entries(void **state)
 {
     struct world *w = *state;
     static struct client c; /* the teardown closes it after a failure */
@@ -430,18 +430,18 @@ static void a_write_waits_while_marked_rows_fill_its_namespace(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        test(a_new_primary_holds_only_the_reads_of_overdue_entries),
+        test(a_new_primary_delays_only_reads_of_overdue_entries),
         test(a_primary_that_cannot_log_the_expiry_serves_the_entry),
         test(a_write_waits_while_marked_rows_fill_its_namespace),
         test(large_reads_are_spread_over_turns),
         test(a_light_reader_is_not_starved_between_heavy_ones),
         test(a_write_waits_behind_large_reads),
         test(scans_between_two_writes_are_limited),
-        test(a_size_between_writes_waits_for_the_count_of_expired_rows),
+        test(a_map_size_between_writes_waits_for_the_count_of_expired_rows),
         test(a_scan_reaches_its_first_row_over_several_turns),
         test(a_waiting_write_is_not_proposed_after_a_failover),
         test(a_deposed_primary_reports_no_index_beyond_its_events),
-        test(replies_kept_between_two_writes_are_limited),
+        test(buffered_read_replies_between_two_writes_are_limited),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-static void a_node_alone_answers_reads_at_once(void **state)
+static void a_single_node_answers_reads_at_once(void **state)
 {
     struct world *w = *state;
     struct client c;
@@ -20,7 +20,7 @@ static void a_node_alone_answers_reads_at_once(void **state)
     client_close(&c);
 }
 
-static void a_read_waits_for_its_round(void **state)
+static void a_read_waits_for_its_quorum_round(void **state)
 {
     struct world *w = *state;
     struct client c;
@@ -89,7 +89,7 @@ static void replies_keep_the_order_of_requests(void **state)
     client_close(&c);
 }
 
-static void what_was_looked_at_early_is_refused_with_its_round(void **state)
+static void a_read_evaluated_early_is_rejected_if_its_round_fails(void **state)
 {
     struct world *w = *state;
     struct vxc_gateway_stats stats;
@@ -114,7 +114,7 @@ static void what_was_looked_at_early_is_refused_with_its_round(void **state)
     client_close(&c);
 }
 
-static void a_write_given_up_early_lets_no_read_overtake_the_write_before_it(void **state)
+static void an_early_write_failure_keeps_pipelined_reads_in_order(void **state)
 {
     const struct vxc_result full = {.code = VXC_ENOSPC, .text = "no space"};
     struct world *w = *state;
@@ -141,7 +141,7 @@ static void a_write_given_up_early_lets_no_read_overtake_the_write_before_it(voi
     client_close(&c);
 }
 
-static void many_reads_and_writes_in_one_pipeline_keep_their_values(void **state)
+static void pipelined_reads_each_see_the_preceding_write(void **state)
 {
     enum { COUNT = 100 };
     struct world *w = *state;
@@ -174,7 +174,7 @@ static void many_reads_and_writes_in_one_pipeline_keep_their_values(void **state
     client_close(&c);
 }
 
-static void a_round_that_ends_before_the_write_in_front_still_counts(void **state)
+static void a_read_confirmed_before_the_preceding_write_commits_sees_that_write(void **state)
 {
     struct world *w = *state;
     struct client c;
@@ -194,7 +194,7 @@ static void a_round_that_ends_before_the_write_in_front_still_counts(void **stat
     client_close(&c);
 }
 
-static void a_read_whose_client_left_is_forgotten(void **state)
+static void a_pending_read_is_freed_when_its_client_disconnects(void **state)
 {
     struct world *w = *state;
     struct vxc_gateway_stats stats;
@@ -210,7 +210,7 @@ static void a_read_whose_client_left_is_forgotten(void **state)
     assert_int_equal(stats.inflight_bytes, 0);
 }
 
-static void a_refused_round_refuses_its_reads(void **state)
+static void a_failed_quorum_round_rejects_only_its_own_reads(void **state)
 {
     struct world *w = *state;
     struct client c;
@@ -231,7 +231,7 @@ static void a_refused_round_refuses_its_reads(void **state)
     client_close(&c);
 }
 
-static void a_new_primary_that_is_not_ready_says_busy(void **state)
+static void a_new_primary_answers_busy_until_it_is_ready(void **state)
 {
     struct world *w = *state;
     struct client c;
@@ -247,17 +247,17 @@ static void a_new_primary_that_is_not_ready_says_busy(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(a_node_alone_answers_reads_at_once),
-        TEST(a_read_waits_for_its_round),
+        TEST(a_single_node_answers_reads_at_once),
+        TEST(a_read_waits_for_its_quorum_round),
         TEST(a_later_round_answers_earlier_reads_too),
         TEST(replies_keep_the_order_of_requests),
-        TEST(what_was_looked_at_early_is_refused_with_its_round),
-        TEST(a_write_given_up_early_lets_no_read_overtake_the_write_before_it),
-        TEST(many_reads_and_writes_in_one_pipeline_keep_their_values),
-        TEST(a_round_that_ends_before_the_write_in_front_still_counts),
-        TEST(a_read_whose_client_left_is_forgotten),
-        TEST(a_refused_round_refuses_its_reads),
-        TEST(a_new_primary_that_is_not_ready_says_busy),
+        TEST(a_read_evaluated_early_is_rejected_if_its_round_fails),
+        TEST(an_early_write_failure_keeps_pipelined_reads_in_order),
+        TEST(pipelined_reads_each_see_the_preceding_write),
+        TEST(a_read_confirmed_before_the_preceding_write_commits_sees_that_write),
+        TEST(a_pending_read_is_freed_when_its_client_disconnects),
+        TEST(a_failed_quorum_round_rejects_only_its_own_reads),
+        TEST(a_new_primary_answers_busy_until_it_is_ready),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -39,7 +39,7 @@ static struct vxc_message plain(uint16_t kind)
     return m;
 }
 
-static void every_request_agrees_with_its_operation(void **state)
+static void every_request_schema_is_consistent_with_its_operation(void **state)
 {
     size_t count;
     const struct vxc_message_schema *all = vxc_message_schemas(&count);
@@ -78,7 +78,7 @@ static void every_request_agrees_with_its_operation(void **state)
 }
 
 /* A grant for a prefix is compared with the first field. */
-static void a_request_about_an_object_begins_with_its_name(void **state)
+static void the_first_field_of_an_object_request_is_the_object_name(void **state)
 {
     static const struct vxc_slice first = {(const uint8_t *)"first", 5};
     size_t count;
@@ -102,7 +102,7 @@ static void a_request_about_an_object_begins_with_its_name(void **state)
     }
 }
 
-static void fields_land_where_the_operation_reads_them(void **state)
+static void request_fields_are_mapped_to_the_command_fields(void **state)
 {
     struct vxc_message m = vxc_message_of(VXC_KIND_MAP_REPLACE_IF);
     struct vxc_command c;
@@ -123,7 +123,7 @@ static void fields_land_where_the_operation_reads_them(void **state)
     assert_int_equal(c.a, 5);
 }
 
-static void choices_out_of_range_are_refused_with_a_text(void **state)
+static void out_of_range_fields_are_rejected_with_an_error_message(void **state)
 {
     struct vxc_message m = vxc_message_of(VXC_KIND_MAP_SCAN);
     struct vxc_command c;
@@ -167,7 +167,7 @@ static void transactions_take_data_operations_only(void **state)
     vxc_buffer_free(&scratch);
 }
 
-static void a_fence_takes_data_writes_only_and_keeps_their_reserves(void **state)
+static void only_data_writes_can_be_fenced_and_they_keep_their_write_class(void **state)
 {
     struct vxc_message m = plain(VXC_KIND_FENCED_WRITE);
     struct vxc_command c;
@@ -249,12 +249,12 @@ static void a_state_sync_that_only_deletes_is_allowed_on_a_full_disk(void **stat
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_request_agrees_with_its_operation),
-        cmocka_unit_test(a_request_about_an_object_begins_with_its_name),
-        cmocka_unit_test(fields_land_where_the_operation_reads_them),
-        cmocka_unit_test(choices_out_of_range_are_refused_with_a_text),
+        cmocka_unit_test(every_request_schema_is_consistent_with_its_operation),
+        cmocka_unit_test(the_first_field_of_an_object_request_is_the_object_name),
+        cmocka_unit_test(request_fields_are_mapped_to_the_command_fields),
+        cmocka_unit_test(out_of_range_fields_are_rejected_with_an_error_message),
         cmocka_unit_test(transactions_take_data_operations_only),
-        cmocka_unit_test(a_fence_takes_data_writes_only_and_keeps_their_reserves),
+        cmocka_unit_test(only_data_writes_can_be_fenced_and_they_keep_their_write_class),
         cmocka_unit_test(the_format_is_also_checked_inside_a_transaction),
         cmocka_unit_test(a_state_sync_that_only_deletes_is_allowed_on_a_full_disk),
     };

@@ -133,7 +133,7 @@ static uint64_t ask_number(struct world *w, uint16_t op, const char *name, const
     return r->number != 0 ? (uint64_t)r->number : r->found;
 }
 
-static void every_operation_of_a_state_sync_means_something(void **state)
+static void every_state_sync_operation_is_translated_and_applied(void **state)
 {
     struct world *w = *state;
     struct vxc_sync_operation making[] = {
@@ -201,7 +201,7 @@ static void every_operation_of_a_state_sync_means_something(void **state)
     client_close(&c);
 }
 
-static void a_sync_of_nothing_is_acknowledged(void **state)
+static void an_empty_state_sync_is_acknowledged(void **state)
 {
     struct world *w = *state;
     struct client c;
@@ -221,8 +221,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_state_sync_is_one_entry_applied_once),
         TEST(legacy_removals_are_audited_after_the_client_has_left),
-        TEST(every_operation_of_a_state_sync_means_something),
-        TEST(a_sync_of_nothing_is_acknowledged),
+        TEST(every_state_sync_operation_is_translated_and_applied),
+        TEST(an_empty_state_sync_is_acknowledged),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

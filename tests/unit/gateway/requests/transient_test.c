@@ -52,7 +52,7 @@ static struct vxc_list list_of(uint16_t kind, struct vxc_buffer *raw)
     return (struct vxc_list){1, vxc_buffer_slice(raw)};
 }
 
-static void only_writes_that_can_create_an_object_have_the_flag(void **state)
+static void only_writes_that_can_create_an_object_get_the_transient_flag(void **state)
 {
     static const struct {
         uint16_t kind;
@@ -88,7 +88,7 @@ static void only_writes_that_can_create_an_object_have_the_flag(void **state)
     client_close(&c);
 }
 
-static void other_flags_are_kept(void **state)
+static void the_transient_flag_preserves_other_command_flags(void **state)
 {
     struct client c;
 
@@ -107,7 +107,7 @@ static void a_client_without_the_feature_creates_permanent_objects(void **state)
     client_close(&c);
 }
 
-static void the_flag_begins_with_the_migration(void **state)
+static void the_transient_flag_is_set_only_after_the_format_migration(void **state)
 {
     struct world *w = world_before_migration(state);
     struct client c;
@@ -126,10 +126,10 @@ static void the_flag_begins_with_the_migration(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(only_writes_that_can_create_an_object_have_the_flag),
-        TEST(other_flags_are_kept),
+        TEST(only_writes_that_can_create_an_object_get_the_transient_flag),
+        TEST(the_transient_flag_preserves_other_command_flags),
         TEST(a_client_without_the_feature_creates_permanent_objects),
-        TEST(the_flag_begins_with_the_migration),
+        TEST(the_transient_flag_is_set_only_after_the_format_migration),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -107,12 +107,12 @@ static void run_beside_a_cached_client(struct world *w, uint16_t kind)
     client_close(&cached);
 }
 
-static void cold_readers_take_turns_and_a_cached_one_does_not_wait(void **state)
+static void uncached_readers_share_turns_and_do_not_delay_a_cached_reader(void **state)
 {
     run_beside_a_cached_client(*state, VXC_KIND_MAP_GET);
 }
 
-static void cold_writers_take_turns_and_a_cached_one_does_not_wait(void **state)
+static void uncached_writers_share_turns_and_do_not_delay_a_cached_writer(void **state)
 {
     run_beside_a_cached_client(*state, VXC_KIND_MAP_PUT);
 }
@@ -129,7 +129,7 @@ static void await_replies(struct world *w, struct client *c, unsigned count)
     }
 }
 
-static void reads_between_two_writes_take_many_turns(void **state)
+static void uncached_reads_between_two_writes_are_spread_over_turns(void **state)
 {
     struct world *w = *state;
     struct client c;
@@ -143,7 +143,7 @@ static void reads_between_two_writes_take_many_turns(void **state)
     client_close(&c);
 }
 
-static void a_search_of_a_multimap_takes_many_turns(void **state)
+static void an_uncached_multimap_search_is_spread_over_turns(void **state)
 {
     struct world *w = *state;
     struct vxc_message m = message_of(VXC_KIND_LEGACY_CONTAINS_VALUE);
@@ -206,10 +206,10 @@ static void paused_writes_are_rejected_after_a_failover(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        test(cold_readers_take_turns_and_a_cached_one_does_not_wait),
-        test(cold_writers_take_turns_and_a_cached_one_does_not_wait),
-        test(reads_between_two_writes_take_many_turns),
-        test(a_search_of_a_multimap_takes_many_turns),
+        test(uncached_readers_share_turns_and_do_not_delay_a_cached_reader),
+        test(uncached_writers_share_turns_and_do_not_delay_a_cached_writer),
+        test(uncached_reads_between_two_writes_are_spread_over_turns),
+        test(an_uncached_multimap_search_is_spread_over_turns),
         test(an_unpaged_list_is_prefetched_and_can_be_abandoned),
         test(paused_writes_are_rejected_after_a_failover),
     };

@@ -56,7 +56,7 @@ static void a_paused_writer_loses_nothing_and_keeps_its_order(void **state)
     client_close(&heavy);
 }
 
-static void a_light_writer_passes_a_paused_one(void **state)
+static void a_light_writer_overtakes_a_paused_heavy_writer(void **state)
 {
     struct world *w = *state;
     static struct client heavy, light;
@@ -98,7 +98,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_paused_writer_loses_nothing_and_keeps_its_order),
-        TEST(a_light_writer_passes_a_paused_one),
+        TEST(a_light_writer_overtakes_a_paused_heavy_writer),
         TEST(a_paused_writer_is_redirected_after_a_failover),
     };
 

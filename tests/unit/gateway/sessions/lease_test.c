@@ -186,7 +186,7 @@ static void a_deposed_primary_only_redirects(void **state)
     client_close(&c);
 }
 
-static void nothing_is_answered_while_the_expiry_is_in_flight(void **state)
+static void a_ping_is_not_answered_while_the_session_expiry_is_in_flight(void **state)
 {
     struct world *w = *state;
     struct vxc_message m;
@@ -219,7 +219,7 @@ static void an_expiry_without_disk_space_is_proposed_again(void **state)
 
 /* ---- the grace period ---- */
 
-static void a_stall_extends_the_grace_period_of_clients_that_do_not_park(void **state)
+static void a_stall_extends_the_grace_period_of_clients_without_request_parking(void **state)
 {
     struct world *w = *state;
     struct client released, current;
@@ -305,7 +305,7 @@ static uint64_t expiries(const struct world *w)
     return stats.sessions_silent_total;
 }
 
-static void a_holder_loses_only_its_registrations_until_its_timeout(void **state)
+static void a_disconnected_lock_holder_loses_only_registrations_until_timeout(void **state)
 {
     struct world *w = *state;
     struct client c;
@@ -325,7 +325,7 @@ static void a_holder_loses_only_its_registrations_until_its_timeout(void **state
     assert_false(is_alive(w, session));
 }
 
-static void a_lock_that_is_released_in_flight_spares_nothing(void **state)
+static void a_session_whose_lock_release_is_in_flight_is_not_spared_from_expiry(void **state)
 {
     struct world *w = *state;
     struct vxc_message release = message_of(VXC_KIND_LOCK_RELEASE);
@@ -342,7 +342,7 @@ static void a_lock_that_is_released_in_flight_spares_nothing(void **state)
     assert_int_equal(expiries(w), 1);
 }
 
-static void a_resume_follows_a_withdrawal_in_flight(void **state)
+static void a_resume_waits_for_an_in_flight_withdrawal_of_registrations(void **state)
 {
     struct world *w = *state;
     struct vxc_message m;
@@ -399,7 +399,7 @@ static void expect_info_after(struct world *w, uint64_t ms, const char *expected
     assert_true(vxc_slice_equal(node.value, vxc_slice_of_string(expected)));
 }
 
-static void a_node_is_marked_after_the_close_and_after_the_grace_period(void **state)
+static void node_info_is_marked_after_a_disconnect_and_after_the_grace_period(void **state)
 {
     struct world *w = *state;
     struct client c;
@@ -415,7 +415,7 @@ static void a_node_is_marked_after_the_close_and_after_the_grace_period(void **s
 }
 
 /* The client would otherwise consider itself present while the others take over its work. */
-static void a_resume_follows_a_mark_in_flight_and_prevents_the_next(void **state)
+static void a_resume_waits_for_an_in_flight_disconnect_mark_and_stops_the_next(void **state)
 {
     struct world *w = *state;
     struct vxc_message m;
@@ -448,7 +448,7 @@ static void open_with_marks_only(struct world *w, struct client *c)
     client_expect(c, id, VXC_KIND_SESSION_REPLY, &m);
 }
 
-static void a_mark_keeps_an_info_that_was_in_flight_at_the_close(void **state)
+static void a_disconnect_mark_preserves_an_in_flight_node_info_update(void **state)
 {
     struct world *w = *state;
     struct vxc_message set = message_of(VXC_KIND_NODE_SET_INFO);
@@ -476,7 +476,7 @@ static void use_namespace(struct world *w, struct client *c, const char *name)
     client_expect(c, id, VXC_KIND_DONE_REPLY, &m);
 }
 
-static void a_node_in_another_namespace_than_its_session_keeps_its_own_info(void **state)
+static void a_disconnect_mark_uses_the_namespace_of_the_node_not_the_session(void **state)
 {
     struct world *w = *state;
     struct client namesake, c;
@@ -495,7 +495,7 @@ static void a_node_in_another_namespace_than_its_session_keeps_its_own_info(void
     client_close(&namesake);
 }
 
-static void a_mark_without_disk_space_is_proposed_again_and_delays_no_expiry(void **state)
+static void a_disconnect_mark_is_retried_on_a_full_disk_and_delays_no_expiry(void **state)
 {
     struct world *w = *state;
     struct client c;
@@ -617,7 +617,7 @@ static void a_retry_is_not_refused_while_the_original_can_commit(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, world_setup, world_teardown)
 
-static void a_delayed_write_costs_no_session_and_delays_no_other_delete(void **state)
+static void a_delayed_write_neither_expires_its_session_nor_delays_deletes(void **state)
 {
     struct world *w = *state;
     struct vxc_message put = message_of(VXC_KIND_MAP_PUT);
@@ -649,24 +649,25 @@ static void a_delayed_write_costs_no_session_and_delays_no_other_delete(void **s
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_delayed_write_costs_no_session_and_delays_no_other_delete,
-                                        world_setup, world_teardown),
+        cmocka_unit_test_setup_teardown(
+            a_delayed_write_neither_expires_its_session_nor_delays_deletes, world_setup,
+            world_teardown),
         TEST(a_pong_needs_a_quorum_only_in_a_session),
         TEST(only_the_ping_of_an_idle_session_is_delayed),
         TEST(a_deposed_primary_only_redirects),
-        TEST(nothing_is_answered_while_the_expiry_is_in_flight),
+        TEST(a_ping_is_not_answered_while_the_session_expiry_is_in_flight),
         TEST(an_expiry_without_disk_space_is_proposed_again),
-        TEST(a_stall_extends_the_grace_period_of_clients_that_do_not_park),
+        TEST(a_stall_extends_the_grace_period_of_clients_without_request_parking),
         TEST(a_delayed_resume_does_not_displace_a_newer_connection),
         TEST(a_resume_from_an_earlier_term_is_refused),
-        TEST(a_holder_loses_only_its_registrations_until_its_timeout),
-        TEST(a_lock_that_is_released_in_flight_spares_nothing),
-        TEST(a_resume_follows_a_withdrawal_in_flight),
-        TEST(a_node_is_marked_after_the_close_and_after_the_grace_period),
-        TEST(a_resume_follows_a_mark_in_flight_and_prevents_the_next),
-        TEST(a_mark_keeps_an_info_that_was_in_flight_at_the_close),
-        TEST(a_node_in_another_namespace_than_its_session_keeps_its_own_info),
-        TEST(a_mark_without_disk_space_is_proposed_again_and_delays_no_expiry),
+        TEST(a_disconnected_lock_holder_loses_only_registrations_until_timeout),
+        TEST(a_session_whose_lock_release_is_in_flight_is_not_spared_from_expiry),
+        TEST(a_resume_waits_for_an_in_flight_withdrawal_of_registrations),
+        TEST(node_info_is_marked_after_a_disconnect_and_after_the_grace_period),
+        TEST(a_resume_waits_for_an_in_flight_disconnect_mark_and_stops_the_next),
+        TEST(a_disconnect_mark_preserves_an_in_flight_node_info_update),
+        TEST(a_disconnect_mark_uses_the_namespace_of_the_node_not_the_session),
+        TEST(a_disconnect_mark_is_retried_on_a_full_disk_and_delays_no_expiry),
         TEST(a_migration_is_announced_and_applies_to_open_sessions),
         TEST(a_stopping_node_starts_no_grace_period),
         TEST(a_step_down_is_announced_before_its_redirects),

@@ -46,7 +46,7 @@ static void apply(struct world *w, uint16_t op, const char *name)
     (void)fixture_run(&w->state, &command);
 }
 
-static void another_connection_prevents_the_removal(void **state)
+static void a_namespace_with_another_connection_cannot_be_removed(void **state)
 {
     struct client admin, user, neighbor;
 
@@ -62,7 +62,7 @@ static void another_connection_prevents_the_removal(void **state)
     client_close(&admin);
 }
 
-static void the_own_connection_gets_its_reply_and_is_closed(void **state)
+static void removing_ones_own_namespace_replies_and_then_closes_the_connection(void **state)
 {
     struct client admin;
 
@@ -96,7 +96,7 @@ static void a_connection_that_enters_during_the_removal_is_closed(void **state)
     client_close(&admin);
 }
 
-static void a_backup_closes_connections_even_if_the_name_exists_again(void **state)
+static void a_follower_closes_connections_of_a_removed_and_recreated_namespace(void **state)
 {
     struct client user, neighbor, early;
 
@@ -113,7 +113,7 @@ static void a_backup_closes_connections_even_if_the_name_exists_again(void **sta
     client_close(&early);
 }
 
-static void a_retry_gets_its_result_after_the_name_is_in_use_again(void **state)
+static void a_retried_removal_does_not_remove_the_recreated_namespace(void **state)
 {
     const struct vxc_message m = removal_of("shop");
     struct client admin, user;
@@ -148,11 +148,11 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(the_web_ui_creates_no_namespace),
-        TEST(another_connection_prevents_the_removal),
-        TEST(the_own_connection_gets_its_reply_and_is_closed),
+        TEST(a_namespace_with_another_connection_cannot_be_removed),
+        TEST(removing_ones_own_namespace_replies_and_then_closes_the_connection),
         TEST(a_connection_that_enters_during_the_removal_is_closed),
-        TEST(a_backup_closes_connections_even_if_the_name_exists_again),
-        TEST(a_retry_gets_its_result_after_the_name_is_in_use_again),
+        TEST(a_follower_closes_connections_of_a_removed_and_recreated_namespace),
+        TEST(a_retried_removal_does_not_remove_the_recreated_namespace),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -75,7 +75,7 @@ static bool has_map(struct world *w)
     return fixture_ask(&w->state, &query)->found;
 }
 
-static void a_node_joins_once_another_has_responded(void **state)
+static void a_starting_node_waits_until_an_existing_node_proves_alive(void **state)
 {
     struct world *w = *state;
     struct client old, fresh;
@@ -99,7 +99,7 @@ static void a_node_joins_once_another_has_responded(void **state)
     client_close(&fresh);
 }
 
-static void a_node_waits_until_the_dead_ones_have_expired(void **state)
+static void a_starting_node_waits_until_dead_nodes_have_expired(void **state)
 {
     struct world *w = *state;
     struct client dead, fresh;
@@ -147,7 +147,7 @@ static void expired_nodes_have_time_to_rejoin(void **state)
     client_close(&fresh);
 }
 
-static void an_older_state_format_is_reported(void **state)
+static void node_start_is_rejected_before_state_format_5(void **state)
 {
     struct world *w;
     struct client c;
@@ -168,10 +168,10 @@ static void an_older_state_format_is_reported(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(a_node_joins_once_another_has_responded),
-        TEST(a_node_waits_until_the_dead_ones_have_expired),
+        TEST(a_starting_node_waits_until_an_existing_node_proves_alive),
+        TEST(a_starting_node_waits_until_dead_nodes_have_expired),
         TEST(expired_nodes_have_time_to_rejoin),
-        TEST(an_older_state_format_is_reported),
+        TEST(node_start_is_rejected_before_state_format_5),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

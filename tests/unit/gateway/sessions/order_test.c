@@ -55,7 +55,7 @@ static void store_large_value(struct world *w)
     assert_int_equal(fixture_run(&w->state, &command)->code, 0);
 }
 
-static void writes_behind_a_refused_one_are_refused_until_the_restart(void **state)
+static void writes_after_a_rejected_one_fail_until_the_client_retries_in_order(void **state)
 {
     static const int codes[] = {VXC_EBUSY, VXC_ENOTPRIMARY};
     struct client c;
@@ -72,7 +72,7 @@ static void writes_behind_a_refused_one_are_refused_until_the_restart(void **sta
     }
 }
 
-static void a_full_cache_refuses_all_writes_until_the_restart(void **state)
+static void a_full_reply_cache_rejects_writes_until_the_client_retries_in_order(void **state)
 {
     struct client c;
     uint32_t first;
@@ -106,7 +106,7 @@ static void a_rejected_write_is_not_executed_after_a_later_one(void **state)
     client_close(&c);
 }
 
-static void a_released_client_may_retry_in_any_order(void **state)
+static void a_client_without_the_ordering_feature_may_retry_in_any_order(void **state)
 {
     struct client c;
 
@@ -117,7 +117,7 @@ static void a_released_client_may_retry_in_any_order(void **state)
     client_close(&c);
 }
 
-static void the_order_begins_when_the_migration_is_announced(void **state)
+static void ordering_is_enforced_once_the_migration_is_announced(void **state)
 {
     struct world *w = world_before_migration(state);
     struct vxc_message m = message_of(VXC_KIND_MEMBER_LIST);
@@ -147,11 +147,11 @@ static void the_order_begins_when_the_migration_is_announced(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(writes_behind_a_refused_one_are_refused_until_the_restart),
-        TEST(a_full_cache_refuses_all_writes_until_the_restart),
+        TEST(writes_after_a_rejected_one_fail_until_the_client_retries_in_order),
+        TEST(a_full_reply_cache_rejects_writes_until_the_client_retries_in_order),
         TEST(a_rejected_write_is_not_executed_after_a_later_one),
-        TEST(a_released_client_may_retry_in_any_order),
-        TEST(the_order_begins_when_the_migration_is_announced),
+        TEST(a_client_without_the_ordering_feature_may_retry_in_any_order),
+        TEST(ordering_is_enforced_once_the_migration_is_announced),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -112,7 +112,7 @@ static void expect_after(struct world *w, uint64_t ms, uint32_t served, uint32_t
     assert_int_equal(w->replica.stranded, stranded);
 }
 
-static void a_process_counts_once(void **state)
+static void connections_of_one_process_count_as_one_stranded_client(void **state)
 {
     struct world *w = *state;
 
@@ -126,7 +126,7 @@ static void a_process_counts_once(void **state)
     assert_int_equal(w->wait_ms, UINT64_MAX);
 }
 
-static void a_loop_of_commands_counts_once(void **state)
+static void successive_short_lived_processes_count_as_one_stranded_client(void **state)
 {
     struct world *w = *state;
 
@@ -138,7 +138,7 @@ static void a_loop_of_commands_counts_once(void **state)
     expect_after(w, STEP_MS, 0, 0);
 }
 
-static void only_authenticated_reports_of_this_term_count(void **state)
+static void only_authenticated_reports_of_the_current_term_count_as_stranded(void **state)
 {
     struct world *w = *state;
 
@@ -156,7 +156,7 @@ static void only_authenticated_reports_of_this_term_count(void **state)
     expect_after(w, STEP_MS, 0, 0);
 }
 
-static void polls_local_clients_and_lost_responses_are_not_served(void **state)
+static void status_polls_and_local_or_stalled_clients_do_not_count_as_served(void **state)
 {
     struct world *w = *state;
 
@@ -171,7 +171,7 @@ static void polls_local_clients_and_lost_responses_are_not_served(void **state)
     expect_after(w, STEP_MS, 0, 0);
 }
 
-static void idle_sessions_and_paused_writers_are_served(void **state)
+static void idle_sessions_and_paused_writers_count_as_served(void **state)
 {
     struct world *w = *state;
 
@@ -188,11 +188,14 @@ static void idle_sessions_and_paused_writers_are_served(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(a_process_counts_once, setup),
-        cmocka_unit_test_setup(a_loop_of_commands_counts_once, setup),
-        cmocka_unit_test_setup(only_authenticated_reports_of_this_term_count, setup),
-        cmocka_unit_test_setup(polls_local_clients_and_lost_responses_are_not_served, setup),
-        cmocka_unit_test_setup(idle_sessions_and_paused_writers_are_served, setup),
+        cmocka_unit_test_setup(connections_of_one_process_count_as_one_stranded_client, setup),
+        cmocka_unit_test_setup(successive_short_lived_processes_count_as_one_stranded_client,
+                               setup),
+        cmocka_unit_test_setup(only_authenticated_reports_of_the_current_term_count_as_stranded,
+                               setup),
+        cmocka_unit_test_setup(status_polls_and_local_or_stalled_clients_do_not_count_as_served,
+                               setup),
+        cmocka_unit_test_setup(idle_sessions_and_paused_writers_count_as_served, setup),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -167,7 +167,7 @@ static void expiry_waits_while_resumes_progress(void **state)
     expect_expiry_in(w, sessions[0], TIMEOUT_MS / 2 - STEP_MS);
 }
 
-static void the_postponement_is_limited(void **state)
+static void resumes_postpone_session_expiry_only_up_to_a_limit(void **state)
 {
     struct world *w = *state;
     enum { COUNT = (TIMEOUT_MS + VXC_LEASE_POSTPONE_MS_MAX) / (TIMEOUT_MS / 2) + 1 };
@@ -182,7 +182,7 @@ static void the_postponement_is_limited(void **state)
     expect_expiry_in(w, sessions[0], 0);
 }
 
-static void failed_and_repeated_resumes_postpone_nothing(void **state)
+static void failed_and_repeated_resumes_do_not_postpone_expiry(void **state)
 {
     struct world *w = *state;
     uint64_t sessions[2];
@@ -209,7 +209,7 @@ static void announce(struct world *w, const char *token)
     client_close(&current);
 }
 
-static void one_authenticated_hello_per_session_counts_as_progress(void **state)
+static void only_one_authenticated_hello_per_session_postpones_expiry(void **state)
 {
     struct world *w = *state;
     uint64_t session;
@@ -233,9 +233,9 @@ int main(void)
         TEST(a_delayed_hello_does_not_revive_an_abandoned_connection),
         TEST(the_cluster_id_is_announced_before_the_members),
         TEST(expiry_waits_while_resumes_progress),
-        TEST(one_authenticated_hello_per_session_counts_as_progress),
-        TEST(the_postponement_is_limited),
-        TEST(failed_and_repeated_resumes_postpone_nothing),
+        TEST(only_one_authenticated_hello_per_session_postpones_expiry),
+        TEST(resumes_postpone_session_expiry_only_up_to_a_limit),
+        TEST(failed_and_repeated_resumes_do_not_postpone_expiry),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-static void a_session_is_cut_when_the_role_is_lost_and_lives_on(void **state)
+static void a_step_down_closes_the_connection_but_keeps_the_session(void **state)
 {
     struct world *w = *state;
     struct client c;
@@ -44,7 +44,7 @@ static void a_session_is_cut_when_the_role_is_lost_and_lives_on(void **state)
     client_close(&again);
 }
 
-static void pending_requests_are_answered_before_the_cut(void **state)
+static void pending_requests_are_answered_before_a_step_down_disconnects(void **state)
 {
     struct world *w = *state;
     struct client c;
@@ -63,7 +63,7 @@ static void pending_requests_are_answered_before_the_cut(void **state)
 }
 
 /* A full disk: the open entry is given up, while one before it is on its way. */
-static void what_never_left_is_refused_before_what_did_is_answered(void **state)
+static void replies_stay_in_order_when_a_later_write_fails_first(void **state)
 {
     struct world *w = *state;
     struct vxc_result full = {.code = VXC_ENOSPC, .text = "no space"};
@@ -120,7 +120,7 @@ static void a_new_primary_gives_every_session_its_whole_timeout(void **state)
 }
 
 /* The session's client comes on a new connection while the log has no room. */
-static void a_session_is_resumed_without_space(void **state)
+static void a_session_can_be_resumed_while_the_log_is_full(void **state)
 {
     struct world *w = *state;
     struct client c;
@@ -158,7 +158,7 @@ static void a_session_is_resumed_without_space(void **state)
     client_close(&c);
 }
 
-static void a_resume_waits_for_its_round(void **state)
+static void a_resume_waits_for_its_quorum_round(void **state)
 {
     struct world *w = *state;
     struct client c;
@@ -308,7 +308,7 @@ static void a_legacy_node_rejoins_at_the_new_primary(void **state)
 }
 
 /* It waits with a copy of its payload: in the request if that is short, otherwise on the heap. */
-static void a_join_behind_a_write_keeps_its_node_id(void **state)
+static void a_join_queued_behind_a_write_keeps_its_node_id(void **state)
 {
     static const char *const ids[] = {
         "0b7e5c3a-short",
@@ -340,15 +340,15 @@ static void a_join_behind_a_write_keeps_its_node_id(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(a_session_is_cut_when_the_role_is_lost_and_lives_on),
-        TEST(pending_requests_are_answered_before_the_cut),
-        TEST(what_never_left_is_refused_before_what_did_is_answered),
+        TEST(a_step_down_closes_the_connection_but_keeps_the_session),
+        TEST(pending_requests_are_answered_before_a_step_down_disconnects),
+        TEST(replies_stay_in_order_when_a_later_write_fails_first),
         TEST(a_new_primary_gives_every_session_its_whole_timeout),
-        TEST(a_session_is_resumed_without_space),
-        TEST(a_resume_waits_for_its_round),
+        TEST(a_session_can_be_resumed_while_the_log_is_full),
+        TEST(a_resume_waits_for_its_quorum_round),
         TEST(events_are_resumed_without_gap_or_repetition),
         TEST(a_legacy_node_rejoins_at_the_new_primary),
-        TEST(a_join_behind_a_write_keeps_its_node_id),
+        TEST(a_join_queued_behind_a_write_keeps_its_node_id),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -6,7 +6,7 @@
 
 static const struct vxc_backup_history named = {.cluster_id = {0xab, 1, 2, 3}};
 
-static void names_say_time_cluster_and_index(void **state)
+static void file_names_encode_time_cluster_and_index(void **state)
 {
     const struct vxc_backup_dir folder = {.history = &named};
     char name[VXC_BACKUP_NAME_MAX];
@@ -20,7 +20,7 @@ static void names_say_time_cluster_and_index(void **state)
     assert_int_equal(file.index, 9187);
 }
 
-static void other_names_are_not_ours(void **state)
+static void foreign_and_malformed_file_names_are_not_recognized(void **state)
 {
     static const char *const names[] = {
         "",
@@ -46,7 +46,7 @@ static void other_names_are_not_ours(void **state)
     }
 }
 
-static void the_newest_backup_is_good_ours_and_not_from_the_future(void **state)
+static void the_newest_backup_excludes_truncated_foreign_and_future_files(void **state)
 {
     char names[4][VXC_BACKUP_NAME_MAX];
     struct vxc_backup_file newest;
@@ -68,7 +68,7 @@ static void the_newest_backup_is_good_ours_and_not_from_the_future(void **state)
     deinit(&f);
 }
 
-static void a_folder_is_taken_once(void **state)
+static void the_directory_lock_is_exclusive_per_cluster(void **state)
 {
     const struct vxc_backup_history another = {.cluster_id = {0xcd}};
     struct vxc_backup_dir other;
@@ -117,7 +117,7 @@ static void a_forked_child_does_not_keep_the_lock(void **state)
     deinit(&f);
 }
 
-static void what_is_lacking_is_told(void **state)
+static void the_space_check_reports_the_required_and_missing_space(void **state)
 {
     struct vxc_error err = {0};
 
@@ -135,12 +135,12 @@ static void what_is_lacking_is_told(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(names_say_time_cluster_and_index),
-        cmocka_unit_test(other_names_are_not_ours),
-        cmocka_unit_test(the_newest_backup_is_good_ours_and_not_from_the_future),
-        cmocka_unit_test(a_folder_is_taken_once),
+        cmocka_unit_test(file_names_encode_time_cluster_and_index),
+        cmocka_unit_test(foreign_and_malformed_file_names_are_not_recognized),
+        cmocka_unit_test(the_newest_backup_excludes_truncated_foreign_and_future_files),
+        cmocka_unit_test(the_directory_lock_is_exclusive_per_cluster),
         cmocka_unit_test(a_forked_child_does_not_keep_the_lock),
-        cmocka_unit_test(what_is_lacking_is_told),
+        cmocka_unit_test(the_space_check_reports_the_required_and_missing_space),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

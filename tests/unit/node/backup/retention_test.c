@@ -83,7 +83,7 @@ static const char *free_space(struct scene *s, uint64_t bytes)
     return survivors(s);
 }
 
-static void truncated_and_corrupt_files_do_not_count(void **state)
+static void truncated_and_corrupt_files_do_not_count_as_retained_backups(void **state)
 {
     struct scene *s = *state;
 
@@ -110,7 +110,7 @@ static void a_clock_that_jumps_does_not_change_the_order(void **state)
     assert_string_equal(apply(s), ".....xx");
 }
 
-static void the_new_backup_stays_among_those_of_the_same_index(void **state)
+static void the_backup_just_made_is_kept_among_backups_with_the_same_index(void **state)
 {
     struct scene *s = *state;
 
@@ -193,7 +193,7 @@ static void files_without_an_origin_expire_unless_the_cluster_was_restored(void 
     assert_string_equal(apply(s), "...xx");
 }
 
-static void a_node_that_went_back_to_a_copy_keeps_both_branches(void **state)
+static void a_rolled_back_node_keeps_backups_of_both_histories(void **state)
 {
     struct scene *s = *state;
 
@@ -204,7 +204,7 @@ static void a_node_that_went_back_to_a_copy_keeps_both_branches(void **state)
     assert_string_equal(apply(s), "xx.xx");
 }
 
-static void a_full_directory_loses_what_the_next_backup_would_expire(void **state)
+static void a_full_directory_expires_the_next_backup_due_for_removal_early(void **state)
 {
     struct scene *s = *state;
 
@@ -251,7 +251,7 @@ static const char *free_files(struct scene *s, uint64_t count)
     return free_space(s, count * newest.bytes - newest.bytes / 2);
 }
 
-static void thinning_removes_only_the_oldest_backups_that_are_in_the_way(void **state)
+static void freeing_space_removes_only_as_many_old_backups_as_needed(void **state)
 {
     struct scene *s = *state;
 
@@ -295,17 +295,17 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
     const struct CMUnitTest tests[] = {
-        TEST(truncated_and_corrupt_files_do_not_count),
+        TEST(truncated_and_corrupt_files_do_not_count_as_retained_backups),
         TEST(a_clock_that_jumps_does_not_change_the_order),
-        TEST(the_new_backup_stays_among_those_of_the_same_index),
+        TEST(the_backup_just_made_is_kept_among_backups_with_the_same_index),
         TEST(the_last_backup_of_each_day_and_week_stays),
         TEST(a_wrong_date_takes_one_daily_slot),
         TEST(backups_of_all_members_count_and_those_of_other_clusters_stay),
         TEST(files_without_an_origin_expire_unless_the_cluster_was_restored),
-        TEST(a_node_that_went_back_to_a_copy_keeps_both_branches),
-        TEST(a_full_directory_loses_what_the_next_backup_would_expire),
+        TEST(a_rolled_back_node_keeps_backups_of_both_histories),
+        TEST(a_full_directory_expires_the_next_backup_due_for_removal_early),
         TEST(a_full_directory_keeps_the_newest_good_backup),
-        TEST(thinning_removes_only_the_oldest_backups_that_are_in_the_way),
+        TEST(freeing_space_removes_only_as_many_old_backups_as_needed),
         TEST(corrupt_backups_do_not_count_toward_the_minimum),
         TEST(overlapping_rules_need_no_further_files),
     };

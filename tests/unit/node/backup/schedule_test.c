@@ -18,7 +18,7 @@ static struct vxc_backup_schedule view_of(uint64_t newest_unix_ms)
                                         .is_ready = true};
 }
 
-static void the_first_one_is_due_at_once(void **state)
+static void the_first_backup_is_due_immediately(void **state)
 {
     struct vxc_backup_schedule view = view_of(0);
 
@@ -26,7 +26,7 @@ static void the_first_one_is_due_at_once(void **state)
     assert_int_equal(vxc_backup_schedule_wait_ms(&view), 0);
 }
 
-static void the_age_of_the_newest_counts_after_a_restart(void **state)
+static void the_next_backup_is_scheduled_from_the_age_of_the_newest(void **state)
 {
     struct vxc_backup_schedule view = view_of(NOW - 10 * 60 * 1000);
 
@@ -36,7 +36,7 @@ static void the_age_of_the_newest_counts_after_a_restart(void **state)
     assert_int_equal(vxc_backup_schedule_wait_ms(&view), 0);
 }
 
-static void others_follow_one_after_the_other(void **state)
+static void other_members_take_over_a_missed_backup_with_staggered_delays(void **state)
 {
     struct vxc_backup_schedule view = view_of(NOW - HOUR);
     uint64_t before = 0;
@@ -57,7 +57,7 @@ static void others_follow_one_after_the_other(void **state)
     assert_int_equal(vxc_backup_schedule_wait_ms(&view), 0);
 }
 
-static void a_backup_of_tomorrow_holds_up_nothing(void **state)
+static void a_future_dated_backup_delays_the_next_by_one_interval_at_most(void **state)
 {
     struct vxc_backup_schedule view = view_of(NOW + 24 * (uint64_t)HOUR);
 
@@ -69,7 +69,7 @@ static void a_backup_of_tomorrow_holds_up_nothing(void **state)
     assert_int_equal(vxc_backup_schedule_wait_ms(&view), HOUR);
 }
 
-static void nobody_begins_while_another_one_is_at_it_or_without_a_primary(void **state)
+static void no_backup_starts_during_another_backup_or_without_a_primary(void **state)
 {
     struct vxc_backup_schedule view = view_of(0);
 
@@ -84,11 +84,11 @@ static void nobody_begins_while_another_one_is_at_it_or_without_a_primary(void *
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_first_one_is_due_at_once),
-        cmocka_unit_test(the_age_of_the_newest_counts_after_a_restart),
-        cmocka_unit_test(others_follow_one_after_the_other),
-        cmocka_unit_test(a_backup_of_tomorrow_holds_up_nothing),
-        cmocka_unit_test(nobody_begins_while_another_one_is_at_it_or_without_a_primary),
+        cmocka_unit_test(the_first_backup_is_due_immediately),
+        cmocka_unit_test(the_next_backup_is_scheduled_from_the_age_of_the_newest),
+        cmocka_unit_test(other_members_take_over_a_missed_backup_with_staggered_delays),
+        cmocka_unit_test(a_future_dated_backup_delays_the_next_by_one_interval_at_most),
+        cmocka_unit_test(no_backup_starts_during_another_backup_or_without_a_primary),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -94,7 +94,7 @@ static void a_flag_beats_environment_beats_file_beats_default(void **state)
     unlink(path);
 }
 
-static void an_unknown_flag_is_refused_with_a_guess(void **state)
+static void an_unknown_flag_is_rejected_with_a_suggestion(void **state)
 {
     (void)state;
     assert_int_equal(LOAD("--prot", "1"), VXC_EINVAL);
@@ -120,7 +120,7 @@ static void values_out_of_range_name_source_value_and_range(void **state)
     assert_int_equal(LOAD("--log-level", "loud"), VXC_EINVAL);
 }
 
-static void a_file_with_unknown_keys_or_nonsense_is_refused(void **state)
+static void a_missing_file_unknown_key_or_invalid_line_is_rejected(void **state)
 {
     char path[32];
     (void)state;
@@ -135,7 +135,7 @@ static void a_file_with_unknown_keys_or_nonsense_is_refused(void **state)
     assert_int_equal(LOAD("--config", "/nowhere/at/all"), VXC_EINVAL);
 }
 
-static void times_may_have_units(void **state)
+static void durations_may_have_units(void **state)
 {
     (void)state;
     assert_int_equal(LOAD("--timeout", "1m30s", "--ping-interval", "500ms"), 0);
@@ -148,7 +148,7 @@ static void times_may_have_units(void **state)
 
 /* ---- ranks ---- */
 
-static void what_is_overruled_may_be_wrong(void **state)
+static void an_overridden_value_is_not_validated(void **state)
 {
     char path[32];
     (void)state;
@@ -181,7 +181,7 @@ static void a_boolean_ignores_letter_case(void **state)
     unlink(path);
 }
 
-static void the_variable_of_a_kubernetes_service_is_nobodys_choice(void **state)
+static void a_kubernetes_service_variable_is_an_error_unless_the_port_is_set(void **state)
 {
     char path[32];
     (void)state;
@@ -197,7 +197,7 @@ static void the_variable_of_a_kubernetes_service_is_nobodys_choice(void **state)
     expect_refusal(LOAD("--node-id", "1"), "enableServiceLinks: false");
 }
 
-static void a_newline_behind_a_variable_is_none_of_it(void **state)
+static void a_trailing_newline_in_a_variable_is_ignored(void **state)
 {
     (void)state;
     setenv("VERTX_CLUSTER_PORT", "7400\n", 1);
@@ -209,7 +209,7 @@ static void a_newline_behind_a_variable_is_none_of_it(void **state)
     assert_string_equal(config.advertise, "node-a.example");
 }
 
-static void memory_has_a_unit(void **state)
+static void memory_sizes_accept_units_and_default_to_mib(void **state)
 {
     static const char *const sizes[] = {"512", "512M", "512mib", "4g", "4GiB", "1T"};
     static const uint64_t mib[] = {512, 512, 512, 4096, 4096, 1048576};
@@ -233,7 +233,7 @@ static void memory_has_a_unit(void **state)
 
 /* ---- files, as people write them ---- */
 
-static void a_file_is_read_as_people_write_it(void **state)
+static void a_file_may_have_a_bom_comments_quotes_and_mixed_line_endings(void **state)
 {
     static const char head[] =
         "\xef\xbb\xbf# a byte order mark, and a comment of 5000 characters: ";
@@ -263,7 +263,7 @@ static void a_file_is_read_as_people_write_it(void **state)
     unlink(path);
 }
 
-static void settings_may_have_the_names_of_variables(void **state)
+static void file_keys_may_be_spelled_like_environment_variables(void **state)
 {
     char path[32];
     (void)state;
@@ -275,7 +275,7 @@ static void settings_may_have_the_names_of_variables(void **state)
     unlink(path);
 }
 
-static void a_file_that_is_none_is_refused(void **state)
+static void a_malformed_or_unreadable_file_is_rejected_with_the_cause(void **state)
 {
     static const struct {
         const char *text;
@@ -301,7 +301,7 @@ static void a_file_that_is_none_is_refused(void **state)
 }
 
 /* It may have been cut off. One of comments alone is somebody's will. */
-static void a_file_without_a_byte_is_noticed(void **state)
+static void a_zero_length_file_is_flagged(void **state)
 {
     char path[32];
 
@@ -346,7 +346,7 @@ static void text_in_utf16_is_read(void **state)
 
 /* ---- what has to fit together ---- */
 
-static void a_heartbeat_has_to_fit_the_election_timeout(void **state)
+static void the_heartbeat_must_be_at_most_half_the_election_timeout(void **state)
 {
     (void)state;
     expect_refusal(LOAD("--heartbeat", "500", "--election-timeout", "100"),
@@ -378,7 +378,7 @@ static void plaintext_off_loopback_needs_its_flag_with_the_same_address(void **s
 }
 
 /* A variable opens no node to a network, whatever the file accepts. */
-static void a_file_describes_a_node_off_loopback_and_no_variable_does(void **state)
+static void a_file_can_allow_plaintext_off_loopback_but_a_variable_cannot(void **state)
 {
     char path[32];
 
@@ -413,7 +413,7 @@ static void on_stray(void *data, const char *text)
     strcat(strays, "\n");
 }
 
-static void names_that_are_near_ours_are_told(void **state)
+static void misspelled_environment_variables_are_reported(void **state)
 {
     static const char *const good[][2] = {
         {"VERTX_CLUSTER_ENDPOINTS", "127.0.0.1:1"},
@@ -457,7 +457,7 @@ static void names_that_are_near_ours_are_told(void **state)
 #define LIST "1=127.0.0.1:7401,2=127.0.0.1:7402,3=localhost:7403"
 #define FAR  "1=10.0.0.1:7401,2=10.0.0.2:7402"
 
-static void the_cluster_is_read_from_wherever_options_come(void **state)
+static void the_member_list_is_read_from_a_flag_file_or_variable(void **state)
 {
     struct vxc_cluster_spec spec;
     char path[32];
@@ -498,7 +498,7 @@ static void a_cluster_that_this_node_is_not_in_is_refused(void **state)
     assert_int_equal(LOAD("--initial-cluster", LIST, "--node-id", "3", "--host", "::1"), 0);
 }
 
-static void the_higher_rank_decides_between_a_new_cluster_and_a_running_one(void **state)
+static void source_precedence_decides_between_initial_cluster_and_join(void **state)
 {
     (void)state;
     setenv("VERTX_CLUSTER_JOIN", "127.0.0.1:7409", 1);
@@ -512,7 +512,7 @@ static void the_higher_rank_decides_between_a_new_cluster_and_a_running_one(void
     unsetenv("VERTX_CLUSTER_JOIN");
 }
 
-static void who_is_reached_elsewhere_may_listen_elsewhere(void **state)
+static void advertise_allows_a_listen_port_other_than_the_listed_one(void **state)
 {
     (void)state;
     assert_int_equal(LOAD("--port", "1"), 0);
@@ -589,7 +589,7 @@ static void a_secret_on_a_volume_with_an_fsgroup_is_accepted(void **state)
     rmdir(volume);
 }
 
-static void a_secret_is_nothing_for_others_and_long_enough(void **state)
+static void a_secret_file_must_be_private_and_of_valid_length(void **state)
 {
     char text[VXC_PEER_SECRET_SIZE_MAX + 2];
     char path[32];
@@ -638,36 +638,43 @@ int main(int argc, char **argv)
         cmocka_unit_test_setup(defaults_are_loopback_and_a_random_port, clean_environment),
         cmocka_unit_test_setup(a_flag_beats_environment_beats_file_beats_default,
                                clean_environment),
-        cmocka_unit_test_setup(an_unknown_flag_is_refused_with_a_guess, clean_environment),
+        cmocka_unit_test_setup(an_unknown_flag_is_rejected_with_a_suggestion, clean_environment),
         cmocka_unit_test_setup(values_out_of_range_name_source_value_and_range, clean_environment),
-        cmocka_unit_test_setup(a_file_with_unknown_keys_or_nonsense_is_refused, clean_environment),
-        cmocka_unit_test_setup(times_may_have_units, clean_environment),
-        cmocka_unit_test_setup(what_is_overruled_may_be_wrong, clean_environment),
-        cmocka_unit_test_setup(the_variable_of_a_kubernetes_service_is_nobodys_choice,
+        cmocka_unit_test_setup(a_missing_file_unknown_key_or_invalid_line_is_rejected,
                                clean_environment),
-        cmocka_unit_test_setup(memory_has_a_unit, clean_environment),
-        cmocka_unit_test_setup(a_file_is_read_as_people_write_it, clean_environment),
-        cmocka_unit_test_setup(a_newline_behind_a_variable_is_none_of_it, clean_environment),
-        cmocka_unit_test_setup(settings_may_have_the_names_of_variables, clean_environment),
-        cmocka_unit_test_setup(a_file_that_is_none_is_refused, clean_environment),
-        cmocka_unit_test_setup(a_file_without_a_byte_is_noticed, clean_environment),
+        cmocka_unit_test_setup(durations_may_have_units, clean_environment),
+        cmocka_unit_test_setup(an_overridden_value_is_not_validated, clean_environment),
+        cmocka_unit_test_setup(a_kubernetes_service_variable_is_an_error_unless_the_port_is_set,
+                               clean_environment),
+        cmocka_unit_test_setup(memory_sizes_accept_units_and_default_to_mib, clean_environment),
+        cmocka_unit_test_setup(a_file_may_have_a_bom_comments_quotes_and_mixed_line_endings,
+                               clean_environment),
+        cmocka_unit_test_setup(a_trailing_newline_in_a_variable_is_ignored, clean_environment),
+        cmocka_unit_test_setup(file_keys_may_be_spelled_like_environment_variables,
+                               clean_environment),
+        cmocka_unit_test_setup(a_malformed_or_unreadable_file_is_rejected_with_the_cause,
+                               clean_environment),
+        cmocka_unit_test_setup(a_zero_length_file_is_flagged, clean_environment),
         cmocka_unit_test_setup(text_in_utf16_is_read, clean_environment),
-        cmocka_unit_test_setup(a_heartbeat_has_to_fit_the_election_timeout, clean_environment),
-        cmocka_unit_test_setup(the_higher_rank_decides_between_a_new_cluster_and_a_running_one,
+        cmocka_unit_test_setup(the_heartbeat_must_be_at_most_half_the_election_timeout,
                                clean_environment),
-        cmocka_unit_test_setup(who_is_reached_elsewhere_may_listen_elsewhere, clean_environment),
+        cmocka_unit_test_setup(source_precedence_decides_between_initial_cluster_and_join,
+                               clean_environment),
+        cmocka_unit_test_setup(advertise_allows_a_listen_port_other_than_the_listed_one,
+                               clean_environment),
         cmocka_unit_test_setup(plaintext_off_loopback_needs_its_flag_with_the_same_address,
                                clean_environment),
-        cmocka_unit_test_setup(a_file_describes_a_node_off_loopback_and_no_variable_does,
+        cmocka_unit_test_setup(a_file_can_allow_plaintext_off_loopback_but_a_variable_cannot,
                                clean_environment),
         cmocka_unit_test_setup(a_boolean_ignores_letter_case, clean_environment),
-        cmocka_unit_test_setup(names_that_are_near_ours_are_told, clean_environment),
-        cmocka_unit_test_setup(the_cluster_is_read_from_wherever_options_come, clean_environment),
+        cmocka_unit_test_setup(misspelled_environment_variables_are_reported, clean_environment),
+        cmocka_unit_test_setup(the_member_list_is_read_from_a_flag_file_or_variable,
+                               clean_environment),
         cmocka_unit_test_setup(a_cluster_that_this_node_is_not_in_is_refused, clean_environment),
         cmocka_unit_test_setup(peers_off_loopback_need_a_secret_and_the_plaintext_flag,
                                clean_environment),
         cmocka_unit_test(a_secret_on_a_volume_with_an_fsgroup_is_accepted),
-        cmocka_unit_test(a_secret_is_nothing_for_others_and_long_enough),
+        cmocka_unit_test(a_secret_file_must_be_private_and_of_valid_length),
         cmocka_unit_test_setup(help_and_version_are_seen_among_other_flags, clean_environment),
     };
     const struct CMUnitTest system_tests[] = {

@@ -36,7 +36,7 @@ static int teardown(void **state)
     return system(command);
 }
 
-static void a_new_directory_becomes_private_and_ours(void **state)
+static void a_new_directory_is_private_and_records_a_clean_shutdown(void **state)
 {
     struct vxc_identity identity;
     struct stat s;
@@ -69,7 +69,7 @@ static void the_first_start_reserves_space_for_the_endpoint(void **state)
     vxc_identity_close(&identity, false);
 }
 
-static void hints_for_the_next_life_may_be_absent_or_damaged(void **state)
+static void restart_hints_persist_and_may_be_absent_or_corrupt(void **state)
 {
     struct vxc_identity identity;
     char peers[64];
@@ -101,7 +101,7 @@ static void hints_for_the_next_life_may_be_absent_or_damaged(void **state)
     vxc_identity_close(&identity, false);
 }
 
-static void a_directory_of_another_node_is_refused_by_name(void **state)
+static void a_directory_of_another_node_is_refused_with_its_node_id(void **state)
 {
     struct vxc_identity identity;
     struct vxc_error err = {0};
@@ -122,7 +122,7 @@ static void write_node_file(const void *bytes, size_t size)
     close(fd);
 }
 
-static void each_start_is_a_life_and_each_directory_an_incarnation(void **state)
+static void starts_are_counted_and_each_directory_has_its_own_incarnation(void **state)
 {
     struct vxc_identity identity;
     uint64_t incarnation;
@@ -170,7 +170,7 @@ static void a_directory_of_format_1_is_upgraded_in_place(void **state)
     vxc_identity_close(&identity, false);
 }
 
-static void a_newer_format_is_told_apart_from_damage(void **state)
+static void a_newer_format_is_distinguished_from_corruption(void **state)
 {
     uint8_t newer[60] = "vxc node";
     struct vxc_identity identity;
@@ -186,7 +186,7 @@ static void a_newer_format_is_told_apart_from_damage(void **state)
     assert_non_null(strstr(err.text, "format 3"));
 }
 
-static void a_second_process_is_locked_out_and_told_by_whom(void **state)
+static void a_second_process_is_locked_out_with_the_pid_of_the_holder(void **state)
 {
     struct vxc_identity identity;
     int status;
@@ -231,7 +231,7 @@ static void every_flipped_bit_of_the_identity_is_noticed(void **state)
     vxc_identity_close(&identity, false);
 }
 
-static void a_lost_identity_beside_data_is_damage(void **state)
+static void a_missing_identity_file_with_existing_data_is_corruption(void **state)
 {
     struct vxc_identity identity;
     char path[1200];
@@ -245,7 +245,7 @@ static void a_lost_identity_beside_data_is_damage(void **state)
     assert_int_equal(vxc_identity_open(data, 1, &identity, NULL), VXC_ECORRUPT);
 }
 
-static void the_endpoint_is_written_whole_and_removed(void **state)
+static void the_endpoint_file_is_written_and_removed(void **state)
 {
     struct vxc_identity identity;
     char path[1200];
@@ -266,24 +266,27 @@ static void the_endpoint_is_written_whole_and_removed(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_new_directory_becomes_private_and_ours, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_new_directory_is_private_and_records_a_clean_shutdown,
+                                        setup, teardown),
         cmocka_unit_test_setup_teardown(the_first_start_reserves_space_for_the_endpoint, setup,
                                         teardown),
-        cmocka_unit_test_setup_teardown(hints_for_the_next_life_may_be_absent_or_damaged, setup,
+        cmocka_unit_test_setup_teardown(restart_hints_persist_and_may_be_absent_or_corrupt, setup,
                                         teardown),
-        cmocka_unit_test_setup_teardown(a_directory_of_another_node_is_refused_by_name, setup,
-                                        teardown),
-        cmocka_unit_test_setup_teardown(each_start_is_a_life_and_each_directory_an_incarnation,
+        cmocka_unit_test_setup_teardown(a_directory_of_another_node_is_refused_with_its_node_id,
                                         setup, teardown),
+        cmocka_unit_test_setup_teardown(
+            starts_are_counted_and_each_directory_has_its_own_incarnation, setup, teardown),
         cmocka_unit_test_setup_teardown(a_directory_of_format_1_is_upgraded_in_place, setup,
                                         teardown),
-        cmocka_unit_test_setup_teardown(a_newer_format_is_told_apart_from_damage, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_second_process_is_locked_out_and_told_by_whom, setup,
+        cmocka_unit_test_setup_teardown(a_newer_format_is_distinguished_from_corruption, setup,
                                         teardown),
+        cmocka_unit_test_setup_teardown(a_second_process_is_locked_out_with_the_pid_of_the_holder,
+                                        setup, teardown),
         cmocka_unit_test_setup_teardown(every_flipped_bit_of_the_identity_is_noticed, setup,
                                         teardown),
-        cmocka_unit_test_setup_teardown(a_lost_identity_beside_data_is_damage, setup, teardown),
-        cmocka_unit_test_setup_teardown(the_endpoint_is_written_whole_and_removed, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_missing_identity_file_with_existing_data_is_corruption,
+                                        setup, teardown),
+        cmocka_unit_test_setup_teardown(the_endpoint_file_is_written_and_removed, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

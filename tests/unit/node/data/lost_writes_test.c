@@ -63,7 +63,7 @@ static uint64_t fork_of(const struct fixture *f, const struct run *runs)
     return index;
 }
 
-static void a_log_that_contains_the_kept_term_forks_where_it_leaves_that_term(void **state)
+static void a_log_diverges_where_it_leaves_the_last_term_kept_by_a_failover(void **state)
 {
     struct fixture *f = *state;
 
@@ -85,7 +85,7 @@ static void a_log_that_is_only_behind_has_nothing_to_save(void **state)
 }
 
 /* The primary of term 5 may have overwritten entries of term 4, which term 6 then committed. */
-static void a_log_that_skips_the_kept_term_is_saved_completely(void **state)
+static void a_log_without_the_last_term_kept_by_a_failover_is_saved_in_full(void **state)
 {
     struct fixture *f = *state;
 
@@ -113,9 +113,9 @@ static void a_log_forks_before_an_epoch_that_was_started_twice(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(a_log_that_contains_the_kept_term_forks_where_it_leaves_that_term),
+        TEST(a_log_diverges_where_it_leaves_the_last_term_kept_by_a_failover),
         TEST(a_log_that_is_only_behind_has_nothing_to_save),
-        TEST(a_log_that_skips_the_kept_term_is_saved_completely),
+        TEST(a_log_without_the_last_term_kept_by_a_failover_is_saved_in_full),
         TEST(a_log_forks_before_an_epoch_that_was_started_twice),
     };
 

@@ -199,7 +199,7 @@ static void check_configuration(const struct vxc_configuration *c)
 
 /* ---- tests ---- */
 
-static void three_nodes_begin_with_one_state(void **state)
+static void three_nodes_restored_from_one_snapshot_have_the_same_state(void **state)
 {
     struct world *w = *state;
     struct vxc_restore_report reports[NODES];
@@ -254,7 +254,7 @@ static void the_order_and_case_of_the_list_do_not_matter(void **state)
     forget(w, 2);
 }
 
-static void another_file_or_another_list_is_another_cluster(void **state)
+static void a_different_snapshot_or_member_list_gives_a_different_cluster_id(void **state)
 {
     struct world *w = *state;
     struct vxc_restore_report reports[5];
@@ -275,7 +275,7 @@ static void another_file_or_another_list_is_another_cluster(void **state)
 }
 
 /* In whatever order, alone or not; and above what release 0.1.0 gave, which left 2^40 out. */
-static void every_restore_begins_with_higher_tokens(void **state)
+static void every_restore_starts_with_higher_fencing_tokens(void **state)
 {
     static const char *const lists[] = {LIST, NULL, "5=127.0.0.1:7401", NULL, "1=a:1,5=b:1", LIST};
     struct world *w = *state;
@@ -292,7 +292,7 @@ static void every_restore_begins_with_higher_tokens(void **state)
     }
 }
 
-static void a_list_that_is_wrong_makes_nothing(void **state)
+static void an_invalid_member_list_creates_no_directory(void **state)
 {
     struct world *w = *state;
     struct vxc_error err = {0};
@@ -308,7 +308,7 @@ static void a_list_that_is_wrong_makes_nothing(void **state)
 }
 
 /* A program that was built before there was a list passes shorter options. */
-static void shorter_options_make_a_node_alone(void **state)
+static void an_older_options_struct_restores_a_single_node(void **state)
 {
     struct world *w = *state;
     struct vxc_restore_options options = vxc_restore_options();
@@ -332,12 +332,12 @@ static void shorter_options_make_a_node_alone(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(three_nodes_begin_with_one_state),
+        cmocka_unit_test(three_nodes_restored_from_one_snapshot_have_the_same_state),
         cmocka_unit_test(the_order_and_case_of_the_list_do_not_matter),
-        cmocka_unit_test(another_file_or_another_list_is_another_cluster),
-        cmocka_unit_test(every_restore_begins_with_higher_tokens),
-        cmocka_unit_test(a_list_that_is_wrong_makes_nothing),
-        cmocka_unit_test(shorter_options_make_a_node_alone),
+        cmocka_unit_test(a_different_snapshot_or_member_list_gives_a_different_cluster_id),
+        cmocka_unit_test(every_restore_starts_with_higher_fencing_tokens),
+        cmocka_unit_test(an_invalid_member_list_creates_no_directory),
+        cmocka_unit_test(an_older_options_struct_restores_a_single_node),
     };
 
     return cmocka_run_group_tests(tests, set_up, tear_down);

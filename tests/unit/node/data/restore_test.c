@@ -92,13 +92,13 @@ static void sweep_restores(bool taken)
     remove_place(&w.p);
 }
 
-static void a_new_folder_is_a_whole_node_or_not_there(void **state)
+static void a_restore_to_a_new_directory_is_atomic_when_allocations_fail(void **state)
 {
     (void)state;
     sweep_restores(false);
 }
 
-static void an_empty_folder_is_a_whole_node_or_empty(void **state)
+static void a_restore_to_an_empty_directory_is_atomic_when_allocations_fail(void **state)
 {
     (void)state;
     sweep_restores(true);
@@ -109,8 +109,8 @@ static void an_empty_folder_is_a_whole_node_or_empty(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        sweep(a_new_folder_is_a_whole_node_or_not_there),
-        sweep(an_empty_folder_is_a_whole_node_or_empty),
+        sweep(a_restore_to_a_new_directory_is_atomic_when_allocations_fail),
+        sweep(a_restore_to_an_empty_directory_is_atomic_when_allocations_fail),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -84,7 +84,7 @@ static size_t verify_backups(const char *directory, const uint8_t cluster_id[16]
     return count;
 }
 
-static void nodes_of_one_process_make_backups_however_they_are_driven(void **state)
+static void spawned_run_and_dispatched_nodes_all_make_backups(void **state)
 {
     enum { SPAWNED, RUN, DISPATCHED, HOSTS, BACKUPS = 3 };
     struct host hosts[HOSTS];
@@ -142,7 +142,7 @@ static void a_relative_directory_survives_chdir(void **state)
     remove_folder(h.place.root);
 }
 
-static void the_data_directory_is_rejected(void **state)
+static void the_data_directory_is_rejected_as_the_backup_directory(void **state)
 {
     struct vxc_error err = {0};
     struct host h;
@@ -170,9 +170,9 @@ static void a_node_that_was_never_driven_can_be_freed(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(nodes_of_one_process_make_backups_however_they_are_driven),
+        cmocka_unit_test(spawned_run_and_dispatched_nodes_all_make_backups),
         cmocka_unit_test(a_relative_directory_survives_chdir),
-        cmocka_unit_test(the_data_directory_is_rejected),
+        cmocka_unit_test(the_data_directory_is_rejected_as_the_backup_directory),
         cmocka_unit_test(a_node_that_was_never_driven_can_be_freed),
     };
 

@@ -34,7 +34,7 @@ static void ask_all(struct vxc_node *node)
     vxc_reply_free(&reply);
 }
 
-static void a_node_that_nobody_drives_is_driven_meanwhile(void **state)
+static void a_call_runs_the_event_loop_if_no_thread_does(void **state)
 {
     struct place p;
 
@@ -45,7 +45,7 @@ static void a_node_that_nobody_drives_is_driven_meanwhile(void **state)
     remove_place(&p);
 }
 
-static void a_node_on_a_thread_answers_all_others(void **state)
+static void a_spawned_node_answers_calls_from_another_thread(void **state)
 {
     struct place p;
 
@@ -69,7 +69,7 @@ static void expect(struct vxc_node *node, const struct vxc_request *request, int
     vxc_reply_free(&reply);
 }
 
-static void what_cannot_be_asked_is_refused_with_a_reason(void **state)
+static void invalid_calls_are_rejected_with_a_reason(void **state)
 {
     struct vxc_request acquire = vxc_request(VXC_CALL_LOCK_ACQUIRE), none = vxc_request(7);
     struct vxc_request size = vxc_request(VXC_CALL_MAP_SIZE);
@@ -125,7 +125,7 @@ static void a_timeout_says_whether_the_request_may_take_effect(void **state)
     remove_place(&p);
 }
 
-static void no_options_are_no_crash(void **state)
+static void null_options_are_rejected_with_einval(void **state)
 {
     struct vxc_connection *connection;
     struct vxc_error err = {0};
@@ -142,7 +142,7 @@ static void no_options_are_no_crash(void **state)
     remove_place(&p);
 }
 
-static void localhost_is_an_address(void **state)
+static void localhost_binds_to_the_ipv4_loopback_address(void **state)
 {
     struct place p;
 
@@ -157,12 +157,12 @@ static void localhost_is_an_address(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_node_that_nobody_drives_is_driven_meanwhile),
-        cmocka_unit_test(a_node_on_a_thread_answers_all_others),
-        cmocka_unit_test(what_cannot_be_asked_is_refused_with_a_reason),
+        cmocka_unit_test(a_call_runs_the_event_loop_if_no_thread_does),
+        cmocka_unit_test(a_spawned_node_answers_calls_from_another_thread),
+        cmocka_unit_test(invalid_calls_are_rejected_with_a_reason),
         cmocka_unit_test(a_timeout_says_whether_the_request_may_take_effect),
-        cmocka_unit_test(no_options_are_no_crash),
-        cmocka_unit_test(localhost_is_an_address),
+        cmocka_unit_test(null_options_are_rejected_with_einval),
+        cmocka_unit_test(localhost_binds_to_the_ipv4_loopback_address),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

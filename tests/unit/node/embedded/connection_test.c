@@ -9,7 +9,7 @@
 #include "base/limits.h"
 #include "wire/frame.h"
 
-static void bytes_may_come_in_any_pieces(void **state)
+static void requests_split_across_input_calls_are_reassembled(void **state)
 {
     struct vxc_message add_one = add_of(1);
     struct vxc_message reply;
@@ -39,7 +39,7 @@ static void bytes_may_come_in_any_pieces(void **state)
     remove_place(&p);
 }
 
-static void bytes_that_are_no_frame_end_the_connection(void **state)
+static void an_invalid_frame_closes_the_connection(void **state)
 {
     uint8_t nonsense[64];
     struct place p;
@@ -65,7 +65,7 @@ static void bytes_that_are_no_frame_end_the_connection(void **state)
     remove_place(&p);
 }
 
-static void a_damaged_frame_ends_the_connection_and_an_unknown_kind_does_not(void **state)
+static void a_corrupt_frame_closes_the_connection_but_an_unknown_kind_does_not(void **state)
 {
     struct vxc_message m = message(VXC_KIND_PING);
     struct vxc_message reply;
@@ -99,7 +99,7 @@ static void a_damaged_frame_ends_the_connection_and_an_unknown_kind_does_not(voi
     remove_place(&p);
 }
 
-static void what_was_processed_before_a_disconnect_takes_effect(void **state)
+static void writes_submitted_before_a_disconnect_take_effect(void **state)
 {
     enum { WRITES = 500 };
     struct vxc_message hello = message(VXC_KIND_HELLO);
@@ -133,7 +133,7 @@ static void what_was_processed_before_a_disconnect_takes_effect(void **state)
 }
 
 /* The owner lets go while letters of a connection that has ended are still on their way. */
-static void an_end_from_both_sides_at_once_is_one_end(void **state)
+static void a_simultaneous_close_by_both_sides_closes_once(void **state)
 {
     static const uint8_t nonsense[64];
     struct place p;
@@ -179,7 +179,7 @@ static void a_connection_outlives_its_node_until_it_is_disconnected(void **state
     remove_place(&p);
 }
 
-static void a_connection_too_many_is_closed(void **state)
+static void a_connection_over_the_limit_is_closed(void **state)
 {
     struct place p;
     struct end first;
@@ -203,7 +203,7 @@ static void a_connection_too_many_is_closed(void **state)
     remove_place(&p);
 }
 
-static void an_inbox_is_bounded(void **state)
+static void unprocessed_input_is_bounded(void **state)
 {
     enum { PIECE = 8 << 20 };
     char *piece = calloc(1, PIECE);
@@ -259,7 +259,7 @@ static void count_close(void *data, int code, const char *reason)
     atomic_fetch_add(&echo->closes, 1);
 }
 
-static void callbacks_may_process_and_disconnect(void **state)
+static void callbacks_may_submit_input_and_disconnect(void **state)
 {
     struct vxc_connection_options options = vxc_connection_options();
     struct vxc_message add_one = add_of(1);
@@ -290,7 +290,7 @@ static void raise_pipe(void *data, const void *frame, size_t size)
     assert_int_equal(raise(SIGPIPE), 0); /* as a write to a socket that is gone */
 }
 
-static void a_broken_pipe_does_not_reach_the_program(void **state)
+static void sigpipe_in_a_callback_does_not_reach_the_program(void **state)
 {
     struct vxc_connection_options options = vxc_connection_options();
     struct vxc_message add_one = add_of(1);
@@ -325,7 +325,7 @@ static void a_broken_pipe_does_not_reach_the_program(void **state)
     remove_place(&p);
 }
 
-static void threads_have_connections_of_their_own(void **state)
+static void threads_write_concurrently_on_separate_connections(void **state)
 {
     enum { THREADS = 4 };
     pthread_t threads[THREADS];
@@ -353,17 +353,17 @@ static void threads_have_connections_of_their_own(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(bytes_may_come_in_any_pieces),
-        cmocka_unit_test(bytes_that_are_no_frame_end_the_connection),
-        cmocka_unit_test(a_damaged_frame_ends_the_connection_and_an_unknown_kind_does_not),
-        cmocka_unit_test(what_was_processed_before_a_disconnect_takes_effect),
-        cmocka_unit_test(an_end_from_both_sides_at_once_is_one_end),
+        cmocka_unit_test(requests_split_across_input_calls_are_reassembled),
+        cmocka_unit_test(an_invalid_frame_closes_the_connection),
+        cmocka_unit_test(a_corrupt_frame_closes_the_connection_but_an_unknown_kind_does_not),
+        cmocka_unit_test(writes_submitted_before_a_disconnect_take_effect),
+        cmocka_unit_test(a_simultaneous_close_by_both_sides_closes_once),
         cmocka_unit_test(a_connection_outlives_its_node_until_it_is_disconnected),
-        cmocka_unit_test(a_connection_too_many_is_closed),
-        cmocka_unit_test(an_inbox_is_bounded),
-        cmocka_unit_test(callbacks_may_process_and_disconnect),
-        cmocka_unit_test(a_broken_pipe_does_not_reach_the_program),
-        cmocka_unit_test(threads_have_connections_of_their_own),
+        cmocka_unit_test(a_connection_over_the_limit_is_closed),
+        cmocka_unit_test(unprocessed_input_is_bounded),
+        cmocka_unit_test(callbacks_may_submit_input_and_disconnect),
+        cmocka_unit_test(sigpipe_in_a_callback_does_not_reach_the_program),
+        cmocka_unit_test(threads_write_concurrently_on_separate_connections),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

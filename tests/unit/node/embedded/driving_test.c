@@ -47,7 +47,7 @@ static void *run(void *data)
     return NULL;
 }
 
-static void a_node_runs_on_the_thread_that_runs_it(void **state)
+static void node_run_serves_on_the_calling_thread_until_stopped(void **state)
 {
     pthread_t thread;
     struct place p;
@@ -69,7 +69,7 @@ static void a_node_runs_on_the_thread_that_runs_it(void **state)
     remove_place(&p);
 }
 
-static void a_clean_stop_is_told_at_the_next_start(void **state)
+static void a_clean_stop_is_reported_at_the_next_start(void **state)
 {
     struct vxc_node_stats stats;
     struct place p;
@@ -92,7 +92,7 @@ static void a_clean_stop_is_told_at_the_next_start(void **state)
     remove_place(&p);
 }
 
-static void a_node_that_listens_nowhere_leaves_no_endpoint(void **state)
+static void a_node_without_a_listener_writes_no_endpoint_file(void **state)
 {
     char path[230];
     struct place p;
@@ -108,7 +108,7 @@ static void a_node_that_listens_nowhere_leaves_no_endpoint(void **state)
 
 /* ---- time ---- */
 
-static void a_silent_session_is_cleaned_away_and_told_once(void **state)
+static void a_silent_session_expires_and_is_reported_once(void **state)
 {
     struct vxc_message m = message(VXC_KIND_LOCK_ACQUIRE);
     struct vxc_message reply;
@@ -142,7 +142,7 @@ static void a_silent_session_is_cleaned_away_and_told_once(void **state)
     remove_place(&p);
 }
 
-static void timeouts_are_told_of_a_node_with_its_own_thread(void **state)
+static void process_timeouts_reports_expired_sessions_of_a_spawned_node(void **state)
 {
     uint64_t cleaned = 0;
     struct place p;
@@ -258,7 +258,7 @@ static void counted_free(void *data, void *memory)
     free(memory);
 }
 
-static void all_memory_comes_from_the_callers_allocator_and_goes_back(void **state)
+static void the_custom_allocator_is_used_and_every_block_is_freed(void **state)
 {
     const struct vxc_allocator allocator = {
         .malloc = counted_malloc, .realloc = counted_realloc, .free = counted_free};
@@ -288,15 +288,15 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_node_in_the_callers_loop_answers_when_it_is_dispatched),
-        cmocka_unit_test(a_node_runs_on_the_thread_that_runs_it),
-        cmocka_unit_test(a_clean_stop_is_told_at_the_next_start),
-        cmocka_unit_test(a_node_that_listens_nowhere_leaves_no_endpoint),
-        cmocka_unit_test(a_silent_session_is_cleaned_away_and_told_once),
-        cmocka_unit_test(timeouts_are_told_of_a_node_with_its_own_thread),
+        cmocka_unit_test(node_run_serves_on_the_calling_thread_until_stopped),
+        cmocka_unit_test(a_clean_stop_is_reported_at_the_next_start),
+        cmocka_unit_test(a_node_without_a_listener_writes_no_endpoint_file),
+        cmocka_unit_test(a_silent_session_expires_and_is_reported_once),
+        cmocka_unit_test(process_timeouts_reports_expired_sessions_of_a_spawned_node),
         cmocka_unit_test(two_nodes_live_in_one_process),
         cmocka_unit_test(three_nodes_live_in_one_process),
         cmocka_unit_test(one_thread_drives_three_nodes),
-        cmocka_unit_test(all_memory_comes_from_the_callers_allocator_and_goes_back),
+        cmocka_unit_test(the_custom_allocator_is_used_and_every_block_is_freed),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

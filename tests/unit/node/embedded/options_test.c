@@ -16,7 +16,7 @@ static void forget_environment(void)
     unsetenv("VERTX_CLUSTER_TIMEOUT");
 }
 
-static void options_come_from_the_environment_the_longer_name_first(void **state)
+static void options_are_read_from_the_environment_and_prefixed_names_win(void **state)
 {
     struct vxc_node_options o = vxc_node_options();
 
@@ -67,7 +67,7 @@ static void a_bad_variable_is_named_and_changes_nothing(void **state)
     forget_environment();
 }
 
-static void a_kubernetes_service_is_nobodys_choice(void **state)
+static void a_kubernetes_service_variable_is_never_used_as_the_port(void **state)
 {
     struct vxc_node_options o = vxc_node_options();
     struct vxc_error err = {0};
@@ -140,7 +140,7 @@ static void options_of_an_older_program_are_filled_with_defaults(void **state)
     remove_place(&p);
 }
 
-static void the_library_says_who_it_is(void **state)
+static void the_greeting_names_the_version_and_dependencies(void **state)
 {
     (void)state;
     assert_non_null(strstr(vxc_greeting(), vxc_version()));
@@ -151,7 +151,7 @@ static void the_library_says_who_it_is(void **state)
 
 /* ---- misuse ---- */
 
-static void what_needs_a_start_says_so(void **state)
+static void calls_before_the_start_are_rejected(void **state)
 {
     struct vxc_connection_options options = vxc_connection_options();
     struct vxc_connection *connection;
@@ -182,7 +182,7 @@ static void what_needs_a_start_says_so(void **state)
     remove_place(&p);
 }
 
-static void a_node_has_one_driver(void **state)
+static void only_one_thread_can_run_a_node(void **state)
 {
     struct vxc_error err = {0};
     struct place p;
@@ -253,14 +253,14 @@ static void a_directory_that_cannot_be_made_is_an_error(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(options_come_from_the_environment_the_longer_name_first),
+        cmocka_unit_test(options_are_read_from_the_environment_and_prefixed_names_win),
         cmocka_unit_test(a_bad_variable_is_named_and_changes_nothing),
-        cmocka_unit_test(a_kubernetes_service_is_nobodys_choice),
+        cmocka_unit_test(a_kubernetes_service_variable_is_never_used_as_the_port),
         cmocka_unit_test(create_refuses_options_out_of_their_bounds),
         cmocka_unit_test(options_of_an_older_program_are_filled_with_defaults),
-        cmocka_unit_test(the_library_says_who_it_is),
-        cmocka_unit_test(what_needs_a_start_says_so),
-        cmocka_unit_test(a_node_has_one_driver),
+        cmocka_unit_test(the_greeting_names_the_version_and_dependencies),
+        cmocka_unit_test(calls_before_the_start_are_rejected),
+        cmocka_unit_test(only_one_thread_can_run_a_node),
         cmocka_unit_test(a_directory_in_use_is_locked_also_within_the_process),
         cmocka_unit_test(an_address_in_use_is_refused),
         cmocka_unit_test(a_directory_that_cannot_be_made_is_an_error),

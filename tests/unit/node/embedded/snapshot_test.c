@@ -102,7 +102,7 @@ static void on_saved(void *data, int code, const struct vxc_snapshot_info *info,
     o->from_within = vxc_node_snapshot(o->node, "/tmp/s", VXC_SNAPSHOT_LZ4, NULL, NULL);
 }
 
-static void a_snapshot_tells_its_end_from_the_drivers_thread(void **state)
+static void an_asynchronous_snapshot_calls_back_once_on_the_loop_thread(void **state)
 {
     struct outcome first = {0};
     struct outcome second = {0};
@@ -149,7 +149,7 @@ static int entries_of(const char *path)
     return count - 2;
 }
 
-static void a_restore_needs_a_whole_file_and_an_empty_folder(void **state)
+static void a_restore_needs_an_intact_file_and_an_empty_directory(void **state)
 {
     struct vxc_restore_options options = vxc_restore_options();
     struct vxc_error err = {0};
@@ -194,8 +194,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_snapshot_is_saved_while_the_node_serves_and_restored),
         cmocka_unit_test(a_snapshot_that_cannot_be_written_is_an_error),
-        cmocka_unit_test(a_snapshot_tells_its_end_from_the_drivers_thread),
-        cmocka_unit_test(a_restore_needs_a_whole_file_and_an_empty_folder),
+        cmocka_unit_test(an_asynchronous_snapshot_calls_back_once_on_the_loop_thread),
+        cmocka_unit_test(a_restore_needs_an_intact_file_and_an_empty_directory),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

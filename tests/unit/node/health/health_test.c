@@ -46,7 +46,7 @@ static void see(struct vxc_health *health, const struct vxc_health_sample *sight
     }
 }
 
-static void a_full_disk_is_told_once_and_so_is_its_end(void **state)
+static void a_full_disk_and_its_recovery_are_each_logged_once(void **state)
 {
     struct vxc_health_sample sight = {.data = "/d", .reader_name = "", .no_space_code = VXC_ENOSPC};
     struct vxc_health *health = begin();
@@ -91,7 +91,7 @@ static void a_rejection_before_the_first_check_is_logged(void **state)
     vxc_health_free(health);
 }
 
-static void slow_flushes_are_told_once_and_so_is_their_end(void **state)
+static void slow_flushes_and_their_recovery_are_each_logged_once(void **state)
 {
     struct vxc_health_sample sight = {.data = "/d", .reader_name = "", .flush_us = 2000};
     struct vxc_health *health = begin();
@@ -119,7 +119,7 @@ static void slow_flushes_are_told_once_and_so_is_their_end(void **state)
     vxc_health_free(health);
 }
 
-static void a_silent_member_is_told_once_unless_it_leaves(void **state)
+static void a_silent_member_is_logged_once_and_forgotten_on_removal(void **state)
 {
     struct vxc_health_sample sight = {
         .data = "/d", .reader_name = "", .member_count = 2, .members = {{.id = 2}, {.id = 3}}};
@@ -167,7 +167,7 @@ static void see_reader(struct vxc_health *health, struct vxc_health_sample *sigh
     }
 }
 
-static void a_reader_that_pins_much_for_long_is_named(void **state)
+static void a_stalled_reader_that_pins_many_pages_is_logged_with_its_pid(void **state)
 {
     struct vxc_health_sample sight = {.data = "/d", .reader_name = "vxc", .reader_pid = 77};
     struct vxc_health *health = begin();
@@ -197,7 +197,7 @@ static void a_reader_that_pins_much_for_long_is_named(void **state)
     vxc_health_free(health);
 }
 
-static void little_room_is_told_before_there_is_none(void **state)
+static void low_disk_space_is_logged_before_the_disk_is_full(void **state)
 {
     struct vxc_health_sample sight = {.data = "/d", .reader_name = ""};
     struct vxc_health *health = begin();
@@ -226,7 +226,7 @@ static void little_room_is_told_before_there_is_none(void **state)
     vxc_health_free(health);
 }
 
-static void a_bound_is_told_before_it_is_reached(void **state)
+static void usage_near_a_limit_is_logged_with_hysteresis(void **state)
 {
     struct vxc_health_sample sight = {.data = "/d", .reader_name = ""};
     struct vxc_health *health = begin();
@@ -250,7 +250,7 @@ static void a_bound_is_told_before_it_is_reached(void **state)
     vxc_health_free(health);
 }
 
-static void a_clock_that_is_set_is_told(void **state)
+static void a_wall_clock_jump_is_logged(void **state)
 {
     struct vxc_health_sample sight = {.data = "/d", .reader_name = "", .wall_offset_ms = 1 << 30};
     struct vxc_health *health = begin();
@@ -268,7 +268,7 @@ static void a_clock_that_is_set_is_told(void **state)
     vxc_health_free(health);
 }
 
-static void a_cluster_without_primary_is_told_unless_it_elects_one(void **state)
+static void a_missing_primary_is_logged_unless_one_is_elected_quickly(void **state)
 {
     struct vxc_health_sample sight = {.data = "/d", .reader_name = ""};
     struct vxc_health *health = begin();
@@ -303,7 +303,7 @@ static void lag(struct vxc_health *health, struct vxc_health_sample *sight, uint
     }
 }
 
-static void a_member_that_does_not_keep_up_is_told(void **state)
+static void a_persistently_lagging_member_is_logged(void **state)
 {
     struct vxc_health_sample sight = {
         .data = "/d", .reader_name = "", .member_count = 1, .members = {{.id = 2}}};
@@ -325,7 +325,7 @@ static void a_member_that_does_not_keep_up_is_told(void **state)
     vxc_health_free(health);
 }
 
-static void writes_are_delayed_while_nothing_is_committed(void **state)
+static void the_write_delay_measures_how_long_writes_have_stalled(void **state)
 {
     struct vxc_health_sample sight = {.data = "/d", .reader_name = "", .has_uncommitted = true};
     struct vxc_health *health = begin();
@@ -461,17 +461,17 @@ static void only_sustained_reads_that_displace_pages_count_as_paging(void **stat
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_full_disk_is_told_once_and_so_is_its_end),
+        cmocka_unit_test(a_full_disk_and_its_recovery_are_each_logged_once),
         cmocka_unit_test(a_rejection_before_the_first_check_is_logged),
-        cmocka_unit_test(slow_flushes_are_told_once_and_so_is_their_end),
-        cmocka_unit_test(a_silent_member_is_told_once_unless_it_leaves),
-        cmocka_unit_test(a_reader_that_pins_much_for_long_is_named),
-        cmocka_unit_test(little_room_is_told_before_there_is_none),
-        cmocka_unit_test(a_bound_is_told_before_it_is_reached),
-        cmocka_unit_test(a_clock_that_is_set_is_told),
-        cmocka_unit_test(a_cluster_without_primary_is_told_unless_it_elects_one),
-        cmocka_unit_test(a_member_that_does_not_keep_up_is_told),
-        cmocka_unit_test(writes_are_delayed_while_nothing_is_committed),
+        cmocka_unit_test(slow_flushes_and_their_recovery_are_each_logged_once),
+        cmocka_unit_test(a_silent_member_is_logged_once_and_forgotten_on_removal),
+        cmocka_unit_test(a_stalled_reader_that_pins_many_pages_is_logged_with_its_pid),
+        cmocka_unit_test(low_disk_space_is_logged_before_the_disk_is_full),
+        cmocka_unit_test(usage_near_a_limit_is_logged_with_hysteresis),
+        cmocka_unit_test(a_wall_clock_jump_is_logged),
+        cmocka_unit_test(a_missing_primary_is_logged_unless_one_is_elected_quickly),
+        cmocka_unit_test(a_persistently_lagging_member_is_logged),
+        cmocka_unit_test(the_write_delay_measures_how_long_writes_have_stalled),
         cmocka_unit_test(a_lagging_site_is_reported_once_and_so_is_its_recovery),
         cmocka_unit_test(an_unknown_site_lag_is_reported_if_it_lasts),
         cmocka_unit_test(members_of_a_lagging_site_are_not_reported_again),

@@ -89,7 +89,7 @@ static void founders_write_their_list_in_the_order_of_ids(void **state)
     assert_true(plan.awaits_cluster);
 }
 
-static void only_a_founder_that_promised_nothing_discards_its_log(void **state)
+static void only_a_founder_without_votes_or_data_discards_a_mismatched_log(void **state)
 {
     (void)state;
     list_three();
@@ -189,7 +189,7 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup(name, set_up)
     const struct CMUnitTest tests[] = {
         TEST(founders_write_their_list_in_the_order_of_ids),
-        TEST(only_a_founder_that_promised_nothing_discards_its_log),
+        TEST(only_a_founder_without_votes_or_data_discards_a_mismatched_log),
         TEST(a_single_node_is_not_turned_into_a_member),
         TEST(a_cluster_reduced_to_one_member_restarts_with_its_old_options),
         TEST(the_pinned_id_must_match),

@@ -89,7 +89,7 @@ static struct vxc_stored stored_with(enum vxc_member_role own, enum vxc_member_r
     return (struct vxc_stored){.members = {2, {{SELF, own}, {PRIMARY, other}}}, .first_index = 40};
 }
 
-static void a_state_is_discarded_only_if_it_is_in_the_way_and_a_local_quorum_has_more(void **state)
+static void the_old_state_is_discarded_only_to_fit_a_same_site_snapshot(void **state)
 {
     static const struct {
         struct vxc_installer_space space; /* remote, diverged, free, state, needed */
@@ -121,7 +121,7 @@ static void a_repair_needs_another_voter(void **state)
     assert_true(vxc_installer_repair(&installer, SELF, &standby));
 }
 
-static void a_member_repairs_before_its_log_lists_it(void **state)
+static void a_member_not_yet_in_its_stored_configuration_can_be_repaired(void **state)
 {
     const struct vxc_stored stored = {.members = {1, {{PRIMARY, VXC_MEMBER_VOTER}}},
                                       .first_index = 40};
@@ -170,9 +170,9 @@ int main(void)
         TEST(the_primary_is_asked_last_and_its_failure_restarts_the_replica),
         TEST(a_full_disk_delays_the_next_attempt_by_the_length_of_the_last),
         TEST(a_snapshot_that_is_superseded_or_not_awaited_is_dropped),
-        TEST(a_state_is_discarded_only_if_it_is_in_the_way_and_a_local_quorum_has_more),
+        TEST(the_old_state_is_discarded_only_to_fit_a_same_site_snapshot),
         TEST(a_repair_needs_another_voter),
-        TEST(a_member_repairs_before_its_log_lists_it),
+        TEST(a_member_not_yet_in_its_stored_configuration_can_be_repaired),
         TEST(a_repair_needs_a_snapshot_that_reaches_the_log),
         TEST(a_repair_asks_every_connected_peer_in_turn),
     };

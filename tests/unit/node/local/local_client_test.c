@@ -14,7 +14,7 @@ static int ask_status(struct vxc_local_client *talk)
     return vxc_local_client_request(talk, &request);
 }
 
-static void a_loop_that_stands_still_is_left_alone(void **state)
+static void a_wait_on_a_stalled_loop_times_out_and_the_reply_arrives_later(void **state)
 {
     struct vxc_local_client *talk;
     struct place p;
@@ -36,7 +36,7 @@ static void a_loop_that_stands_still_is_left_alone(void **state)
     remove_place(&p);
 }
 
-static void a_late_answer_is_not_that_of_the_next_question(void **state)
+static void a_late_reply_is_not_matched_to_the_next_request(void **state)
 {
     struct vxc_request get = vxc_request(VXC_CALL_MAP_GET);
     const struct vxc_reply *reply;
@@ -60,7 +60,7 @@ static void a_late_answer_is_not_that_of_the_next_question(void **state)
     vxc_local_client_close(talk); /* it outlives the node */
 }
 
-static void questions_have_a_bound(void **state)
+static void the_number_of_pending_requests_is_limited(void **state)
 {
     struct vxc_local_client *talk;
     struct place p;
@@ -84,9 +84,9 @@ static void questions_have_a_bound(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_loop_that_stands_still_is_left_alone),
-        cmocka_unit_test(a_late_answer_is_not_that_of_the_next_question),
-        cmocka_unit_test(questions_have_a_bound),
+        cmocka_unit_test(a_wait_on_a_stalled_loop_times_out_and_the_reply_arrives_later),
+        cmocka_unit_test(a_late_reply_is_not_matched_to_the_next_request),
+        cmocka_unit_test(the_number_of_pending_requests_is_limited),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -51,7 +51,7 @@ static void destroy(struct vxc_mailbox *mailbox, struct vxc_loop *loop)
     vxc_loop_free(loop);
 }
 
-static void letters_are_opened_in_order_and_once(void **state)
+static void messages_are_delivered_once_and_in_order(void **state)
 {
     struct vxc_loop *loop;
     struct vxc_mailbox *mailbox = create(&loop);
@@ -70,7 +70,7 @@ static void letters_are_opened_in_order_and_once(void **state)
     destroy(mailbox, loop);
 }
 
-static void a_letter_posted_while_being_opened_waits_for_the_next_turn(void **state)
+static void a_message_reposted_by_its_handler_waits_for_the_next_turn(void **state)
 {
     struct vxc_loop *loop;
     struct vxc_mailbox *mailbox = create(&loop);
@@ -85,7 +85,7 @@ static void a_letter_posted_while_being_opened_waits_for_the_next_turn(void **st
     destroy(mailbox, loop);
 }
 
-static void a_closed_mailbox_opens_what_it_has_and_takes_nothing_more(void **state)
+static void closing_delivers_queued_messages_and_rejects_new_ones(void **state)
 {
     struct vxc_loop *loop;
     struct vxc_mailbox *mailbox = create(&loop);
@@ -146,7 +146,7 @@ static void *drive(void *data)
     return NULL;
 }
 
-static void a_call_is_done_by_the_driver_or_by_who_asks(void **state)
+static void a_call_runs_on_the_loop_thread_or_inline_if_there_is_none(void **state)
 {
     struct work w = {0};
     pthread_t thread;
@@ -240,10 +240,10 @@ static void canceling_a_call_fails_all_its_callers(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(letters_are_opened_in_order_and_once),
-        cmocka_unit_test(a_letter_posted_while_being_opened_waits_for_the_next_turn),
-        cmocka_unit_test(a_closed_mailbox_opens_what_it_has_and_takes_nothing_more),
-        cmocka_unit_test(a_call_is_done_by_the_driver_or_by_who_asks),
+        cmocka_unit_test(messages_are_delivered_once_and_in_order),
+        cmocka_unit_test(a_message_reposted_by_its_handler_waits_for_the_next_turn),
+        cmocka_unit_test(closing_delivers_queued_messages_and_rejects_new_ones),
+        cmocka_unit_test(a_call_runs_on_the_loop_thread_or_inline_if_there_is_none),
         cmocka_unit_test(a_call_that_timed_out_stays_pending_and_runs_once),
         cmocka_unit_test(canceling_a_call_fails_all_its_callers),
     };

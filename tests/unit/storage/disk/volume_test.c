@@ -24,7 +24,7 @@ off_t __wrap_lseek(int fd, off_t offset, int whence)
                                                 : __real_lseek(fd, offset, whence);
 }
 
-static void remote_file_systems_are_refused_and_shared_ones_doubted(void **state)
+static void file_system_types_are_classified_as_local_remote_or_doubtful(void **state)
 {
     static const struct {
         const char *type;
@@ -60,7 +60,7 @@ static void remote_file_systems_are_refused_and_shared_ones_doubted(void **state
     }
 }
 
-static void a_local_folder_is_known_by_its_type(void **state)
+static void the_file_system_type_of_a_local_file_is_detected(void **state)
 {
     char type[VXC_VOLUME_TYPE_SIZE];
     FILE *file = fopen("/proc/self/stat", "re");
@@ -73,7 +73,7 @@ static void a_local_folder_is_known_by_its_type(void **state)
     (void)fclose(file);
 }
 
-static void blocks_count_as_written_only_when_they_are_there(void **state)
+static void next_hole_never_reports_unwritten_blocks_as_written(void **state)
 {
     enum { SIZE = 1024 * 1024, WRITTEN = 256 * 1024 };
     FILE *file = tmpfile();
@@ -101,9 +101,9 @@ static void blocks_count_as_written_only_when_they_are_there(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(remote_file_systems_are_refused_and_shared_ones_doubted),
-        cmocka_unit_test(a_local_folder_is_known_by_its_type),
-        cmocka_unit_test(blocks_count_as_written_only_when_they_are_there),
+        cmocka_unit_test(file_system_types_are_classified_as_local_remote_or_doubtful),
+        cmocka_unit_test(the_file_system_type_of_a_local_file_is_detected),
+        cmocka_unit_test(next_hole_never_reports_unwritten_blocks_as_written),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

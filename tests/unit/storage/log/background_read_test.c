@@ -57,7 +57,7 @@ static void await_entry(struct vxc_log *log, uint64_t index)
     }
 }
 
-static void three_readers_never_read_on_the_loop(void **state)
+static void three_readers_cause_no_disk_read_on_the_event_loop(void **state)
 {
     char path[PATH_SIZE];
     struct vxc_log *log = create_log(path);
@@ -77,7 +77,7 @@ static void three_readers_never_read_on_the_loop(void **state)
     folder_remove(path);
 }
 
-static void a_window_does_not_outlive_a_truncation(void **state)
+static void a_truncation_invalidates_the_read_window(void **state)
 {
     char path[PATH_SIZE];
     struct vxc_log *log = create_log(path);
@@ -141,8 +141,8 @@ static void trailing_bytes_keep_exactly_the_segments_from_an_entry_on(void **sta
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(three_readers_never_read_on_the_loop),
-        cmocka_unit_test(a_window_does_not_outlive_a_truncation),
+        cmocka_unit_test(three_readers_cause_no_disk_read_on_the_event_loop),
+        cmocka_unit_test(a_truncation_invalidates_the_read_window),
         cmocka_unit_test(a_failed_read_is_reported_by_get),
         cmocka_unit_test(trailing_bytes_keep_exactly_the_segments_from_an_entry_on),
     };

@@ -71,7 +71,7 @@ static void segment_header_round_trip(void **state)
     }
 }
 
-static void a_newer_version_is_believed_only_behind_a_right_checksum(void **state)
+static void a_newer_version_is_reported_only_if_the_checksum_is_valid(void **state)
 {
     struct vxc_log_segment_header header = {
         .identity = IDENTITY, .number = 1, .size = 65536, .first_index = 1, .first_sequence = 1};
@@ -133,7 +133,7 @@ static int check_unit(const uint8_t *bytes, size_t size)
                                         NULL);
 }
 
-static void every_flipped_bit_of_a_unit_is_seen(void **state)
+static void every_bit_flip_and_truncation_of_a_unit_is_detected(void **state)
 {
     uint8_t bytes[2 * VXC_LOG_BLOCK_SIZE];
     struct vxc_log_unit_header header, out;
@@ -162,7 +162,7 @@ static void every_flipped_bit_of_a_unit_is_seen(void **state)
     }
 }
 
-static void records_that_do_not_follow_each_other_are_refused(void **state)
+static void records_that_do_not_match_the_unit_header_are_rejected(void **state)
 {
     uint8_t bytes[2 * VXC_LOG_BLOCK_SIZE];
     struct vxc_log_unit_header header, changed;
@@ -198,7 +198,7 @@ static void records_that_do_not_follow_each_other_are_refused(void **state)
                      VXC_ECORRUPT);
 }
 
-static void impossible_headers_are_refused_though_their_checksum_is_right(void **state)
+static void invalid_headers_are_rejected_despite_a_valid_checksum(void **state)
 {
     uint8_t bytes[2 * VXC_LOG_BLOCK_SIZE];
     struct vxc_log_unit_header good, bad;
@@ -218,7 +218,7 @@ static void impossible_headers_are_refused_though_their_checksum_is_right(void *
     }
 }
 
-static void segment_names_have_one_spelling(void **state)
+static void only_canonical_segment_names_are_parsed(void **state)
 {
     char name[VXC_LOG_SEGMENT_NAME_SIZE];
     uint64_t number, first;
@@ -244,11 +244,11 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(base_record_round_trip),
         cmocka_unit_test(segment_header_round_trip),
-        cmocka_unit_test(a_newer_version_is_believed_only_behind_a_right_checksum),
-        cmocka_unit_test(every_flipped_bit_of_a_unit_is_seen),
-        cmocka_unit_test(records_that_do_not_follow_each_other_are_refused),
-        cmocka_unit_test(impossible_headers_are_refused_though_their_checksum_is_right),
-        cmocka_unit_test(segment_names_have_one_spelling),
+        cmocka_unit_test(a_newer_version_is_reported_only_if_the_checksum_is_valid),
+        cmocka_unit_test(every_bit_flip_and_truncation_of_a_unit_is_detected),
+        cmocka_unit_test(records_that_do_not_match_the_unit_header_are_rejected),
+        cmocka_unit_test(invalid_headers_are_rejected_despite_a_valid_checksum),
+        cmocka_unit_test(only_canonical_segment_names_are_parsed),
     };
     return cmocka_run_group_tests_name("log_format", tests, NULL, NULL);
 }

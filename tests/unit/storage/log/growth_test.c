@@ -169,7 +169,7 @@ static uint64_t grow(void)
     return vxc_log_space(f.log).entry_max;
 }
 
-static void the_promised_entries_fit_wherever_a_full_disk_stops_the_growth(void **state)
+static void the_reported_maximum_entry_fits_when_a_full_disk_stops_growth(void **state)
 {
     for (int allocations = 0; allocations <= 2; allocations++) {
         allocations_left = allocations;
@@ -249,7 +249,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         test(segments_that_fill_quickly_grow_to_the_limit),
         test(segments_that_fill_slowly_stay_small),
-        test(the_promised_entries_fit_wherever_a_full_disk_stops_the_growth),
+        test(the_reported_maximum_entry_fits_when_a_full_disk_stops_growth),
         test(a_spare_that_cannot_grow_is_kept_on_xfs),
         test(a_restart_keeps_the_dropped_segment_that_a_full_disk_needs),
         test(entries_can_be_truncated_across_an_early_rotation),

@@ -92,7 +92,7 @@ static size_t recycle_the_segment(void)
     return BLOCK;
 }
 
-static void a_segment_recycled_during_the_scan_is_not_the_end(void **state)
+static void a_segment_recycled_during_the_scan_does_not_end_the_log_early(void **state)
 {
     (void)state;
     interrupt = recycle_the_segment;
@@ -105,7 +105,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         CASE(appends_that_overtake_the_scan_are_not_corruption),
-        CASE(a_segment_recycled_during_the_scan_is_not_the_end),
+        CASE(a_segment_recycled_during_the_scan_does_not_end_the_log_early),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

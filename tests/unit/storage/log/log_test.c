@@ -66,7 +66,7 @@ static void fill(struct vxc_log *log, uint64_t term, int n, size_t size)
     assert_int_equal(vxc_log_durable_index(log), vxc_log_last_index(log));
 }
 
-static void an_empty_folder_is_a_new_log(void **state)
+static void an_empty_directory_opens_as_an_empty_log(void **state)
 {
     struct context *c = *state;
     struct vxc_log *log = log_open_ok(c->path, &c->options);
@@ -84,7 +84,7 @@ static void an_empty_folder_is_a_new_log(void **state)
     vxc_log_close(log);
 }
 
-static void entries_of_every_size_come_back(void **state)
+static void entries_of_every_size_are_read_back_intact(void **state)
 {
     static const size_t sizes[] = {0,
                                    1,
@@ -149,7 +149,7 @@ static void entries_are_read_back_while_others_are_written(void **state)
     vxc_log_close(log);
 }
 
-static void an_entry_over_the_bound_or_out_of_order_is_refused(void **state)
+static void an_oversized_or_out_of_order_entry_is_rejected(void **state)
 {
     struct context *c = *state;
     struct vxc_log *log = log_open_ok(c->path, &c->options);
@@ -168,7 +168,7 @@ static void an_entry_over_the_bound_or_out_of_order_is_refused(void **state)
     vxc_log_close(log);
 }
 
-static void terms_and_types_are_known_without_reading(void **state)
+static void the_term_and_type_of_each_entry_survive_a_reopen(void **state)
 {
     struct context *c = *state;
     struct vxc_log *log = log_open_ok(c->path, &c->options);
@@ -193,7 +193,7 @@ static void terms_and_types_are_known_without_reading(void **state)
     vxc_log_close(log);
 }
 
-static void the_descriptor_wakes_the_loop_until_all_is_durable(void **state)
+static void the_log_descriptor_signals_until_all_entries_are_durable(void **state)
 {
     struct context *c = *state;
     struct vxc_log *log = log_open_ok(c->path, &c->options);
@@ -238,7 +238,7 @@ static void write_until_killed(struct context *c, int pipe_fd, uint64_t seed)
     }
 }
 
-static void what_was_durable_survives_a_kill_at_any_moment(void **state)
+static void durable_entries_survive_a_kill_at_any_moment(void **state)
 {
     struct context *c = *state;
     uint64_t seed = test_seed(1);
@@ -322,7 +322,7 @@ static void truncated_entries_never_come_back(void **state)
 }
 
 /* The truncation is the first unit of the third segment, and leaves nothing of the second. */
-static void recovery_knows_the_segments_that_a_truncation_has_emptied(void **state)
+static void recovery_handles_segments_emptied_by_a_truncation(void **state)
 {
     struct context *c = *state;
     const uint64_t units = c->options.segment_size / VXC_LOG_BLOCK_SIZE - 1;
@@ -342,7 +342,7 @@ static void recovery_knows_the_segments_that_a_truncation_has_emptied(void **sta
     vxc_log_close(log);
 }
 
-static void truncation_at_every_entry_keeps_what_is_before(void **state)
+static void truncation_at_any_index_keeps_the_earlier_entries(void **state)
 {
     struct context *c = *state;
     struct vxc_error err = {0};
@@ -363,7 +363,7 @@ static void truncation_at_every_entry_keeps_what_is_before(void **state)
     }
 }
 
-static void a_base_drops_whole_segments_and_keeps_a_trailing_part(void **state)
+static void compaction_drops_whole_segments_and_keeps_the_trailing_bytes(void **state)
 {
     struct context *c = *state;
     struct vxc_log *log = log_open_ok(c->path, &c->options);
@@ -407,7 +407,7 @@ static void a_base_drops_whole_segments_and_keeps_a_trailing_part(void **state)
     vxc_log_close(log);
 }
 
-static void reset_begins_after_an_installed_image(void **state)
+static void reset_restarts_the_log_after_an_installed_snapshot(void **state)
 {
     struct context *c = *state;
     struct vxc_log *log = log_open_ok(c->path, &c->options);
@@ -492,7 +492,7 @@ static void an_idle_log_writes_one_marker(void **state)
     vxc_log_close(log);
 }
 
-static void bytes_behind_an_entry_are_about_those_of_the_log(void **state)
+static void bytes_after_an_index_approximates_the_remaining_log_size(void **state)
 {
     enum { ENTRIES = 40, PAYLOAD = 100 * 1000 };
     static uint8_t payload[PAYLOAD];
@@ -521,7 +521,7 @@ static void bytes_behind_an_entry_are_about_those_of_the_log(void **state)
     vxc_log_close(log);
 }
 
-static void a_log_of_another_node_or_cluster_is_foreign(void **state)
+static void a_log_of_another_node_or_cluster_is_rejected(void **state)
 {
     struct context *c = *state;
     struct vxc_log_options other = c->options;
@@ -576,22 +576,22 @@ static void memory_stays_small_over_many_entries(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        BOTH(an_empty_folder_is_a_new_log),
-        BOTH(entries_of_every_size_come_back),
+        BOTH(an_empty_directory_opens_as_an_empty_log),
+        BOTH(entries_of_every_size_are_read_back_intact),
         BOTH(entries_are_read_back_while_others_are_written),
-        BOTH(an_entry_over_the_bound_or_out_of_order_is_refused),
-        BOTH(terms_and_types_are_known_without_reading),
-        BOTH(the_descriptor_wakes_the_loop_until_all_is_durable),
-        BOTH(what_was_durable_survives_a_kill_at_any_moment),
+        BOTH(an_oversized_or_out_of_order_entry_is_rejected),
+        BOTH(the_term_and_type_of_each_entry_survive_a_reopen),
+        BOTH(the_log_descriptor_signals_until_all_entries_are_durable),
+        BOTH(durable_entries_survive_a_kill_at_any_moment),
         BOTH(truncated_entries_never_come_back),
-        BOTH(recovery_knows_the_segments_that_a_truncation_has_emptied),
-        BOTH(truncation_at_every_entry_keeps_what_is_before),
-        BOTH(a_base_drops_whole_segments_and_keeps_a_trailing_part),
-        BOTH(reset_begins_after_an_installed_image),
+        BOTH(recovery_handles_segments_emptied_by_a_truncation),
+        BOTH(truncation_at_any_index_keeps_the_earlier_entries),
+        BOTH(compaction_drops_whole_segments_and_keeps_the_trailing_bytes),
+        BOTH(reset_restarts_the_log_after_an_installed_snapshot),
         BOTH(read_only_shows_entries_and_writes_nothing),
         BOTH(an_idle_log_writes_one_marker),
-        BOTH(bytes_behind_an_entry_are_about_those_of_the_log),
-        BOTH(a_log_of_another_node_or_cluster_is_foreign),
+        BOTH(bytes_after_an_index_approximates_the_remaining_log_size),
+        BOTH(a_log_of_another_node_or_cluster_is_rejected),
         BOTH(memory_stays_small_over_many_entries),
     };
     return cmocka_run_group_tests_name("log", tests, NULL, NULL);

@@ -56,7 +56,7 @@ static void assert_current_segment_is_awaited(struct vxc_log *log)
     assert_int_equal(close(inherited), 0);
 }
 
-static void new_and_recovered_segments_are_awaited(void **state)
+static void pending_writes_to_new_and_recovered_segments_are_awaited(void **state)
 {
     (void)state;
     for (int i = 0; i < 2; i++) {
@@ -67,7 +67,7 @@ static void new_and_recovered_segments_are_awaited(void **state)
     }
 }
 
-static void a_recycled_segment_is_awaited(void **state)
+static void a_pending_write_to_a_recycled_segment_is_awaited(void **state)
 {
     struct vxc_log *log = log_open_ok(path, &options);
 
@@ -80,7 +80,7 @@ static void a_recycled_segment_is_awaited(void **state)
     assert_current_segment_is_awaited(log);
 }
 
-static void the_write_of_an_old_release_is_awaited_but_not_its_child(void **state)
+static void an_old_releases_pending_write_is_awaited_but_not_its_child_process(void **state)
 {
     struct vxc_log *log = log_open_ok(path, &options);
     const int base = dup(log->base_pair.fd[0]);
@@ -98,9 +98,9 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
     const struct CMUnitTest tests[] = {
-        TEST(new_and_recovered_segments_are_awaited),
-        TEST(a_recycled_segment_is_awaited),
-        TEST(the_write_of_an_old_release_is_awaited_but_not_its_child),
+        TEST(pending_writes_to_new_and_recovered_segments_are_awaited),
+        TEST(a_pending_write_to_a_recycled_segment_is_awaited),
+        TEST(an_old_releases_pending_write_is_awaited_but_not_its_child_process),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

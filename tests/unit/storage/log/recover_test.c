@@ -180,7 +180,7 @@ static void check_damaged(const char *path, const struct vxc_log_options *option
     vxc_log_close(log);
 }
 
-static void damage_is_reported_or_harmless(void **state)
+static void random_corruption_is_reported_or_harmless(void **state)
 {
     struct vxc_log_options options = options_small(VXC_LOG_IO_AUTO);
     struct vxc_log_options ro = options;
@@ -235,7 +235,7 @@ static void damage_is_reported_or_harmless(void **state)
     folder_remove(path);
 }
 
-static void every_block_of_a_closed_log_matters(void **state)
+static void zeroing_any_block_of_a_closed_log_is_reported_or_harmless(void **state)
 {
     struct vxc_log_options options = options_small(VXC_LOG_IO_AUTO);
     char path[PATH_SIZE];
@@ -317,7 +317,7 @@ static void corruption_is_reported_with_its_file_offset(void **state)
     folder_remove(path);
 }
 
-static void a_missing_segment_is_damage_wherever_it_was(void **state)
+static void any_missing_segment_is_reported_as_corruption(void **state)
 {
     struct vxc_log_options options = options_small(VXC_LOG_IO_AUTO);
     char path[PATH_SIZE];
@@ -437,7 +437,7 @@ static void only_corruption_of_needed_segments_is_fatal(void **state)
     folder_remove(path);
 }
 
-static void a_newer_format_is_named_and_left_alone(void **state)
+static void a_newer_format_is_rejected_with_its_version_number(void **state)
 {
     struct vxc_log_options options = options_small(VXC_LOG_IO_AUTO);
     char path[PATH_SIZE], file[2 * PATH_SIZE];
@@ -463,7 +463,7 @@ static void a_newer_format_is_named_and_left_alone(void **state)
     folder_remove(path);
 }
 
-static void a_segment_of_another_log_is_foreign(void **state)
+static void a_segment_of_another_log_is_rejected(void **state)
 {
     struct vxc_log_options options = options_small(VXC_LOG_IO_AUTO);
     char path[PATH_SIZE], other[PATH_SIZE], from[2 * PATH_SIZE], to[2 * PATH_SIZE];
@@ -716,7 +716,7 @@ static void power_cuts_lose_nothing_durable(void **state)
     folder_remove(copy);
 }
 
-static void recovery_survives_a_power_cut_of_its_own(void **state)
+static void repeated_recovery_after_a_power_cut_yields_the_same_entries(void **state)
 {
     struct vxc_log_options options = options_small(VXC_LOG_IO_AUTO);
     char path[PATH_SIZE], copy[PATH_SIZE];
@@ -753,7 +753,7 @@ static void recovery_survives_a_power_cut_of_its_own(void **state)
     folder_remove(copy);
 }
 
-static void a_failed_write_ends_the_process(void **state)
+static void a_write_io_error_exits_the_process(void **state)
 {
     struct vxc_log_options options = options_small(VXC_LOG_IO_AUTO);
     char path[PATH_SIZE];
@@ -786,7 +786,7 @@ static void a_failed_write_ends_the_process(void **state)
 
 /* Where a file system writes elsewhere than it has reserved, an issued write may find no space. It
  * is made again; until then nothing is durable that is not, and the log takes no more. */
-static void a_write_without_space_is_made_again(void **state)
+static void a_write_that_fails_for_lack_of_space_is_retried(void **state)
 {
     struct vxc_log_options options = options_small(VXC_LOG_IO_AUTO);
     char path[PATH_SIZE];
@@ -904,7 +904,7 @@ static int fill_the_disk(const char *path)
     return rv;
 }
 
-static void a_full_disk_refuses_and_recovers(void **state)
+static void a_full_disk_rejects_appends_until_space_is_freed(void **state)
 {
     char path[PATH_SIZE];
     int status;
@@ -959,20 +959,20 @@ int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(truncation_does_not_wait_for_a_write_without_space),
-        cmocka_unit_test(damage_is_reported_or_harmless),
-        cmocka_unit_test(every_block_of_a_closed_log_matters),
+        cmocka_unit_test(random_corruption_is_reported_or_harmless),
+        cmocka_unit_test(zeroing_any_block_of_a_closed_log_is_reported_or_harmless),
         cmocka_unit_test(corruption_is_reported_with_its_file_offset),
-        cmocka_unit_test(a_missing_segment_is_damage_wherever_it_was),
+        cmocka_unit_test(any_missing_segment_is_reported_as_corruption),
         cmocka_unit_test(only_corruption_of_needed_segments_is_fatal),
-        cmocka_unit_test(a_newer_format_is_named_and_left_alone),
-        cmocka_unit_test(a_segment_of_another_log_is_foreign),
+        cmocka_unit_test(a_newer_format_is_rejected_with_its_version_number),
+        cmocka_unit_test(a_segment_of_another_log_is_rejected),
         cmocka_unit_test(power_cuts_lose_nothing_durable),
-        cmocka_unit_test(recovery_survives_a_power_cut_of_its_own),
-        cmocka_unit_test(a_failed_write_ends_the_process),
-        cmocka_unit_test(a_write_without_space_is_made_again),
+        cmocka_unit_test(repeated_recovery_after_a_power_cut_yields_the_same_entries),
+        cmocka_unit_test(a_write_io_error_exits_the_process),
+        cmocka_unit_test(a_write_that_fails_for_lack_of_space_is_retried),
     };
     const struct CMUnitTest system_tests[] = {
-        cmocka_unit_test(a_full_disk_refuses_and_recovers),
+        cmocka_unit_test(a_full_disk_rejects_appends_until_space_is_freed),
     };
 
     if (test_is_system(argc, argv)) {

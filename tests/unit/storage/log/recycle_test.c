@@ -125,7 +125,7 @@ static void a_steady_load_creates_no_new_files(void **state)
     assert_in_range(stats_of(c).recycled_total - recycled, 29, 31);
 }
 
-static void dropped_segments_expire_and_yield_their_space(void **state)
+static void dropped_segments_are_deleted_after_a_timeout_or_to_free_space(void **state)
 {
     struct context *c = *state;
 
@@ -143,7 +143,7 @@ static void dropped_segments_expire_and_yield_their_space(void **state)
     assert_int_equal(segment_files(c), 2);
 }
 
-static void without_an_allowance_only_the_spare_is_recycled(void **state)
+static void with_a_recycle_limit_of_zero_only_the_spare_is_reused(void **state)
 {
     struct context *c = *state;
 
@@ -177,7 +177,7 @@ static void a_crash_leaves_no_dropped_segments(void **state)
     assert_in_range(segment_files(c), 1, 2);
 }
 
-static void old_units_are_neither_entries_nor_a_torn_tail(void **state)
+static void stale_units_in_a_recycled_segment_are_ignored_by_recovery(void **state)
 {
     struct context *c = *state;
     char file[2 * PATH_SIZE];
@@ -288,7 +288,7 @@ static void units_in_the_spare_of_an_older_release_are_erased(void **state)
     folder_remove(copy);
 }
 
-static void a_reader_keeps_its_segment_and_is_told_of_compaction(void **state)
+static void a_reader_keeps_its_segment_and_then_gets_a_compaction_error(void **state)
 {
     enum { LARGE = 1024 * 1024, LARGE_UNITS = LARGE / BLOCK - 1 }; /* beyond one read window */
     struct context *c = *state;
@@ -319,12 +319,12 @@ int main(void)
 #define test(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
     const struct CMUnitTest tests[] = {
         test(a_steady_load_creates_no_new_files),
-        test(dropped_segments_expire_and_yield_their_space),
-        test(without_an_allowance_only_the_spare_is_recycled),
+        test(dropped_segments_are_deleted_after_a_timeout_or_to_free_space),
+        test(with_a_recycle_limit_of_zero_only_the_spare_is_reused),
         test(a_crash_leaves_no_dropped_segments),
-        test(old_units_are_neither_entries_nor_a_torn_tail),
+        test(stale_units_in_a_recycled_segment_are_ignored_by_recovery),
         test(a_lost_write_is_corruption_unless_it_was_the_last),
-        test(a_reader_keeps_its_segment_and_is_told_of_compaction),
+        test(a_reader_keeps_its_segment_and_then_gets_a_compaction_error),
         test(a_recycled_spare_survives_a_restart),
         test(units_in_the_spare_of_an_older_release_are_erased),
     };

@@ -134,7 +134,7 @@ static int tear_down(void **state)
 
 /* ---- tests ---- */
 
-static void tokens_follow_the_clock_unless_others_know_better(void **state)
+static void the_restore_token_follows_the_clock_unless_a_known_token_is_higher(void **state)
 {
     const uint64_t now = 1800000000000000;
 
@@ -147,7 +147,7 @@ static void tokens_follow_the_clock_unless_others_know_better(void **state)
     assert_int_equal(vxc_restore_entry_token(UINT64_MAX - 5, 9), 9 + VXC_RESTORE_TOKENS_STEP);
 }
 
-static void every_cut_and_every_flipped_bit_of_the_record_is_noticed(void **state)
+static void every_truncation_and_bit_flip_of_the_record_is_detected(void **state)
 {
     const struct vxc_restore_entry b = {.index = 5,
                                         .term = 4,
@@ -181,7 +181,7 @@ static void every_cut_and_every_flipped_bit_of_the_record_is_noticed(void **stat
     vxc_buffer_free(&bytes);
 }
 
-static void the_token_must_fit_the_entry(void **state)
+static void encode_rejects_a_token_offset_outside_the_entry(void **state)
 {
     struct vxc_restore_entry b = {.token_offset = 13, .entry = vxc_slice(ENTRY, sizeof ENTRY)};
     struct vxc_buffer bytes = {0};
@@ -193,7 +193,7 @@ static void the_token_must_fit_the_entry(void **state)
     assert_int_equal(bytes.size, 0);
 }
 
-static void the_first_start_takes_the_token_anew_and_no_other_one(void **state)
+static void only_the_first_start_renews_the_token(void **state)
 {
     const struct place *p = *state;
     const uint64_t restored = restore(p, "a", 0);
@@ -207,7 +207,7 @@ static void the_first_start_takes_the_token_anew_and_no_other_one(void **state)
     assert_int_equal(token_of(p, "a"), started);
 }
 
-static void what_the_state_and_the_neighbours_know_counts(void **state)
+static void the_token_exceeds_those_of_the_state_and_of_sibling_directories(void **state)
 {
     const struct place *p = *state;
     const uint64_t far = 1ull << 60;
@@ -223,7 +223,7 @@ static void what_the_state_and_the_neighbours_know_counts(void **state)
 }
 
 /* A node of a release that knows nothing of the record has been primary here, or may have. */
-static void a_log_that_others_may_know_is_left_alone(void **state)
+static void the_entry_is_not_rewritten_if_it_may_have_been_replicated(void **state)
 {
     const struct place *p = *state;
     const uint64_t first = restore(p, "a", 0);
@@ -247,7 +247,7 @@ static void a_log_that_others_may_know_is_left_alone(void **state)
 }
 
 /* The first start ended between removing the entry and writing the new one. */
-static void an_entry_that_is_missing_is_written(void **state)
+static void a_missing_restore_entry_is_rewritten_at_start(void **state)
 {
     const struct place *p = *state;
     const uint64_t restored = restore(p, "a", 0);
@@ -259,7 +259,7 @@ static void an_entry_that_is_missing_is_written(void **state)
     assert_true(token_of(p, "a") > restored);
 }
 
-static void a_record_that_cannot_be_read_is_none(void **state)
+static void a_corrupt_record_is_ignored(void **state)
 {
     const struct place *p = *state;
     const uint64_t restored = restore(p, "a", 0);
@@ -280,14 +280,14 @@ static void a_record_that_cannot_be_read_is_none(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(tokens_follow_the_clock_unless_others_know_better),
-        TEST(every_cut_and_every_flipped_bit_of_the_record_is_noticed),
-        TEST(the_token_must_fit_the_entry),
-        TEST(the_first_start_takes_the_token_anew_and_no_other_one),
-        TEST(what_the_state_and_the_neighbours_know_counts),
-        TEST(a_log_that_others_may_know_is_left_alone),
-        TEST(an_entry_that_is_missing_is_written),
-        TEST(a_record_that_cannot_be_read_is_none),
+        TEST(the_restore_token_follows_the_clock_unless_a_known_token_is_higher),
+        TEST(every_truncation_and_bit_flip_of_the_record_is_detected),
+        TEST(encode_rejects_a_token_offset_outside_the_entry),
+        TEST(only_the_first_start_renews_the_token),
+        TEST(the_token_exceeds_those_of_the_state_and_of_sibling_directories),
+        TEST(the_entry_is_not_rewritten_if_it_may_have_been_replicated),
+        TEST(a_missing_restore_entry_is_rewritten_at_start),
+        TEST(a_corrupt_record_is_ignored),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

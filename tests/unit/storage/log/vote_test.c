@@ -58,7 +58,7 @@ static void vote_make(void)
     vxc_vote_close(file);
 }
 
-static void a_stored_vote_comes_back(void **state)
+static void a_stored_vote_is_loaded_again(void **state)
 {
     struct vxc_error err = {0};
     struct vxc_vote vote;
@@ -100,7 +100,7 @@ static void every_flipped_bit_of_one_copy_is_healed(void **state)
     free(good);
 }
 
-static void both_copies_damaged_is_corrupt_and_names_the_file(void **state)
+static void corruption_of_both_copies_is_reported_with_the_file_name(void **state)
 {
     struct vxc_error err = {0};
     struct vxc_vote vote;
@@ -145,7 +145,7 @@ static void a_copy_of_any_wrong_length_is_healed(void **state)
     free(good);
 }
 
-static void one_missing_copy_is_healed_but_not_beside_a_damaged_one(void **state)
+static void a_missing_copy_is_repaired_unless_the_other_is_corrupt(void **state)
 {
     struct vxc_error err = {0};
     struct vxc_vote vote;
@@ -161,7 +161,7 @@ static void one_missing_copy_is_healed_but_not_beside_a_damaged_one(void **state
     assert_int_equal(vote_load(&vote, &err), VXC_ECORRUPT);
 }
 
-static void a_cut_between_the_copies_leaves_the_old_or_the_new_vote(void **state)
+static void a_torn_write_of_the_two_copies_leaves_the_old_or_the_new_vote(void **state)
 {
     struct vxc_error err = {0};
     struct vxc_vote_file *file;
@@ -199,7 +199,7 @@ static void a_cut_between_the_copies_leaves_the_old_or_the_new_vote(void **state
     free(new);
 }
 
-static void the_vote_of_another_node_is_foreign_even_in_one_copy(void **state)
+static void a_vote_of_another_node_is_rejected_even_in_one_copy(void **state)
 {
     struct vxc_error err = {0};
     struct vxc_vote_file *file;
@@ -218,7 +218,7 @@ static void the_vote_of_another_node_is_foreign_even_in_one_copy(void **state)
     free(bytes);
 }
 
-static void a_newer_format_is_left_alone(void **state)
+static void a_newer_format_is_rejected(void **state)
 {
     struct vxc_error err = {0};
     struct vxc_vote vote;
@@ -259,18 +259,18 @@ static void a_vote_is_bound_to_one_cluster(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_stored_vote_comes_back, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_stored_vote_is_loaded_again, setup, teardown),
         cmocka_unit_test_setup_teardown(every_flipped_bit_of_one_copy_is_healed, setup, teardown),
-        cmocka_unit_test_setup_teardown(both_copies_damaged_is_corrupt_and_names_the_file, setup,
-                                        teardown),
+        cmocka_unit_test_setup_teardown(corruption_of_both_copies_is_reported_with_the_file_name,
+                                        setup, teardown),
         cmocka_unit_test_setup_teardown(a_copy_of_any_wrong_length_is_healed, setup, teardown),
-        cmocka_unit_test_setup_teardown(one_missing_copy_is_healed_but_not_beside_a_damaged_one,
+        cmocka_unit_test_setup_teardown(a_missing_copy_is_repaired_unless_the_other_is_corrupt,
                                         setup, teardown),
-        cmocka_unit_test_setup_teardown(a_cut_between_the_copies_leaves_the_old_or_the_new_vote,
-                                        setup, teardown),
-        cmocka_unit_test_setup_teardown(the_vote_of_another_node_is_foreign_even_in_one_copy, setup,
+        cmocka_unit_test_setup_teardown(
+            a_torn_write_of_the_two_copies_leaves_the_old_or_the_new_vote, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_vote_of_another_node_is_rejected_even_in_one_copy, setup,
                                         teardown),
-        cmocka_unit_test_setup_teardown(a_newer_format_is_left_alone, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_newer_format_is_rejected, setup, teardown),
         cmocka_unit_test_setup_teardown(a_vote_is_bound_to_one_cluster, setup, teardown),
     };
     return cmocka_run_group_tests_name("vote", tests, NULL, NULL);

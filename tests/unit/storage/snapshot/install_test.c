@@ -208,7 +208,7 @@ static void install(struct fixture *f, const struct vxc_install_observer *watch)
     assert_true(installed);
 }
 
-static void an_image_takes_the_place_of_state_and_log(void **state)
+static void a_snapshot_replaces_the_state_and_the_log(void **state)
 {
     struct fixture f;
 
@@ -221,7 +221,7 @@ static void an_image_takes_the_place_of_state_and_log(void **state)
     remove_tree(f.data);
 }
 
-static void a_log_that_goes_on_behind_the_image_is_kept(void **state)
+static void a_log_that_extends_past_the_snapshot_is_kept(void **state)
 {
     const struct vxc_install plan = plan_of(true, 1);
     struct vxc_log *log;
@@ -268,7 +268,7 @@ static struct vxc_log *open_trimmed_log(const struct fixture *f, uint64_t count)
 }
 
 /* What is in it may be what a majority counts on. */
-static void a_log_is_kept_when_it_has_what_the_image_lacks(void **state)
+static void the_log_is_kept_only_if_it_matches_the_last_entry_of_the_snapshot(void **state)
 {
     struct vxc_log *log;
     struct fixture f;
@@ -288,7 +288,7 @@ static void a_log_is_kept_when_it_has_what_the_image_lacks(void **state)
     remove_tree(f.data);
 }
 
-static void without_an_intent_nothing_but_leftovers_goes(void **state)
+static void without_an_install_record_only_leftover_files_are_removed(void **state)
 {
     struct fixture f;
     bool installed = true;
@@ -307,7 +307,7 @@ static void without_an_intent_nothing_but_leftovers_goes(void **state)
     remove_tree(f.data);
 }
 
-static void an_image_that_was_still_arriving_stays_unless_one_was_installed(void **state)
+static void a_partial_download_is_kept_unless_a_snapshot_was_installed(void **state)
 {
     struct fixture f;
     bool installed = true;
@@ -334,7 +334,7 @@ static void an_image_that_was_still_arriving_stays_unless_one_was_installed(void
     remove_tree(f.data);
 }
 
-static void a_state_that_was_lost_is_replaced_too(void **state)
+static void a_snapshot_is_installed_even_if_the_old_state_is_missing(void **state)
 {
     struct fixture f;
 
@@ -348,7 +348,7 @@ static void a_state_that_was_lost_is_replaced_too(void **state)
     remove_tree(f.data);
 }
 
-static void an_intent_needs_a_state(void **state)
+static void an_install_fails_without_an_incoming_state(void **state)
 {
     const struct vxc_install plan = plan_of(false, NEW_TERM);
     struct fixture f;
@@ -436,7 +436,7 @@ static void killed_install(struct fixture *f, int at)
     assert_int_equal(WTERMSIG(status), SIGKILL);
 }
 
-static void killed_at_any_step_and_again_at_any_step_it_is_the_old_node_or_the_new(void **state)
+static void crashes_during_install_and_recovery_leave_the_old_or_the_new_state(void **state)
 {
     struct fixture f;
     int steps;
@@ -472,7 +472,7 @@ static void killed_at_any_step_and_again_at_any_step_it_is_the_old_node_or_the_n
 
 /* ---- the record ---- */
 
-static void a_record_that_is_cut_or_flipped_anywhere_is_refused_and_nothing_touched(void **state)
+static void a_corrupt_install_record_is_rejected_and_nothing_is_changed(void **state)
 {
     const struct vxc_install plan = plan_of(false, NEW_TERM);
     struct vxc_buffer bytes = {0};
@@ -513,15 +513,15 @@ static void a_record_that_is_cut_or_flipped_anywhere_is_refused_and_nothing_touc
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_image_takes_the_place_of_state_and_log),
-        cmocka_unit_test(a_log_that_goes_on_behind_the_image_is_kept),
-        cmocka_unit_test(a_log_is_kept_when_it_has_what_the_image_lacks),
-        cmocka_unit_test(without_an_intent_nothing_but_leftovers_goes),
-        cmocka_unit_test(an_image_that_was_still_arriving_stays_unless_one_was_installed),
-        cmocka_unit_test(a_state_that_was_lost_is_replaced_too),
-        cmocka_unit_test(an_intent_needs_a_state),
-        cmocka_unit_test(killed_at_any_step_and_again_at_any_step_it_is_the_old_node_or_the_new),
-        cmocka_unit_test(a_record_that_is_cut_or_flipped_anywhere_is_refused_and_nothing_touched),
+        cmocka_unit_test(a_snapshot_replaces_the_state_and_the_log),
+        cmocka_unit_test(a_log_that_extends_past_the_snapshot_is_kept),
+        cmocka_unit_test(the_log_is_kept_only_if_it_matches_the_last_entry_of_the_snapshot),
+        cmocka_unit_test(without_an_install_record_only_leftover_files_are_removed),
+        cmocka_unit_test(a_partial_download_is_kept_unless_a_snapshot_was_installed),
+        cmocka_unit_test(a_snapshot_is_installed_even_if_the_old_state_is_missing),
+        cmocka_unit_test(an_install_fails_without_an_incoming_state),
+        cmocka_unit_test(crashes_during_install_and_recovery_leave_the_old_or_the_new_state),
+        cmocka_unit_test(a_corrupt_install_record_is_rejected_and_nothing_is_changed),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -218,25 +218,25 @@ static void check_round_trip(enum vxc_snapshot_codec compression)
     deinit(&f);
 }
 
-static void an_image_holds_the_state_uncompressed(void **state)
+static void an_uncompressed_snapshot_survives_the_round_trip(void **state)
 {
     (void)state;
     check_round_trip(VXC_SNAPSHOT_CODEC_PLAIN);
 }
 
-static void an_image_holds_the_state_with_lz4(void **state)
+static void an_lz4_snapshot_survives_the_round_trip(void **state)
 {
     (void)state;
     check_round_trip(VXC_SNAPSHOT_CODEC_LZ4);
 }
 
-static void an_image_holds_the_state_with_zlib(void **state)
+static void a_zlib_snapshot_survives_the_round_trip(void **state)
 {
     (void)state;
     check_round_trip(VXC_SNAPSHOT_CODEC_ZLIB);
 }
 
-static void an_empty_state_has_an_image(void **state)
+static void an_empty_state_can_be_saved_and_verified(void **state)
 {
     struct fixture f;
 
@@ -258,7 +258,7 @@ static bool note_progress(void *data, enum vxc_snapshot_step step, uint64_t done
     return true;
 }
 
-static void a_hundred_thousand_rows_go_through_an_image(void **state)
+static void a_hundred_thousand_rows_are_saved_and_verified(void **state)
 {
     struct fixture f;
     uint64_t ends[5] = {0};
@@ -295,7 +295,7 @@ int sync_file_range(int fd, off64_t offset, off64_t count, unsigned flags)
     return 0;
 }
 
-static void a_verification_does_not_write_its_scratch_file_back(void **state)
+static void verification_does_not_flush_its_scratch_file(void **state)
 {
     struct fixture f;
 
@@ -331,7 +331,7 @@ static void *save_some(void *data)
     return NULL;
 }
 
-static void an_image_taken_while_writes_go_on_is_of_one_commit(void **state)
+static void a_snapshot_taken_during_writes_matches_a_single_commit(void **state)
 {
     enum { COMMITS_MAX = 4000 };
     static uint64_t digests[COMMITS_MAX];
@@ -370,7 +370,7 @@ static void expect_damage(struct fixture *f, const char *what, size_t at)
     }
 }
 
-static void every_cut_is_damage_at_the_place_of_the_cut(void **state)
+static void every_truncation_is_reported_as_corruption_at_its_offset(void **state)
 {
     struct fixture f;
     uint8_t *bytes;
@@ -393,7 +393,7 @@ static void every_cut_is_damage_at_the_place_of_the_cut(void **state)
     deinit(&f);
 }
 
-static void a_glance_at_both_ends_tells_what_it_is_and_whether_it_was_cut(void **state)
+static void read_summary_returns_the_metadata_and_detects_truncation(void **state)
 {
     struct vxc_snapshot_metadata seen;
     struct fixture f;
@@ -422,7 +422,7 @@ static void a_glance_at_both_ends_tells_what_it_is_and_whether_it_was_cut(void *
     deinit(&f);
 }
 
-static void bytes_behind_the_end_are_damage(void **state)
+static void trailing_bytes_are_reported_as_corruption(void **state)
 {
     struct fixture f;
     uint8_t *bytes;
@@ -477,7 +477,7 @@ static void check_flips(enum vxc_snapshot_codec compression, bool every_byte)
     deinit(&f);
 }
 
-static void a_flip_in_any_byte_is_damage(void **state)
+static void a_bit_flip_in_any_byte_is_reported_as_corruption(void **state)
 {
     (void)state;
     check_flips(VXC_SNAPSHOT_CODEC_LZ4, true);
@@ -485,7 +485,7 @@ static void a_flip_in_any_byte_is_damage(void **state)
     check_flips(VXC_SNAPSHOT_CODEC_PLAIN, false);
 }
 
-static void damage_leaves_no_extracted_files(void **state)
+static void extracting_a_corrupt_snapshot_leaves_no_files(void **state)
 {
     struct fixture f;
     uint8_t *bytes;
@@ -507,7 +507,7 @@ static void damage_leaves_no_extracted_files(void **state)
     deinit(&f);
 }
 
-static void a_newer_version_is_told_only_when_the_header_is_intact(void **state)
+static void a_newer_version_is_reported_only_if_the_header_is_intact(void **state)
 {
     struct fixture f;
     uint8_t *bytes;
@@ -533,7 +533,7 @@ static void a_newer_version_is_told_only_when_the_header_is_intact(void **state)
     deinit(&f);
 }
 
-static void what_is_no_image_is_refused(void **state)
+static void a_file_that_is_not_a_snapshot_is_rejected(void **state)
 {
     struct fixture f;
 
@@ -559,7 +559,7 @@ static void limit_file_size(uint64_t bytes)
     assert_int_equal(setrlimit(RLIMIT_FSIZE, &limit), 0);
 }
 
-static void no_space_leaves_the_older_file_and_nothing_else(void **state)
+static void a_save_on_a_full_disk_keeps_the_old_file_and_leaves_no_partial_one(void **state)
 {
     struct fixture f;
     uint8_t *before;
@@ -594,7 +594,7 @@ static void no_space_leaves_the_older_file_and_nothing_else(void **state)
     deinit(&f);
 }
 
-static void a_save_replaces_the_file_and_what_a_killed_one_left(void **state)
+static void a_save_replaces_the_old_file_and_a_stale_partial_file(void **state)
 {
     struct fixture f;
     char path[4300];
@@ -611,7 +611,7 @@ static void a_save_replaces_the_file_and_what_a_killed_one_left(void **state)
     deinit(&f);
 }
 
-static void two_saves_of_one_name_do_not_mix(void **state)
+static void a_concurrent_save_to_the_same_path_is_rejected(void **state)
 {
     struct fixture f;
     char path[4300];
@@ -632,7 +632,7 @@ static void two_saves_of_one_name_do_not_mix(void **state)
     deinit(&f);
 }
 
-static void a_path_that_cannot_be_written_is_told(void **state)
+static void an_unwritable_path_is_reported(void **state)
 {
     struct fixture f;
     char path[4300];
@@ -661,7 +661,7 @@ static bool commit_before(void *data, enum vxc_snapshot_step step, uint64_t done
     return true;
 }
 
-static void a_save_is_of_the_last_commit_before_it_begins(void **state)
+static void a_save_captures_the_last_commit_before_the_copy_begins(void **state)
 {
     struct fixture f;
     const struct vxc_snapshot_progress progress = {.data = &f.d, .on_progress = commit_before};
@@ -709,7 +709,7 @@ static void a_canceled_save_leaves_nothing(void **state)
     deinit(&f);
 }
 
-static void extract_wants_an_empty_folder(void **state)
+static void extract_requires_an_empty_directory(void **state)
 {
     struct fixture f;
     char path[4300];
@@ -851,7 +851,7 @@ static void check_restored_vote(const char *path)
     vxc_vote_close(file);
 }
 
-static void a_restored_folder_holds_state_log_vote_and_node(void **state)
+static void a_restore_creates_the_state_log_vote_and_node_files(void **state)
 {
     struct fixture f;
     struct hooks h = {0};
@@ -880,7 +880,7 @@ static void a_restored_folder_holds_state_log_vote_and_node(void **state)
     deinit(&f);
 }
 
-static void a_failed_restore_leaves_the_folder_as_it_was(void **state)
+static void a_failed_restore_leaves_the_directory_unchanged(void **state)
 {
     struct fixture f;
     struct hooks h = {.edit_result = VXC_ECORRUPT};
@@ -909,7 +909,7 @@ static void a_failed_restore_leaves_the_folder_as_it_was(void **state)
 }
 
 /* The state fits each time, its log does not, or nothing does. */
-static void no_space_for_a_restore_leaves_the_folder_as_it_was(void **state)
+static void a_restore_on_a_full_disk_leaves_the_directory_unchanged(void **state)
 {
     static const uint64_t limits[] = {0, 3000, 100000, 1 << 20, VXC_LOG_SEGMENT_SIZE_FIRST - 1};
     struct fixture f;
@@ -937,7 +937,7 @@ static void no_space_for_a_restore_leaves_the_folder_as_it_was(void **state)
     deinit(&f);
 }
 
-static void compressions_have_names(void **state)
+static void codec_names_round_trip_and_unknown_ones_are_rejected(void **state)
 {
     enum vxc_snapshot_codec compression = VXC_SNAPSHOT_CODEC_PLAIN;
 
@@ -953,32 +953,32 @@ static void compressions_have_names(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_image_holds_the_state_uncompressed),
-        cmocka_unit_test(an_image_holds_the_state_with_lz4),
-        cmocka_unit_test(an_image_holds_the_state_with_zlib),
-        cmocka_unit_test(an_empty_state_has_an_image),
-        cmocka_unit_test(a_hundred_thousand_rows_go_through_an_image),
-        cmocka_unit_test(a_verification_does_not_write_its_scratch_file_back),
-        cmocka_unit_test(an_image_taken_while_writes_go_on_is_of_one_commit),
-        cmocka_unit_test(every_cut_is_damage_at_the_place_of_the_cut),
-        cmocka_unit_test(a_glance_at_both_ends_tells_what_it_is_and_whether_it_was_cut),
-        cmocka_unit_test(bytes_behind_the_end_are_damage),
-        cmocka_unit_test(a_flip_in_any_byte_is_damage),
-        cmocka_unit_test(damage_leaves_no_extracted_files),
-        cmocka_unit_test(a_newer_version_is_told_only_when_the_header_is_intact),
-        cmocka_unit_test(what_is_no_image_is_refused),
-        cmocka_unit_test(no_space_leaves_the_older_file_and_nothing_else),
-        cmocka_unit_test(a_save_replaces_the_file_and_what_a_killed_one_left),
-        cmocka_unit_test(two_saves_of_one_name_do_not_mix),
-        cmocka_unit_test(a_path_that_cannot_be_written_is_told),
-        cmocka_unit_test(a_save_is_of_the_last_commit_before_it_begins),
+        cmocka_unit_test(an_uncompressed_snapshot_survives_the_round_trip),
+        cmocka_unit_test(an_lz4_snapshot_survives_the_round_trip),
+        cmocka_unit_test(a_zlib_snapshot_survives_the_round_trip),
+        cmocka_unit_test(an_empty_state_can_be_saved_and_verified),
+        cmocka_unit_test(a_hundred_thousand_rows_are_saved_and_verified),
+        cmocka_unit_test(verification_does_not_flush_its_scratch_file),
+        cmocka_unit_test(a_snapshot_taken_during_writes_matches_a_single_commit),
+        cmocka_unit_test(every_truncation_is_reported_as_corruption_at_its_offset),
+        cmocka_unit_test(read_summary_returns_the_metadata_and_detects_truncation),
+        cmocka_unit_test(trailing_bytes_are_reported_as_corruption),
+        cmocka_unit_test(a_bit_flip_in_any_byte_is_reported_as_corruption),
+        cmocka_unit_test(extracting_a_corrupt_snapshot_leaves_no_files),
+        cmocka_unit_test(a_newer_version_is_reported_only_if_the_header_is_intact),
+        cmocka_unit_test(a_file_that_is_not_a_snapshot_is_rejected),
+        cmocka_unit_test(a_save_on_a_full_disk_keeps_the_old_file_and_leaves_no_partial_one),
+        cmocka_unit_test(a_save_replaces_the_old_file_and_a_stale_partial_file),
+        cmocka_unit_test(a_concurrent_save_to_the_same_path_is_rejected),
+        cmocka_unit_test(an_unwritable_path_is_reported),
+        cmocka_unit_test(a_save_captures_the_last_commit_before_the_copy_begins),
         cmocka_unit_test(a_canceled_save_leaves_nothing),
-        cmocka_unit_test(extract_wants_an_empty_folder),
+        cmocka_unit_test(extract_requires_an_empty_directory),
         cmocka_unit_test(differences_are_counted_per_object),
-        cmocka_unit_test(a_restored_folder_holds_state_log_vote_and_node),
-        cmocka_unit_test(a_failed_restore_leaves_the_folder_as_it_was),
-        cmocka_unit_test(no_space_for_a_restore_leaves_the_folder_as_it_was),
-        cmocka_unit_test(compressions_have_names),
+        cmocka_unit_test(a_restore_creates_the_state_log_vote_and_node_files),
+        cmocka_unit_test(a_failed_restore_leaves_the_directory_unchanged),
+        cmocka_unit_test(a_restore_on_a_full_disk_leaves_the_directory_unchanged),
+        cmocka_unit_test(codec_names_round_trip_and_unknown_ones_are_rejected),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -77,7 +77,7 @@ static void read_range(uint64_t from, uint64_t to, bool releases)
     }
 }
 
-static void the_writer_stays_within_the_ring_of_the_reader(void **state)
+static void the_writer_stays_at_most_one_ring_buffer_ahead_of_the_reader(void **state)
 {
     (void)state;
     read_range(START, START + RING, false);
@@ -115,8 +115,8 @@ static void closing_wakes_the_writer_and_keeps_the_bytes(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(the_writer_stays_within_the_ring_of_the_reader, setup,
-                                        teardown),
+        cmocka_unit_test_setup_teardown(
+            the_writer_stays_at_most_one_ring_buffer_ahead_of_the_reader, setup, teardown),
         cmocka_unit_test_setup_teardown(after_a_spill_the_writer_does_not_wait, setup, teardown),
         cmocka_unit_test_setup_teardown(closing_wakes_the_writer_and_keeps_the_bytes, setup,
                                         teardown),

@@ -251,7 +251,7 @@ static void expect_fast_passes(void)
 
 /* ---- cases ---- */
 
-static void a_get_reads_its_own_pages(void **state)
+static void a_get_reads_only_the_pages_it_needs(void **state)
 {
     enum { GETS = 256 };
 
@@ -312,7 +312,7 @@ static uint64_t requests_of(void (*pass)(void))
     return (uint64_t)(now.ru_majflt - f.before.ru_majflt) + f.prefetches;
 }
 
-static void a_snapshot_needs_at_most_twice_the_requests_of_a_start(void **state)
+static void a_snapshot_needs_at_most_twice_the_disk_reads_of_a_verification(void **state)
 {
     (void)state;
     fill(SCATTERING_COMMITS);
@@ -390,7 +390,7 @@ static void scan_offline(void)
     open_store();
 }
 
-static void a_pass_without_spare_memory_drops_only_the_pages_that_it_has_read(void **state)
+static void a_full_scan_without_spare_memory_leaves_the_page_cache_as_before(void **state)
 {
     (void)state;
     f.mapped = f.memory = 16 * VXC_MIB;
@@ -401,7 +401,7 @@ static void a_pass_without_spare_memory_drops_only_the_pages_that_it_has_read(vo
     expect_cache_as_before(scan_offline);
 }
 
-static void a_page_that_is_used_once_takes_no_spare_memory(void **state)
+static void a_page_prefetched_for_one_use_does_not_stay_cached(void **state)
 {
     struct vxc_cache_window window;
 
@@ -428,7 +428,7 @@ static void a_page_that_is_used_once_takes_no_spare_memory(void **state)
     assert_int_equal(close(fd), 0);
 }
 
-static void a_verification_fills_the_spare_memory(void **state)
+static void a_verification_warms_the_page_cache_up_to_the_spare_memory(void **state)
 {
     (void)state;
     f.memory = 16 * VXC_MIB;
@@ -447,7 +447,7 @@ static uint64_t bytes_marked_by_gets(void)
     return f.marked_bytes;
 }
 
-static void reads_are_marked_only_if_the_file_does_not_fit_beside_the_heaps(void **state)
+static void read_pages_are_marked_only_if_the_file_exceeds_the_spare_memory(void **state)
 {
     (void)state;
     fill(1);
@@ -506,18 +506,18 @@ static void only_the_current_version_of_rewritten_rows_stays_cached(void **state
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        CASE(a_get_reads_its_own_pages),
+        CASE(a_get_reads_only_the_pages_it_needs),
         CASE(a_large_value_is_prefetched_for_a_get_but_not_for_a_put),
         CASE(sequential_pages_are_read_in_large_requests),
         CASE(scattered_pages_that_fit_in_memory_are_read_in_large_requests),
         CASE(scattered_pages_beyond_memory_cause_few_useless_reads),
-        CASE(a_snapshot_needs_at_most_twice_the_requests_of_a_start),
+        CASE(a_snapshot_needs_at_most_twice_the_disk_reads_of_a_verification),
         CASE(a_snapshot_reads_no_free_pages_between_cached_ones),
         CASE(a_file_that_is_read_once_keeps_only_its_end_cached),
-        CASE(a_pass_without_spare_memory_drops_only_the_pages_that_it_has_read),
-        CASE(a_page_that_is_used_once_takes_no_spare_memory),
-        CASE(a_verification_fills_the_spare_memory),
-        CASE(reads_are_marked_only_if_the_file_does_not_fit_beside_the_heaps),
+        CASE(a_full_scan_without_spare_memory_leaves_the_page_cache_as_before),
+        CASE(a_page_prefetched_for_one_use_does_not_stay_cached),
+        CASE(a_verification_warms_the_page_cache_up_to_the_spare_memory),
+        CASE(read_pages_are_marked_only_if_the_file_exceeds_the_spare_memory),
         CASE(only_the_current_version_of_rewritten_rows_stays_cached),
     };
 

@@ -27,7 +27,7 @@ static void keys_sort_by_number_then_by_user_key(void **state)
     assert_true(vxc_slice_compare(vxc_row_key_slice(&c), vxc_row_key_slice(&d)) < 0);
 }
 
-static void long_keys_keep_their_head_and_a_hash_of_the_whole(void **state)
+static void long_keys_are_stored_as_a_prefix_and_a_hash_of_the_whole_key(void **state)
 {
     static uint8_t user[VXC_KEY_SIZE_MAX];
     uint8_t digest[32];
@@ -64,7 +64,7 @@ static void sha256_gives_the_published_values(void **state)
     assert_memory_equal(digest, of_nothing, sizeof of_nothing);
 }
 
-static void a_checksum_depends_on_database_key_and_body_and_where_they_meet(void **state)
+static void a_checksum_covers_database_key_body_and_the_key_length(void **state)
 {
     struct vxc_slice ab = vxc_slice_of_string("ab");
     struct vxc_slice a = vxc_slice_of_string("a");
@@ -80,7 +80,7 @@ static void a_checksum_depends_on_database_key_and_body_and_where_they_meet(void
 }
 
 /* These values are part of the format (docs/reference/format.md): they must never change. */
-static void checksums_are_those_of_the_format(void **state)
+static void checksums_match_the_fixed_values_of_the_format(void **state)
 {
     uint8_t key[8] = {0, 0, 0, 0, 0, 0, 0, 1};
     uint8_t header[24] = {5};
@@ -93,7 +93,7 @@ static void checksums_are_those_of_the_format(void **state)
                      0xcd11bf091ce52b80u);
 }
 
-static void the_digest_slot_of_a_header_does_not_count(void **state)
+static void the_checksum_of_a_header_row_excludes_its_digest_field(void **state)
 {
     uint8_t key[17] = {0};
     uint8_t body[24] = {1, 2, 3};
@@ -165,11 +165,11 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(keys_sort_by_number_then_by_user_key),
-        cmocka_unit_test(long_keys_keep_their_head_and_a_hash_of_the_whole),
+        cmocka_unit_test(long_keys_are_stored_as_a_prefix_and_a_hash_of_the_whole_key),
         cmocka_unit_test(sha256_gives_the_published_values),
-        cmocka_unit_test(a_checksum_depends_on_database_key_and_body_and_where_they_meet),
-        cmocka_unit_test(checksums_are_those_of_the_format),
-        cmocka_unit_test(the_digest_slot_of_a_header_does_not_count),
+        cmocka_unit_test(a_checksum_covers_database_key_body_and_the_key_length),
+        cmocka_unit_test(checksums_match_the_fixed_values_of_the_format),
+        cmocka_unit_test(the_checksum_of_a_header_row_excludes_its_digest_field),
         cmocka_unit_test(key_sort_orders_like_a_plain_sort),
     };
 

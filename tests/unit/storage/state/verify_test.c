@@ -164,7 +164,7 @@ static size_t damage(struct driver *d, enum fault fault, uint8_t *data, size_t s
     }
 }
 
-static void damage_is_reported_or_harmless_and_never_ends_the_process(void **state)
+static void corruption_is_reported_or_harmless_and_never_crashes_the_process(void **state)
 {
     unsigned reported[FAULT_KINDS] = {0};
     unsigned harmless[FAULT_KINDS] = {0};
@@ -241,7 +241,7 @@ static void a_good_state_is_reported_with_its_counts(void **state)
     driver_deinit(&d);
 }
 
-static void no_folder_and_an_empty_folder_are_no_state(void **state)
+static void a_missing_or_empty_directory_is_reported_as_not_found(void **state)
 {
     struct vxc_error err;
     struct driver d;
@@ -258,7 +258,7 @@ static void no_folder_and_an_empty_folder_are_no_state(void **state)
     driver_deinit(&d);
 }
 
-static void a_missing_empty_or_foreign_file_is_damage_and_is_not_opened(void **state)
+static void a_missing_empty_or_foreign_data_file_fails_verify_and_open(void **state)
 {
     static const uint8_t text[] = "This is not a database, whatever its name may say about it.";
     struct vxc_store *store = NULL;
@@ -289,7 +289,7 @@ static void a_missing_empty_or_foreign_file_is_damage_and_is_not_opened(void **s
 }
 
 /* A row written by a process that forgot the digest: every page and checksum is right. */
-static void a_row_too_many_is_seen_by_the_digest(void **state)
+static void a_state_digest_that_does_not_match_the_rows_is_detected(void **state)
 {
     struct vxc_slice key = vxc_slice_of_string("one too many");
     struct vxc_slice body = vxc_slice_of_string("body");
@@ -409,13 +409,13 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_good_state_is_reported_with_its_counts),
-        cmocka_unit_test(no_folder_and_an_empty_folder_are_no_state),
-        cmocka_unit_test(a_missing_empty_or_foreign_file_is_damage_and_is_not_opened),
-        cmocka_unit_test(a_row_too_many_is_seen_by_the_digest),
+        cmocka_unit_test(a_missing_or_empty_directory_is_reported_as_not_found),
+        cmocka_unit_test(a_missing_empty_or_foreign_data_file_fails_verify_and_open),
+        cmocka_unit_test(a_state_digest_that_does_not_match_the_rows_is_detected),
         cmocka_unit_test(wrong_object_digests_do_not_cancel_out),
         cmocka_unit_test(a_separator_that_is_off_by_one_is_detected),
         cmocka_unit_test(a_killed_verification_is_not_corruption),
-        cmocka_unit_test(damage_is_reported_or_harmless_and_never_ends_the_process),
+        cmocka_unit_test(corruption_is_reported_or_harmless_and_never_crashes_the_process),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -13,7 +13,7 @@
         (const uint8_t *)(literal), sizeof(literal) - 1                                            \
     }
 
-static void what_is_written_is_read_back(void **state)
+static void a_map_entry_round_trips(void **state)
 {
     static const struct {
         struct vxc_slice key, value;
@@ -46,7 +46,7 @@ static void what_is_written_is_read_back(void **state)
     }
 }
 
-static void a_time_to_live_may_come_out_of_a_table(void **state)
+static void a_ttl_may_be_null_a_whole_float_or_the_largest_integer(void **state)
 {
     static const struct {
         const char *line;
@@ -67,7 +67,7 @@ static void a_time_to_live_may_come_out_of_a_table(void **state)
     }
 }
 
-static void what_is_wrong_is_named(void **state)
+static void the_error_for_an_invalid_line_names_the_cause(void **state)
 {
     static const char *const cases[][2] = {
         {"{\"key\":\"a\",\"value\":\"b\",\"ttl\":5}", "unknown field \"ttl\"; did you mean ttl_ms"},
@@ -97,7 +97,7 @@ static void what_is_wrong_is_named(void **state)
     }
 }
 
-static void each_kind_has_its_members(void **state)
+static void each_entry_kind_accepts_only_its_own_fields(void **state)
 {
     static const struct {
         enum vxc_entry_kind of;
@@ -149,10 +149,10 @@ static void punctuation_is_limited_outside_strings_only(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(what_is_written_is_read_back),
-        cmocka_unit_test(a_time_to_live_may_come_out_of_a_table),
-        cmocka_unit_test(what_is_wrong_is_named),
-        cmocka_unit_test(each_kind_has_its_members),
+        cmocka_unit_test(a_map_entry_round_trips),
+        cmocka_unit_test(a_ttl_may_be_null_a_whole_float_or_the_largest_integer),
+        cmocka_unit_test(the_error_for_an_invalid_line_names_the_cause),
+        cmocka_unit_test(each_entry_kind_accepts_only_its_own_fields),
         cmocka_unit_test(punctuation_is_limited_outside_strings_only),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -48,7 +48,7 @@ static bool compare(const char *text, size_t size)
     return true;
 }
 
-static void usual_lines_take_the_shortcut(void **state)
+static void typical_lines_take_the_fast_path(void **state)
 {
     (void)state;
     for (size_t i = 0; i < sizeof usual / sizeof usual[0]; i++) {
@@ -59,7 +59,7 @@ static void usual_lines_take_the_shortcut(void **state)
     }
 }
 
-static void mutated_lines_are_declined_or_parsed_alike(void **state)
+static void mutated_lines_are_declined_or_match_the_full_parser(void **state)
 {
     static const char *const pieces[] = {"",
                                          "\"",
@@ -121,8 +121,8 @@ static void mutated_lines_are_declined_or_parsed_alike(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(usual_lines_take_the_shortcut),
-        cmocka_unit_test(mutated_lines_are_declined_or_parsed_alike),
+        cmocka_unit_test(typical_lines_take_the_fast_path),
+        cmocka_unit_test(mutated_lines_are_declined_or_match_the_full_parser),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-static void members_are_found_by_line(void **state)
+static void the_line_number_of_a_json_member_is_found(void **state)
 {
     static const char text[] = "\n{ \"then\": [ 7, \"]\\\"{\", {\"a\": {\"b\": [1, 2]}},\n"
                                "   {\"x\": null,\n"
@@ -33,6 +33,6 @@ static void members_are_found_by_line(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(members_are_found_by_line)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(the_line_number_of_a_json_member_is_found)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -22,7 +22,7 @@ static void expect_line(struct vxc_lines *lines, const char *text, uint64_t numb
     assert_int_equal(lines->number, number);
 }
 
-static void lines_come_when_they_are_whole_and_blank_ones_are_counted(void **state)
+static void only_complete_lines_are_returned_and_blank_lines_are_counted(void **state)
 {
     struct vxc_lines lines;
     struct vxc_slice line;
@@ -50,7 +50,7 @@ static void lines_come_when_they_are_whole_and_blank_ones_are_counted(void **sta
     vxc_lines_free(&lines);
 }
 
-static void a_line_without_end_is_bounded(void **state)
+static void a_line_over_the_size_limit_is_rejected(void **state)
 {
     struct vxc_lines lines;
     char text[201];
@@ -96,7 +96,7 @@ static void expect_converted(const char *bytes, size_t size, const char *first, 
     }
 }
 
-static void files_of_windows_are_read(void **state)
+static void byte_order_marks_and_utf16_are_decoded(void **state)
 {
     static const char mark[] = "\xef\xbb\xbf{\"a\"\n\xef\xbb\xbf}";
     static const char little[] = "\xff\xfe{\0\xeb\0\n\0\x3d\xd8\x00\xde";
@@ -137,9 +137,9 @@ static void broken_utf_16_is_refused(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(lines_come_when_they_are_whole_and_blank_ones_are_counted),
-        cmocka_unit_test(a_line_without_end_is_bounded),
-        cmocka_unit_test(files_of_windows_are_read),
+        cmocka_unit_test(only_complete_lines_are_returned_and_blank_lines_are_counted),
+        cmocka_unit_test(a_line_over_the_size_limit_is_rejected),
+        cmocka_unit_test(byte_order_marks_and_utf16_are_decoded),
         cmocka_unit_test(broken_utf_16_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

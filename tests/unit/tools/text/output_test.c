@@ -39,7 +39,7 @@ static void expect_rows(enum vxc_out_mode mode, const char *expected)
     (void)fclose(file);
 }
 
-static void rows_stand_in_every_mode(void **state)
+static void rows_are_formatted_in_every_output_mode(void **state)
 {
     (void)state;
     expect_rows(VXC_OUT_RAW, "a\t18446744073709551615\n\xff\"\t\n");
@@ -81,7 +81,7 @@ static void columns_are_aligned_by_display_width(void **state)
     (void)fclose(file);
 }
 
-static void nothing_is_an_empty_list(void **state)
+static void no_rows_print_an_empty_array_in_json_and_nothing_otherwise(void **state)
 {
     static const struct {
         enum vxc_out_mode mode;
@@ -105,7 +105,7 @@ static void nothing_is_an_empty_list(void **state)
     }
 }
 
-static void a_write_that_fails_is_told_at_the_end(void **state)
+static void a_write_error_is_reported_by_finish(void **state)
 {
     FILE *file = fopen("/dev/full", "w");
     struct vxc_out out;
@@ -122,7 +122,7 @@ static void a_write_that_fails_is_told_at_the_end(void **state)
     (void)fclose(file);
 }
 
-static void modes_are_known_by_name(void **state)
+static void output_modes_are_parsed_by_name(void **state)
 {
     enum vxc_out_mode mode;
 
@@ -135,11 +135,11 @@ static void modes_are_known_by_name(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(rows_stand_in_every_mode),
+        cmocka_unit_test(rows_are_formatted_in_every_output_mode),
         cmocka_unit_test(columns_are_aligned_by_display_width),
-        cmocka_unit_test(nothing_is_an_empty_list),
-        cmocka_unit_test(a_write_that_fails_is_told_at_the_end),
-        cmocka_unit_test(modes_are_known_by_name),
+        cmocka_unit_test(no_rows_print_an_empty_array_in_json_and_nothing_otherwise),
+        cmocka_unit_test(a_write_error_is_reported_by_finish),
+        cmocka_unit_test(output_modes_are_parsed_by_name),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

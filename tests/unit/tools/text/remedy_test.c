@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-static void a_file_shows_what_it_is(void **state)
+static void a_recognized_file_format_gets_a_conversion_command(void **state)
 {
     static const char *const files[][2] = {
         {"\x1f\x8b\x08", "gzip -dc"},
@@ -34,7 +34,7 @@ static void a_file_shows_what_it_is(void **state)
     }
 }
 
-static void a_table_is_known_by_its_separator(void **state)
+static void the_csv_conversion_command_uses_the_detected_delimiter(void **state)
 {
     struct vxc_remedy remedy;
 
@@ -50,7 +50,7 @@ static void a_table_is_known_by_its_separator(void **state)
     assert_non_null(strstr(remedy.command, "[1:]"));
 }
 
-static void what_may_be_a_mistake_in_a_line_is_none_of_the_file(void **state)
+static void a_malformed_line_gets_no_conversion_command(void **state)
 {
     static const char *const files[] = {"", "xx", "{\"key\":\"a\" \"value\":\"b\"}\n",
                                         "{\"key\":\"a\"", "{\"key\":\"\\\"kvs\\\":\"}"};
@@ -66,9 +66,9 @@ static void what_may_be_a_mistake_in_a_line_is_none_of_the_file(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_file_shows_what_it_is),
-        cmocka_unit_test(a_table_is_known_by_its_separator),
-        cmocka_unit_test(what_may_be_a_mistake_in_a_line_is_none_of_the_file),
+        cmocka_unit_test(a_recognized_file_format_gets_a_conversion_command),
+        cmocka_unit_test(the_csv_conversion_command_uses_the_detected_delimiter),
+        cmocka_unit_test(a_malformed_line_gets_no_conversion_command),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

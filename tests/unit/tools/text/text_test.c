@@ -14,7 +14,7 @@
 
 #define S(text) vxc_slice(text, sizeof(text) - 1)
 
-static void utf8_is_taken_strictly(void **state)
+static void utf8_validation_is_strict(void **state)
 {
     static const struct {
         struct vxc_slice bytes;
@@ -93,7 +93,7 @@ static void json_of_any_bytes_is_read_back_the_same(void **state)
     }
 }
 
-static void base64_is_that_of_the_rfc(void **state)
+static void base64_matches_the_rfc_vectors_and_rejects_invalid_input(void **state)
 {
     static const char *const pairs[][2] = {
         {"", ""},
@@ -124,7 +124,7 @@ static void base64_is_that_of_the_rfc(void **state)
     }
 }
 
-static void what_cannot_be_printed_is_escaped(void **state)
+static void unprintable_bytes_are_escaped(void **state)
 {
     struct vxc_buffer out = {0};
 
@@ -135,7 +135,7 @@ static void what_cannot_be_printed_is_escaped(void **state)
 }
 
 /* A terminal obeys C1 controls as well, and turns text round or ends lines for others. */
-static void what_a_terminal_obeys_never_stands_as_it_is(void **state)
+static void terminal_control_characters_are_always_escaped(void **state)
 {
     static const char *const obeyed[] = {
         "\x1b",
@@ -181,7 +181,7 @@ static void what_a_terminal_obeys_never_stands_as_it_is(void **state)
     }
 }
 
-static void texts_of_several_lines_keep_them(void **state)
+static void escaping_multiline_text_preserves_line_breaks_and_tabs(void **state)
 {
     struct vxc_buffer out = {0};
 
@@ -198,7 +198,7 @@ static void texts_of_several_lines_keep_them(void **state)
     vxc_buffer_free(&out);
 }
 
-static void what_is_not_whole_yet_is_known(void **state)
+static void an_incomplete_trailing_utf8_sequence_or_crlf_is_detected(void **state)
 {
     (void)state;
     assert_int_equal(vxc_text_incomplete_size(S("")), 0);
@@ -211,7 +211,7 @@ static void what_is_not_whole_yet_is_known(void **state)
     assert_int_equal(vxc_text_incomplete_size(S("\x80\x80")), 0);
 }
 
-static void numbers_are_whole_and_within_64_bits(void **state)
+static void integer_parsing_rejects_overflow_and_stray_characters(void **state)
 {
     uint64_t u;
     int64_t i;
@@ -282,14 +282,14 @@ static void a_timestamp_needs_a_valid_date_and_a_zone(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(utf8_is_taken_strictly),
+        cmocka_unit_test(utf8_validation_is_strict),
         cmocka_unit_test(json_of_any_bytes_is_read_back_the_same),
-        cmocka_unit_test(base64_is_that_of_the_rfc),
-        cmocka_unit_test(what_cannot_be_printed_is_escaped),
-        cmocka_unit_test(what_a_terminal_obeys_never_stands_as_it_is),
-        cmocka_unit_test(texts_of_several_lines_keep_them),
-        cmocka_unit_test(what_is_not_whole_yet_is_known),
-        cmocka_unit_test(numbers_are_whole_and_within_64_bits),
+        cmocka_unit_test(base64_matches_the_rfc_vectors_and_rejects_invalid_input),
+        cmocka_unit_test(unprintable_bytes_are_escaped),
+        cmocka_unit_test(terminal_control_characters_are_always_escaped),
+        cmocka_unit_test(escaping_multiline_text_preserves_line_breaks_and_tabs),
+        cmocka_unit_test(an_incomplete_trailing_utf8_sequence_or_crlf_is_detected),
+        cmocka_unit_test(integer_parsing_rejects_overflow_and_stray_characters),
         cmocka_unit_test(a_timestamp_needs_a_valid_date_and_a_zone),
         cmocka_unit_test(a_near_word_is_suggested_and_a_far_one_is_not),
     };

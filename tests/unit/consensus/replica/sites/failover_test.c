@@ -216,7 +216,7 @@ static int refuse_discard(void *data, uint64_t index, uint64_t epoch)
 }
 
 /* Member 3 has an acknowledged entry, but has not learned that it is committed. */
-static void entries_of_the_previous_epoch_stay_until_they_are_saved(void **state)
+static void old_epoch_entries_are_not_discarded_until_they_are_saved(void **state)
 {
     struct cluster c;
     uint64_t last_index, discarded = 0;
@@ -391,7 +391,7 @@ static void any_member_repeats_a_failover_that_has_cost_the_site_its_quorum(void
 }
 
 /* Member 4 has the most recent log, but returns only after members 2 and 3 were chosen to vote. */
-static void a_member_that_missed_the_survey_does_not_start_the_epoch(void **state)
+static void a_member_that_returns_late_does_not_disrupt_the_failover(void **state)
 {
     struct cluster c;
 
@@ -429,7 +429,7 @@ static void a_member_that_missed_the_survey_does_not_start_the_epoch(void **stat
 }
 
 /* Member 4 sees neither the other coordinator nor its promises. */
-static void a_failover_that_completed_unseen_refuses_the_next(void **state)
+static void a_failover_is_refused_if_another_completed_unnoticed(void **state)
 {
     struct cluster c;
 
@@ -447,7 +447,7 @@ static void a_failover_that_completed_unseen_refuses_the_next(void **state)
 }
 
 /* Member 4 gets heartbeats of the new primary, but none of its entries. */
-static void a_member_that_knows_only_the_new_term_repeats_no_failover(void **state)
+static void a_member_with_the_new_term_but_no_new_entry_cannot_fail_over(void **state)
 {
     struct cluster c;
 
@@ -496,7 +496,7 @@ static void a_coordinator_that_learns_of_a_newer_epoch_gives_up(void **state)
     cluster_destroy(&c);
 }
 
-static void rival_epochs_exchange_nothing(void **state)
+static void rival_primaries_of_separate_failovers_reject_each_others_messages(void **state)
 {
     struct cluster c;
 
@@ -519,7 +519,7 @@ static void rival_epochs_exchange_nothing(void **state)
 
 /* A coordinator with an outdated configuration can ask a sole voter of its own site. That node
  * would elect itself, and lead the new epoch without the failover command. */
-static void a_sole_voter_does_not_promise(void **state)
+static void a_sole_voter_refuses_to_promise_a_new_epoch(void **state)
 {
     struct vxc_peer_message message = {.type = VXC_PEER_SURVEY,
                                        .peer = 2,
@@ -553,7 +553,7 @@ static void a_sole_voter_is_fenced_by_a_newer_epoch(void **state)
     cluster_destroy(&c);
 }
 
-static void a_full_disk_keeps_the_first_entry_of_an_epoch(void **state)
+static void the_first_entry_of_an_epoch_is_retried_on_a_full_disk(void **state)
 {
     struct cluster c;
     uint64_t last_index;
@@ -599,7 +599,7 @@ static void guard_g14_commits_only_what_a_sole_voter_has_stored(void **state)
 }
 
 /* Member 2 keeps following the old primary, which the others no longer follow. */
-static void a_coordinator_that_cannot_promise_completes_the_failover(void **state)
+static void a_coordinator_with_a_full_disk_completes_the_failover(void **state)
 {
     struct cluster c;
     int rv;
@@ -616,7 +616,7 @@ static void a_coordinator_that_cannot_promise_completes_the_failover(void **stat
 }
 
 /* The snapshot of epoch 2 would overwrite the writes that node 3 acknowledges in epoch 3. */
-static void a_diverged_member_abandons_its_snapshot_when_it_promises(void **state)
+static void a_diverged_member_abandons_its_snapshot_in_a_new_failover(void **state)
 {
     struct cluster c;
 
@@ -710,7 +710,7 @@ static void the_lag_of_an_older_epoch_is_discarded(void **state)
 }
 
 /* Member 3 still follows node 1 closely, but the log of member 4, from epoch 2, is kept. */
-static void the_reported_loss_is_that_of_the_kept_epoch(void **state)
+static void the_reported_data_loss_is_the_lag_of_the_adopted_log(void **state)
 {
     struct cluster c;
 
@@ -763,27 +763,27 @@ int main(void)
         cmocka_unit_test(the_log_of_a_reachable_old_voter_is_adopted),
         cmocka_unit_test(the_log_of_a_newer_epoch_is_adopted),
         cmocka_unit_test(a_newer_log_that_cannot_be_adopted_refuses_the_failover),
-        cmocka_unit_test(entries_of_the_previous_epoch_stay_until_they_are_saved),
+        cmocka_unit_test(old_epoch_entries_are_not_discarded_until_they_are_saved),
         cmocka_unit_test(a_standby_that_crashed_before_its_first_commit_fails_over),
         cmocka_unit_test(of_two_concurrent_failovers_one_is_refused),
         cmocka_unit_test(an_interrupted_failover_is_repeated_in_the_same_epoch),
         cmocka_unit_test(a_failover_that_elected_no_primary_can_be_repeated),
         cmocka_unit_test(a_completed_failover_is_not_repeated_without_a_quorum),
         cmocka_unit_test(any_member_repeats_a_failover_that_has_cost_the_site_its_quorum),
-        cmocka_unit_test(a_member_that_missed_the_survey_does_not_start_the_epoch),
-        cmocka_unit_test(a_failover_that_completed_unseen_refuses_the_next),
-        cmocka_unit_test(a_member_that_knows_only_the_new_term_repeats_no_failover),
+        cmocka_unit_test(a_member_that_returns_late_does_not_disrupt_the_failover),
+        cmocka_unit_test(a_failover_is_refused_if_another_completed_unnoticed),
+        cmocka_unit_test(a_member_with_the_new_term_but_no_new_entry_cannot_fail_over),
         cmocka_unit_test(a_coordinator_that_learns_of_a_newer_epoch_gives_up),
-        cmocka_unit_test(rival_epochs_exchange_nothing),
-        cmocka_unit_test(a_sole_voter_does_not_promise),
+        cmocka_unit_test(rival_primaries_of_separate_failovers_reject_each_others_messages),
+        cmocka_unit_test(a_sole_voter_refuses_to_promise_a_new_epoch),
         cmocka_unit_test(a_sole_voter_is_fenced_by_a_newer_epoch),
-        cmocka_unit_test(a_full_disk_keeps_the_first_entry_of_an_epoch),
+        cmocka_unit_test(the_first_entry_of_an_epoch_is_retried_on_a_full_disk),
         cmocka_unit_test(guard_g14_commits_only_what_a_sole_voter_has_stored),
-        cmocka_unit_test(a_coordinator_that_cannot_promise_completes_the_failover),
-        cmocka_unit_test(a_diverged_member_abandons_its_snapshot_when_it_promises),
+        cmocka_unit_test(a_coordinator_with_a_full_disk_completes_the_failover),
+        cmocka_unit_test(a_diverged_member_abandons_its_snapshot_in_a_new_failover),
         cmocka_unit_test(a_member_that_missed_a_switchover_can_fail_back),
         cmocka_unit_test(a_member_that_awaits_a_snapshot_has_not_diverged),
-        cmocka_unit_test(the_reported_loss_is_that_of_the_kept_epoch),
+        cmocka_unit_test(the_reported_data_loss_is_the_lag_of_the_adopted_log),
         cmocka_unit_test(the_lag_of_an_older_epoch_is_discarded),
     };
 

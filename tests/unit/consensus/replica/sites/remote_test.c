@@ -134,7 +134,7 @@ static void the_log_is_retained_across_restarts_and_terms(void **state)
     cluster_destroy(&c);
 }
 
-static void beyond_the_limit_the_standby_gets_a_snapshot(void **state)
+static void a_standby_beyond_the_retention_limit_needs_a_snapshot(void **state)
 {
     struct cluster c;
 
@@ -205,7 +205,7 @@ static void restart_voters(struct cluster *c)
     }
 }
 
-static void a_restart_still_knows_what_the_log_would_cost(void **state)
+static void the_log_size_that_decides_retention_survives_a_restart(void **state)
 {
     struct cluster c;
 
@@ -263,7 +263,7 @@ static void every_member_retains_the_log_since_the_last_backup(void **state)
     cluster_destroy(&c);
 }
 
-static void retention_yields_to_a_backup_and_to_a_snapshot(void **state)
+static void retained_log_is_released_if_a_backup_or_snapshot_needs_space(void **state)
 {
     struct cluster c;
     struct vxc_replica_status status;
@@ -359,7 +359,7 @@ static struct traffic observe(struct cluster *c, int count, bool writes)
     return sent;
 }
 
-static void appends_leave_in_batches(void **state)
+static void appends_to_a_remote_site_are_batched(void **state)
 {
     struct cluster c;
     struct traffic sent;
@@ -446,7 +446,7 @@ static struct vxc_replica *begin_transfer(struct cluster *c, const char *site, u
     return replica;
 }
 
-static void a_remote_heir_is_named_once_it_has_the_log(void **state)
+static void a_remote_transferee_is_announced_once_it_has_the_whole_log(void **state)
 {
     const struct vxc_command checkpoint = {.op = VXC_OP_CHECKPOINT};
     struct cluster c;
@@ -469,7 +469,7 @@ static void a_remote_heir_is_named_once_it_has_the_log(void **state)
     cluster_destroy(&c);
 }
 
-static void a_local_heir_is_not_named_early(void **state)
+static void a_local_transferee_is_not_announced_in_advance(void **state)
 {
     struct cluster c;
     uint64_t heir;
@@ -489,20 +489,20 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_log_is_retained_across_restarts_and_terms),
-        cmocka_unit_test(beyond_the_limit_the_standby_gets_a_snapshot),
+        cmocka_unit_test(a_standby_beyond_the_retention_limit_needs_a_snapshot),
         cmocka_unit_test(nothing_is_retained_for_a_local_member_if_a_snapshot_is_smaller),
         cmocka_unit_test(an_absent_member_catches_up_from_the_log_across_elections),
-        cmocka_unit_test(a_restart_still_knows_what_the_log_would_cost),
+        cmocka_unit_test(the_log_size_that_decides_retention_survives_a_restart),
         cmocka_unit_test(every_member_retains_the_log_since_the_last_backup),
-        cmocka_unit_test(retention_yields_to_a_backup_and_to_a_snapshot),
+        cmocka_unit_test(retained_log_is_released_if_a_backup_or_snapshot_needs_space),
         cmocka_unit_test(retention_yields_to_a_full_disk_before_a_write_is_refused),
         cmocka_unit_test(the_log_held_for_a_snapshot_counts_toward_the_limit),
-        cmocka_unit_test(appends_leave_in_batches),
+        cmocka_unit_test(appends_to_a_remote_site_are_batched),
         cmocka_unit_test(lost_entries_are_sent_again_once),
         cmocka_unit_test(a_new_primary_probes_without_entries),
         cmocka_unit_test(a_standby_without_space_gets_only_heartbeats),
-        cmocka_unit_test(a_remote_heir_is_named_once_it_has_the_log),
-        cmocka_unit_test(a_local_heir_is_not_named_early),
+        cmocka_unit_test(a_remote_transferee_is_announced_once_it_has_the_whole_log),
+        cmocka_unit_test(a_local_transferee_is_not_announced_in_advance),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -168,7 +168,7 @@ static pid_t block_a_commit(void)
 
 /* ---- tests ---- */
 
-static void an_unusable_file_fails_a_reader_and_is_replaced_by_a_writer(void **state)
+static void an_unusable_lock_file_fails_a_reader_and_is_replaced_by_a_writer(void **state)
 {
     static const unsigned behaviors[] = {USES_MUSL, HOLDS_FILE, HOLDS_READER_MUTEX, USES_LMDB_1,
                                          TRUNCATES};
@@ -206,14 +206,14 @@ static void the_last_close_leaves_the_mutexes_usable(void **state)
     }
 }
 
-static void a_reader_outlasts_a_program_that_destroyed_the_mutexes(void **state)
+static void a_reader_opens_after_a_program_that_destroyed_the_mutexes_exits(void **state)
 {
     (void)state;
     f.exiting_tool = start_tool(DESTROYS_MUTEX);
     assert_int_equal(try_open(true), 0);
 }
 
-static void the_file_of_an_ordinary_reader_is_kept(void **state)
+static void the_lock_file_is_kept_while_an_ordinary_reader_uses_it(void **state)
 {
     const pid_t tool = start_tool(READS);
     struct vxc_store_health condition;
@@ -226,7 +226,7 @@ static void the_file_of_an_ordinary_reader_is_kept(void **state)
     kill_tool(tool);
 }
 
-static void a_file_that_missed_commits_is_replaced(void **state)
+static void a_lock_file_that_missed_commits_is_replaced(void **state)
 {
     uint64_t digest;
     pid_t tool;
@@ -247,7 +247,7 @@ static void a_file_that_missed_commits_is_replaced(void **state)
     kill_tool(tool);
 }
 
-static void the_file_of_another_writer_is_never_replaced(void **state)
+static void the_lock_file_of_another_writer_is_never_replaced(void **state)
 {
     const pid_t writer = start_tool(HOLDS_WRITER_MUTEX);
     pid_t reader;
@@ -301,7 +301,7 @@ static void a_blocked_commit_does_not_prevent_closing(void **state)
     kill_tool(tool);
 }
 
-static void a_held_reader_mutex_fails_only_copies(void **state)
+static void a_held_reader_mutex_fails_copies_but_not_commits_or_reads(void **state)
 {
     const uint8_t key[8] = {0};
     struct vxc_compact_copy copy;
@@ -328,16 +328,16 @@ static void a_held_reader_mutex_fails_only_copies(void **state)
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
-        CASE(an_unusable_file_fails_a_reader_and_is_replaced_by_a_writer),
+        CASE(an_unusable_lock_file_fails_a_reader_and_is_replaced_by_a_writer),
         CASE(the_last_close_leaves_the_mutexes_usable),
-        CASE(a_reader_outlasts_a_program_that_destroyed_the_mutexes),
-        CASE(the_file_of_an_ordinary_reader_is_kept),
-        CASE(a_file_that_missed_commits_is_replaced),
-        CASE(the_file_of_another_writer_is_never_replaced),
+        CASE(a_reader_opens_after_a_program_that_destroyed_the_mutexes_exits),
+        CASE(the_lock_file_is_kept_while_an_ordinary_reader_uses_it),
+        CASE(a_lock_file_that_missed_commits_is_replaced),
+        CASE(the_lock_file_of_another_writer_is_never_replaced),
         CASE(a_blocked_commit_continues_when_the_holder_dies),
         CASE(a_blocked_commit_does_not_prevent_a_sync),
         CASE(a_blocked_commit_does_not_prevent_closing),
-        CASE(a_held_reader_mutex_fails_only_copies),
+        CASE(a_held_reader_mutex_fails_copies_but_not_commits_or_reads),
     };
 
     return argc == 3 ? run_tool(argv[1], strtoul(argv[2], NULL, 10))

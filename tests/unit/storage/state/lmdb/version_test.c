@@ -21,7 +21,7 @@ char *__wrap_mdb_version(int *major, int *minor, int *patch)
     return NULL;
 }
 
-static void only_a_supported_release_opens_a_state(void **state)
+static void only_a_supported_lmdb_version_opens_a_state(void **state)
 {
     (void)state;
     for (size_t i = 0; i < sizeof releases / sizeof releases[0]; i++) {
@@ -47,7 +47,7 @@ static void only_a_supported_release_opens_a_state(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_a_supported_release_opens_a_state),
+        cmocka_unit_test(only_a_supported_lmdb_version_opens_a_state),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -168,7 +168,7 @@ static void collect_until_smaller(struct fixture *f)
 
 /* ---- tests ---- */
 
-static void opening_makes_a_file_smaller_and_loses_nothing(void **state)
+static void compaction_at_open_shrinks_the_file_and_loses_nothing(void **state)
 {
     struct fixture f;
     struct vxc_store_stats stats;
@@ -276,7 +276,7 @@ static void expect_it_reads(struct reader reader)
     (void)close(reader.go);
 }
 
-static void a_file_that_somebody_reads_stays(void **state)
+static void a_file_with_an_active_reader_is_not_compacted(void **state)
 {
     struct reader reader;
     struct fixture f;
@@ -353,7 +353,7 @@ static void expect_no_belief(bool one_more)
     deinit(&f);
 }
 
-static void a_lock_file_of_another_file_is_not_believed(void **state)
+static void a_lock_file_left_from_the_uncompacted_file_is_not_trusted(void **state)
 {
     (void)state;
     expect_no_belief(false);
@@ -483,13 +483,13 @@ static void holes_too_small_for_large_values_are_compacted_away(void **state)
     assert_int_equal(compactions_after_removing(SPARSE / 3, 1), 0); /* as many pages, in one run */
 }
 
-static void a_kill_at_each_step_of_opening_loses_nothing(void **state)
+static void a_kill_at_any_step_of_a_compaction_at_open_loses_nothing(void **state)
 {
     (void)state;
     kill_at_each_step(true);
 }
 
-static void a_kill_at_each_step_of_an_idle_store_loses_nothing(void **state)
+static void a_kill_at_any_step_of_an_idle_compaction_loses_nothing(void **state)
 {
     (void)state;
     kill_at_each_step(false);
@@ -560,16 +560,16 @@ static void the_storage_thread_unmaps_the_state_before_it_is_reopened(void **sta
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(opening_makes_a_file_smaller_and_loses_nothing),
+        cmocka_unit_test(compaction_at_open_shrinks_the_file_and_loses_nothing),
         cmocka_unit_test(an_idle_store_makes_its_file_smaller),
         cmocka_unit_test(rewriting_every_row_doubles_the_file_and_needs_no_compaction),
         cmocka_unit_test(holes_too_small_for_large_values_are_compacted_away),
         cmocka_unit_test(the_storage_thread_unmaps_the_state_before_it_is_reopened),
-        cmocka_unit_test(a_file_that_somebody_reads_stays),
+        cmocka_unit_test(a_file_with_an_active_reader_is_not_compacted),
         cmocka_unit_test(a_file_that_a_snapshot_pins_is_not_copied),
-        cmocka_unit_test(a_lock_file_of_another_file_is_not_believed),
-        cmocka_unit_test(a_kill_at_each_step_of_opening_loses_nothing),
-        cmocka_unit_test(a_kill_at_each_step_of_an_idle_store_loses_nothing),
+        cmocka_unit_test(a_lock_file_left_from_the_uncompacted_file_is_not_trusted),
+        cmocka_unit_test(a_kill_at_any_step_of_a_compaction_at_open_loses_nothing),
+        cmocka_unit_test(a_kill_at_any_step_of_an_idle_compaction_loses_nothing),
     };
     return cmocka_run_group_tests(tests, make_state, remove_made_state);
 }

@@ -291,7 +291,7 @@ static void a_copy_behaves_like_its_source(void **state)
     deinit();
 }
 
-static void the_bytes_depend_on_neither_the_read_size_nor_the_map(void **state)
+static void the_copy_is_identical_for_any_read_size_and_without_the_mapping(void **state)
 {
     struct vxc_buffer first;
 
@@ -437,7 +437,7 @@ int main(void)
         cmocka_unit_test(a_copy_has_all_rows_and_nothing_else),
         cmocka_unit_test(a_copy_of_an_emptied_file_is_small),
         cmocka_unit_test(a_copy_behaves_like_its_source),
-        cmocka_unit_test(the_bytes_depend_on_neither_the_read_size_nor_the_map),
+        cmocka_unit_test(the_copy_is_identical_for_any_read_size_and_without_the_mapping),
         cmocka_unit_test(commits_during_both_passes_do_not_reach_the_copy),
         cmocka_unit_test(the_verification_can_be_canceled_after_each_step),
         cmocka_unit_test(corruption_fails_the_copy),

@@ -140,14 +140,14 @@ static void a_few_rows_are_not_paced(void **state)
     assert_int_equal(f.slices, 0);
 }
 
-static void a_large_commit_pauses_only_until_the_limit(void **state)
+static void the_pauses_of_a_large_commit_end_at_the_pacing_time_limit(void **state)
 {
     (void)state;
     commit_paced(MANY_ROWS);
     assert_int_equal(clock_us, VXC_COMMIT_PACE_MS_MAX * 1000);
 }
 
-static void a_slow_disk_gets_slices_only_until_the_limit(void **state)
+static void slicing_on_a_slow_disk_ends_at_the_pacing_time_limit(void **state)
 {
     (void)state;
     f.slice_us = 50000;
@@ -180,8 +180,8 @@ int main(void)
         CASE(pages_are_written_in_small_slices_with_pauses),
         CASE(pacing_applies_to_one_commit),
         CASE(a_few_rows_are_not_paced),
-        CASE(a_large_commit_pauses_only_until_the_limit),
-        CASE(a_slow_disk_gets_slices_only_until_the_limit),
+        CASE(the_pauses_of_a_large_commit_end_at_the_pacing_time_limit),
+        CASE(slicing_on_a_slow_disk_ends_at_the_pacing_time_limit),
         CASE(hurrying_ends_the_pacing),
         CASE(a_commit_that_lacks_space_is_retried_without_pacing),
     };

@@ -72,7 +72,7 @@ static void deinit(void)
     remove_folder_of_test(f.directory);
 }
 
-static void a_run_of_free_pages_spans_commits(void **state)
+static void pages_freed_by_several_commits_form_one_contiguous_run(void **state)
 {
     (void)state;
     for (size_t i = 0; i < PAGE_SIZES; i++) {
@@ -119,7 +119,7 @@ static void an_emptied_state_on_a_full_disk_is_compacted_at_open(void **state)
     }
 }
 
-static void a_compaction_does_not_give_the_only_free_pages_to_the_log(void **state)
+static void compaction_is_skipped_if_the_state_would_lose_its_only_free_pages(void **state)
 {
     (void)state;
     init_emptied(4096);
@@ -163,10 +163,10 @@ int main(int argc, char **argv)
         cmocka_unit_test(the_page_size_is_that_of_the_file),
     };
     const struct CMUnitTest system_tests[] = {
-        cmocka_unit_test(a_run_of_free_pages_spans_commits),
+        cmocka_unit_test(pages_freed_by_several_commits_form_one_contiguous_run),
         cmocka_unit_test(an_emptied_state_on_a_full_disk_is_compacted_at_open),
         cmocka_unit_test(an_emptied_state_on_a_full_disk_is_compacted_when_idle),
-        cmocka_unit_test(a_compaction_does_not_give_the_only_free_pages_to_the_log),
+        cmocka_unit_test(compaction_is_skipped_if_the_state_would_lose_its_only_free_pages),
     };
 
     return test_is_system(argc, argv) ? cmocka_run_group_tests(system_tests, unshare_mounts, NULL)

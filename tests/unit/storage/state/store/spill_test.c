@@ -86,7 +86,7 @@ static void check_rows(struct vxc_store *store, uint64_t round)
     vxc_store_end_reads(store);
 }
 
-static void most_pages_are_written_early_and_count_only_after_the_commit(void **state)
+static void most_pages_are_spilled_early_but_visible_only_after_the_commit(void **state)
 {
     const struct vxc_store_options options = {.buffer_bytes_max = VXC_MIB, .synchronous = true};
     char *directory = make_folder();
@@ -145,7 +145,7 @@ static void page_buffers_stay_within_their_limit_at_each_page_size(void **state)
     }
 }
 
-static void overwrites_are_counted_by_their_pages(void **state)
+static void overwrites_spill_according_to_the_pages_they_dirty(void **state)
 {
     static const struct {
         size_t stride, value_size;
@@ -183,8 +183,8 @@ static void overwrites_are_counted_by_their_pages(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(most_pages_are_written_early_and_count_only_after_the_commit),
-        cmocka_unit_test(overwrites_are_counted_by_their_pages),
+        cmocka_unit_test(most_pages_are_spilled_early_but_visible_only_after_the_commit),
+        cmocka_unit_test(overwrites_spill_according_to_the_pages_they_dirty),
         cmocka_unit_test(page_buffers_stay_within_their_limit_at_each_page_size),
     };
 

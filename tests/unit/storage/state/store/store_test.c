@@ -144,7 +144,7 @@ static size_t count_rows(struct fixture *f, enum vxc_database db)
 
 /* ---- life ---- */
 
-static void a_new_state_is_empty_and_what_is_committed_is_there_after_reopening(void **state)
+static void a_new_state_is_empty_and_commits_survive_a_reopen(void **state)
 {
     struct vxc_store_meta meta = {
         .applied_index = 42,
@@ -195,7 +195,7 @@ static void a_new_state_is_empty_and_what_is_committed_is_there_after_reopening(
     deinit(&f);
 }
 
-static void a_cursor_walks_a_prefix_from_a_key_on(void **state)
+static void a_cursor_iterates_over_a_prefix_from_a_start_key(void **state)
 {
     static const char *const keys[] = {"a1", "b1", "b2", "b3", "c1"};
     struct changes c = {0};
@@ -288,7 +288,7 @@ static void garbage_is_deleted_by_an_idle_storage_thread(void **state)
     deinit(&f);
 }
 
-static void a_sync_says_which_index_it_covers(void **state)
+static void a_sync_reports_the_synced_index(void **state)
 {
     struct vxc_store_stats stats;
     struct changes c = {0};
@@ -333,7 +333,7 @@ static void wait_for_no_space(struct fixture *f)
     } while (!stats.no_space);
 }
 
-static void a_commit_without_space_is_kept_and_succeeds_when_there_is_some(void **state)
+static void a_commit_on_a_full_disk_is_retried_until_space_is_available(void **state)
 {
     struct vxc_store_meta meta = {.applied_index = 5};
     struct vxc_store_stats stats;
@@ -392,7 +392,7 @@ static void close_does_not_wait_for_a_commit_that_has_no_space(void **state)
     deinit(&f);
 }
 
-static void a_full_map_in_a_synchronous_store_is_told_and_the_table_can_be_freed(void **state)
+static void a_full_lmdb_map_is_reported_and_the_table_can_be_freed(void **state)
 {
     struct vxc_store_meta meta = {.applied_index = 5};
     struct vxc_store_stats stats;
@@ -541,7 +541,7 @@ static void a_reader_in_another_process_sees_the_state_and_is_named_when_it_pins
 
 /* A reader that was killed is cleared away by commits, also when these leave no pause: else its
  * pages are never used again, and the file grows. */
-static void a_killed_reader_pins_nothing_while_there_are_commits(void **state)
+static void a_killed_reader_stops_pinning_pages_under_continuous_commits(void **state)
 {
     const time_t end = time(NULL) + TEST_HANG_S;
     struct vxc_store_stats stats;
@@ -607,7 +607,7 @@ static void wait_for_renewal(struct fixture *f, uint64_t count)
 }
 
 /* Its environment is another one then; whoever reads does not notice. */
-static void memory_of_a_large_commit_is_given_back_when_nobody_reads(void **state)
+static void memory_of_a_large_commit_is_released_once_no_read_is_open(void **state)
 {
     const struct vxc_slice all = vxc_slice("", 0);
     struct vxc_store_cursor *cursor;
@@ -662,7 +662,7 @@ static void write_file(const char *path, const uint8_t *data, size_t size, off_t
     (void)close(fd);
 }
 
-static void a_damaged_lock_file_is_made_anew(void **state)
+static void a_corrupt_lock_file_is_recreated(void **state)
 {
     struct changes c = {0};
     struct fixture f;
@@ -701,7 +701,7 @@ static off_t find_in_file(const char *file, const char *text)
     return (off_t)(at - data);
 }
 
-static void a_damaged_row_is_told_by_reads_with_database_and_key(void **state)
+static void reading_a_corrupt_row_reports_its_database_and_key(void **state)
 {
     struct vxc_slice key = vxc_slice_of_string("the key");
     struct changes c = {0};
@@ -762,22 +762,22 @@ static void a_path_that_cannot_hold_a_state_is_refused(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_new_state_is_empty_and_what_is_committed_is_there_after_reopening),
-        cmocka_unit_test(a_cursor_walks_a_prefix_from_a_key_on),
+        cmocka_unit_test(a_new_state_is_empty_and_commits_survive_a_reopen),
+        cmocka_unit_test(a_cursor_iterates_over_a_prefix_from_a_start_key),
         cmocka_unit_test(clear_and_destroy_drop_elements_at_once_and_delete_their_rows_later),
         cmocka_unit_test(garbage_is_deleted_by_an_idle_storage_thread),
-        cmocka_unit_test(a_sync_says_which_index_it_covers),
-        cmocka_unit_test(a_commit_without_space_is_kept_and_succeeds_when_there_is_some),
+        cmocka_unit_test(a_sync_reports_the_synced_index),
+        cmocka_unit_test(a_commit_on_a_full_disk_is_retried_until_space_is_available),
         cmocka_unit_test(close_does_not_wait_for_a_commit_that_has_no_space),
-        cmocka_unit_test(a_full_map_in_a_synchronous_store_is_told_and_the_table_can_be_freed),
+        cmocka_unit_test(a_full_lmdb_map_is_reported_and_the_table_can_be_freed),
         cmocka_unit_test(no_space_for_the_first_files_is_an_error_and_leaves_nothing_behind),
         cmocka_unit_test(descriptors_are_closed_on_exec),
         cmocka_unit_test(
             a_reader_in_another_process_sees_the_state_and_is_named_when_it_pins_pages),
-        cmocka_unit_test(a_killed_reader_pins_nothing_while_there_are_commits),
-        cmocka_unit_test(memory_of_a_large_commit_is_given_back_when_nobody_reads),
-        cmocka_unit_test(a_damaged_lock_file_is_made_anew),
-        cmocka_unit_test(a_damaged_row_is_told_by_reads_with_database_and_key),
+        cmocka_unit_test(a_killed_reader_stops_pinning_pages_under_continuous_commits),
+        cmocka_unit_test(memory_of_a_large_commit_is_released_once_no_read_is_open),
+        cmocka_unit_test(a_corrupt_lock_file_is_recreated),
+        cmocka_unit_test(reading_a_corrupt_row_reports_its_database_and_key),
         cmocka_unit_test(a_state_of_a_newer_format_is_refused),
         cmocka_unit_test(a_path_that_cannot_hold_a_state_is_refused),
     };

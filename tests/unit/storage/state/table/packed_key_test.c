@@ -29,7 +29,7 @@ static struct vxc_slice key_at(size_t at, struct vxc_row_key *key)
     return vxc_slice(key->data, sizes[at / NUMBERS / NUMBERS]);
 }
 
-static void every_key_unpacks(void **state)
+static void every_key_survives_packing_and_unpacking(void **state)
 {
     (void)state;
     for (enum vxc_database db = 0; db < VXC_DB_COUNT; db++) {
@@ -45,7 +45,7 @@ static void every_key_unpacks(void **state)
     }
 }
 
-static void rows_keep_their_order_and_their_side_of_a_bound(void **state)
+static void packing_preserves_the_order_of_keys_relative_to_a_bound(void **state)
 {
     (void)state;
     for (size_t a = 0; a < KEYS; a++) {
@@ -70,8 +70,8 @@ static void rows_keep_their_order_and_their_side_of_a_bound(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_key_unpacks),
-        cmocka_unit_test(rows_keep_their_order_and_their_side_of_a_bound),
+        cmocka_unit_test(every_key_survives_packing_and_unpacking),
+        cmocka_unit_test(packing_preserves_the_order_of_keys_relative_to_a_bound),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -459,7 +459,7 @@ static uint64_t scan_burst(struct driver *d, enum vxc_database db, uint64_t from
 }
 
 /* The rows end up in runs, in the skip list and unsorted. */
-static void a_burst_is_sorted_in_parts(void **state)
+static void a_burst_of_puts_is_sorted_incrementally_in_runs(void **state)
 {
     enum { STRIDE = 7919, SCAN_AT = 2 * VXC_VIEW_RUN_ROWS + 1000 }; /* a prime: visits every row */
     static const enum vxc_database databases[] = {VXC_DB_REGISTRATIONS, VXC_DB_MAPS};
@@ -525,7 +525,7 @@ static void the_first_row_is_found_quickly_behind_many_deleted_ones(void **state
     driver_deinit(&d);
 }
 
-static void freeze_without_changes_commits_only_when_meta_moved(void **state)
+static void freeze_without_changes_commits_only_if_the_metadata_changed(void **state)
 {
     struct driver d;
     struct vxc_store_meta meta = {.applied_index = 7, .applied_term = 2};
@@ -549,9 +549,9 @@ int main(void)
         cmocka_unit_test(values_up_to_the_limit_grow_and_shrink_in_place),
         cmocka_unit_test(clean_rows_stay_within_their_bound),
         cmocka_unit_test(preloaded_rows_are_found_without_the_store),
-        cmocka_unit_test(a_burst_is_sorted_in_parts),
+        cmocka_unit_test(a_burst_of_puts_is_sorted_incrementally_in_runs),
         cmocka_unit_test(the_first_row_is_found_quickly_behind_many_deleted_ones),
-        cmocka_unit_test(freeze_without_changes_commits_only_when_meta_moved),
+        cmocka_unit_test(freeze_without_changes_commits_only_if_the_metadata_changed),
         cmocka_unit_test(table_agrees_with_a_naive_model_when_commits_run_in_the_caller),
         cmocka_unit_test(table_agrees_with_a_naive_model_when_commits_run_on_the_storage_thread),
         cmocka_unit_test(table_agrees_with_a_naive_model_beyond_the_last_epoch),
