@@ -1,5 +1,6 @@
 #include "storage/log/log_index.h"
 
+#include "base/check.h"
 #include "base/error.h"
 #include "base/limits.h"
 #include "base/memory.h"
@@ -8,13 +9,12 @@
 
 enum { CAPACITY_FIRST = 16 };
 
-/* Ensures capacity for one more item. */
-static int grow(void **items, size_t count, size_t *capacity, size_t item_size)
+static int reserve(void **items, size_t count, size_t *capacity, size_t item_size)
 {
-    size_t new_capacity = *capacity == 0 ? CAPACITY_FIRST : *capacity * 2;
+    const size_t new_capacity = count < CAPACITY_FIRST ? CAPACITY_FIRST : 2 * (count - 1);
     void *grown;
 
-    if (count < *capacity) {
+    if (count <= *capacity) {
         return 0;
     }
     grown = vxc_realloc(*items, new_capacity * item_size);
@@ -42,11 +42,21 @@ int vxc_log_index_add(struct vxc_log_index *ix, uint64_t index, uint64_t term, u
     if (last != NULL && last->term == term && last->type == type) {
         return 0;
     }
-    rv = grow(&items, ix->run_count, &ix->run_capacity, sizeof *ix->runs);
+    rv = reserve(&items, ix->run_count + 1, &ix->run_capacity, sizeof *ix->runs);
     ix->runs = items;
     if (rv == 0) {
         ix->runs[ix->run_count++] = (struct vxc_log_run){index, term, type};
     }
+    return rv;
+}
+
+int vxc_log_index_reserve_locations(struct vxc_log_index *ix, size_t count)
+{
+    void *items = ix->locations;
+    const int rv =
+        reserve(&items, ix->location_count + count, &ix->location_capacity, sizeof *ix->locations);
+
+    ix->locations = items;
     return rv;
 }
 
@@ -55,16 +65,12 @@ void vxc_log_index_add_location(struct vxc_log_index *ix, uint64_t index, uint64
 {
     const struct vxc_log_location *last =
         ix->location_count == 0 ? NULL : &ix->locations[ix->location_count - 1];
-    void *items = ix->locations;
 
     if (last != NULL && !ix->needs_location && last->segment == segment &&
         offset - last->offset < VXC_LOG_INDEX_STRIDE) {
         return;
     }
-    if (grow(&items, ix->location_count, &ix->location_capacity, sizeof *ix->locations) != 0) {
-        return;
-    }
-    ix->locations = items;
+    vxc_check(ix->location_count < ix->location_capacity);
     ix->locations[ix->location_count++] = (struct vxc_log_location){index, segment, offset};
     ix->needs_location = false;
 }

@@ -40,7 +40,10 @@ void vxc_log_index_deinit(struct vxc_log_index *ix);
 /* Adds the next entry. VXC_ENOMEM leaves the index unchanged. */
 int vxc_log_index_add(struct vxc_log_index *ix, uint64_t index, uint64_t term, uint16_t type);
 
-/* Records the location of a unit with entries, if one is due. Skipped if out of memory. */
+/* Reserves memory for `count` more locations; without its location, an entry cannot be read. */
+int vxc_log_index_reserve_locations(struct vxc_log_index *ix, size_t count);
+
+/* Records the location of a unit with entries, if one is due. Its memory must be reserved. */
 void vxc_log_index_add_location(struct vxc_log_index *ix, uint64_t index, uint64_t segment,
                                 uint64_t offset);
 

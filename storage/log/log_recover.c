@@ -405,8 +405,9 @@ static int recover_unit(struct scan *s, struct log_segment *segment, uint64_t of
         vxc_log_index_truncate(&log->index, h.first_index);
         return 0;
     }
-    if (s->visit_rv != 0) {
-        return vxc_error_set(s->err, s->visit_rv, "%s: out of memory", log->path);
+    rv = s->visit_rv != 0 ? s->visit_rv : vxc_log_index_reserve_locations(&log->index, 1);
+    if (rv != 0) {
+        return vxc_error_set(s->err, rv, "%s: out of memory", log->path);
     }
     *bad = false;
     if (h.kind == VXC_LOG_UNIT_TRUNCATE) {

@@ -118,7 +118,8 @@ int vxc_log_append(struct vxc_log *log, uint64_t index, uint64_t term, uint16_t 
     if (rv != 0) {
         return rv;
     }
-    rv = vxc_log_index_add(&log->index, index, term, type);
+    rv = vxc_log_index_reserve_locations(&log->index, (size_t)(log->units_end - log->units_issued));
+    rv = rv != 0 ? rv : vxc_log_index_add(&log->index, index, term, type);
     if (rv != 0) {
         if (unit->count == 0) {
             log_unit_pop(log);

@@ -112,6 +112,40 @@ static void durable_log_entries_survive_any_allocation_failure(void **state)
     assert_int_equal(munmap(w.durable, 4096), 0);
 }
 
+/* An entry that has left memory is found only through a location in the log's index. */
+static void an_appended_entry_is_readable_after_any_allocation_failure(void **state)
+{
+    char path[PATH_SIZE];
+    bool has_failed = true;
+
+    (void)state;
+    folder_make(path);
+    for (uint64_t k = 1; has_failed; k++) {
+        uint8_t payload[ENTRY_SIZE];
+        struct vxc_log *log;
+        int rv;
+
+        failing_heap_install();
+        folder_empty(path);
+        log = log_open_ok(path, &log_options);
+        payload_make(payload, sizeof payload, 1, 1);
+        failing_heap_arm(k, false);
+        rv = vxc_log_append(log, 1, 1, VXC_LOG_COMMAND, vxc_slice(payload, sizeof payload));
+        vxc_log_sync(log);
+        has_failed = failing_heap_failures() > 0;
+        failing_heap_arm(0, false);
+        if (rv == 0 && vxc_log_durable_index(log) == 1) {
+            vxc_log_release(log, 1);
+            assert_true(entry_is_right(log, 1));
+        } else {
+            assert_true(has_failed);
+        }
+        vxc_log_close(log);
+        failing_heap_uninstall();
+    }
+    folder_remove(path);
+}
+
 /* ---- the vote ---- */
 
 static int live_with_vote(void *data)
@@ -286,6 +320,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         sweep(durable_log_entries_survive_any_allocation_failure),
+        cmocka_unit_test(an_appended_entry_is_readable_after_any_allocation_failure),
         sweep(the_vote_file_stays_usable_after_any_allocation_failure),
         sweep(an_allocation_failure_leaves_no_partial_snapshot),
         sweep(snapshot_diff_fails_cleanly_on_any_allocation_failure),
