@@ -297,6 +297,9 @@ static void disconnect_one(void *data, struct vxc_conn *conn)
 {
     (void)data;
     vxc_conn_disconnect(conn, VXC_ECLOSED, "the node is shutting down", false);
+    if (conn->state == CONN_DRAINING) { /* no sweep would end it if the remote side never reads */
+        vxc_conn_close(conn);
+    }
 }
 
 void vxc_listener_close(struct vxc_listener *l)

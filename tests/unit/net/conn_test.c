@@ -14,6 +14,7 @@
 
 #include <cmocka.h>
 
+#include "lib/environment.h"
 #include "lib/failing_heap.h"
 #include "lib/packet_loss.h"
 
@@ -649,6 +650,52 @@ static void a_tcp_timeout_is_not_a_close_by_the_peer(void **state)
     assert_int_equal(close(unreachable_fd), 0);
 }
 
+/* Disconnects with more output than the kernel buffers, and stops the loop. */
+static void *disconnect_after_large_output(void *data, struct vxc_conn *conn)
+{
+    enum { OUTPUT_SIZE = 64 * 1024 * 1024 };
+    struct server *s = data;
+    void *output = calloc(1, OUTPUT_SIZE);
+
+    assert_non_null(output);
+    assert_int_equal(vxc_buffer_append(vxc_conn_out(conn), output, OUTPUT_SIZE), 0);
+    free(output);
+    vxc_conn_disconnect(conn, VXC_ELIMIT, "full", true);
+    vxc_loop_stop(s->loop);
+    return s;
+}
+
+static void closing_the_listener_does_not_wait_for_a_client_that_never_reads(void **state)
+{
+    struct server s = {0};
+    const struct vxc_listener_options options = {
+        .host = "127.0.0.1",
+        .connections_max = 1,
+        .hooks = {.data = &s,
+                  .on_open = disconnect_after_large_output,
+                  .on_frame = on_frame,
+                  .on_close = on_close},
+    };
+    int fd;
+
+    (void)state;
+    assert_int_equal(vxc_loop_create(&s.loop, NULL), 0);
+    assert_int_equal(vxc_listener_open(s.loop, &options, &s.listener, NULL), 0);
+    client_port = vxc_listener_port(s.listener);
+    fd = dial();
+    vxc_loop_run(s.loop);
+    vxc_listener_flush(s.listener);
+    assert_int_equal(s.closed, 0);
+
+    (void)alarm(TEST_HANG_S);
+    vxc_listener_close(s.listener);
+    vxc_loop_free(s.loop);
+    (void)alarm(0);
+    assert_int_equal(s.closed, 1);
+    assert_int_equal(s.close_code, VXC_ELIMIT);
+    assert_int_equal(close(fd), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -664,6 +711,7 @@ int main(void)
         cmocka_unit_test(an_in_process_connection_is_served_like_a_socket),
         cmocka_unit_test(an_invalid_frame_closes_an_in_process_connection),
         cmocka_unit_test(an_allocation_failure_on_accept_does_not_block_later_connections),
+        cmocka_unit_test(closing_the_listener_does_not_wait_for_a_client_that_never_reads),
         cmocka_unit_test(a_port_in_use_and_an_invalid_host_give_distinct_errors),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
