@@ -90,7 +90,3 @@ void vxc_store_unguard_lock(const char *path)
 void vxc_store_cancel_space_waits(const char *path)
 {
 }
-
-void vxc_store_unblock_sigbus(void)
-{
-}

@@ -1,6 +1,7 @@
 #include "thread.h"
 
 #include <signal.h>
+#include <stdatomic.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
 #include <time.h>
@@ -15,6 +16,8 @@ enum {
     IO_WHO_THREAD = 1,
 };
 
+static atomic_bool allows_sigbus; /* for the whole process, like its signal handlers */
+
 int vxc_thread_create(pthread_t *thread, void *(*run)(void *data), void *data)
 {
     sigset_t all;
@@ -22,10 +25,31 @@ int vxc_thread_create(pthread_t *thread, void *(*run)(void *data), void *data)
     int rv;
 
     (void)sigfillset(&all);
+    if (atomic_load(&allows_sigbus)) {
+        (void)sigdelset(&all, SIGBUS);
+    }
     (void)pthread_sigmask(SIG_SETMASK, &all, &before); /* fails for bad arguments only */
     rv = pthread_create(thread, NULL, run, data);
     (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
     return rv;
+}
+
+void vxc_thread_allow_sigbus(void)
+{
+    atomic_store(&allows_sigbus, true);
+}
+
+void vxc_thread_unblock_sigbus(void)
+{
+    static _Thread_local bool is_unblocked;
+    sigset_t bus;
+
+    if (!is_unblocked && atomic_load_explicit(&allows_sigbus, memory_order_relaxed)) {
+        is_unblocked = true;
+        (void)sigemptyset(&bus);
+        (void)sigaddset(&bus, SIGBUS);
+        (void)pthread_sigmask(SIG_UNBLOCK, &bus, NULL);
+    }
 }
 
 bool vxc_thread_wait(pthread_cond_t *condition, pthread_mutex_t *lock, uint64_t deadline_ms)

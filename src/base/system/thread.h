@@ -10,6 +10,12 @@
  * number of pthread_create(). */
 int vxc_thread_create(pthread_t *thread, void *(*run)(void *data), void *data);
 
+/* Leaves SIGBUS unblocked in the threads that are started from now on. A fault that raises a
+ * blocked signal kills the process, even if it has a handler. */
+void vxc_thread_allow_sigbus(void);
+/* Unblocks SIGBUS in the calling thread, if it has been allowed. */
+void vxc_thread_unblock_sigbus(void);
+
 /* Like pthread_cond_wait(), but at most until a time of vxc_clock_now_ms(); UINT64_MAX = no
  * deadline. Returns false if the deadline has passed. The condition needs no attributes. */
 bool vxc_thread_wait(pthread_cond_t *condition, pthread_mutex_t *lock, uint64_t deadline_ms);

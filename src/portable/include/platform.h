@@ -56,7 +56,7 @@ enum { BTRFS_SUPER_MAGIC, OVERLAYFS_SUPER_MAGIC, XFS_SUPER_MAGIC, NFS_SUPER_MAGI
 enum { SMB_SUPER_MAGIC = NFS_SUPER_MAGIC + 1, V9FS_MAGIC };
 enum { FS_IOC_GETFLAGS, FS_IOC_SETFLAGS, FS_NOCOW_FL, SIOCOUTQ, SIOCOUTQNSD };
 enum { CLONE_VM, CLONE_VFORK, CLONE_FILES, PRIO_PROCESS, SYS_ioprio_set };
-enum { SO_ERROR, RLIMIT_NOFILE, RUSAGE_THREAD, SIG_BLOCK, SIG_SETMASK, __WALL };
+enum { SO_ERROR, RLIMIT_NOFILE, RUSAGE_THREAD, SIG_BLOCK, SIG_UNBLOCK, SIG_SETMASK, __WALL };
 
 /* ---- constants that this directory interprets ---- */
 
@@ -144,6 +144,7 @@ int vxc_portable_ignore(int unused, ...);
 /* Signals never interrupt a thread. Only sigwaitinfo() receives them. */
 #define pthread_sigmask(...) IGNORED(__VA_ARGS__)
 #define sigaddset(...)       IGNORED(__VA_ARGS__)
+#define sigdelset(...)       IGNORED(__VA_ARGS__)
 #define sigemptyset(...)     IGNORED(__VA_ARGS__)
 #define sigfillset(...)      IGNORED(__VA_ARGS__)
 #define sigismember(...)     IGNORED(__VA_ARGS__)

@@ -1,5 +1,6 @@
 #include "storage/state/lmdb/lock_guard.h"
 
+#include "base/system/thread.h"
 #include "storage/disk/disk.h"
 #include "storage/state/lmdb/map.h"
 #include "storage/state/store/store.h"
@@ -33,7 +34,6 @@ static struct guarded_lock {
 
 static struct sigaction previous_action;
 static pthread_once_t handler_once = PTHREAD_ONCE_INIT;
-static atomic_bool is_guard_active;
 static _Thread_local unsigned attempts_with_space;
 
 /* ---- the signal handler: async-signal-safe ---- */
@@ -141,7 +141,7 @@ void vxc_store_guard_lock(const char *path)
             break;
         }
     }
-    atomic_store(&is_guard_active, true);
+    vxc_thread_allow_sigbus();
 }
 
 void vxc_store_cancel_space_waits(const char *path)
@@ -166,20 +166,5 @@ void vxc_store_unguard_lock(const char *path)
             atomic_store(&locks[i].end, 0);
             atomic_store(&locks[i].begin, 0);
         }
-    }
-}
-
-/* The library's threads block all signals, and a blocked SIGBUS kills the process despite the
- * handler. */
-void vxc_store_unblock_sigbus(void)
-{
-    static _Thread_local bool is_unblocked;
-    sigset_t bus;
-
-    if (!is_unblocked && atomic_load_explicit(&is_guard_active, memory_order_relaxed)) {
-        is_unblocked = true;
-        (void)sigemptyset(&bus);
-        (void)sigaddset(&bus, SIGBUS);
-        (void)pthread_sigmask(SIG_UNBLOCK, &bus, NULL);
     }
 }

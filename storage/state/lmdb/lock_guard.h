@@ -17,7 +17,5 @@
 /* `path` is the directory of an open environment. */
 void vxc_store_guard_lock(const char *path);
 void vxc_store_unguard_lock(const char *path);
-/* Call on each thread that reads or writes the state. */
-void vxc_store_unblock_sigbus(void);
 
 #endif

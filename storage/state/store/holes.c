@@ -102,7 +102,6 @@ void vxc_store_compact_if_fragmented(struct vxc_store *store)
         return;
     }
     (void)pthread_mutex_unlock(&store->mutex);
-    vxc_store_unblock_sigbus();
     vxc_store_prepare_job(&store->job);
     due = searches_outweigh_compaction(store, &store->job);
     (void)pthread_mutex_lock(&store->mutex);

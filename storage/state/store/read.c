@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/memory.h"
+#include "base/system/thread.h"
 #include "storage/disk/cache_advice.h"
 
 struct vxc_store_cursor {
@@ -29,7 +30,7 @@ int vxc_store_begin_read(struct vxc_store *store, struct vxc_error *err)
     if (store->reading) {
         return 0;
     }
-    vxc_store_unblock_sigbus();
+    vxc_thread_unblock_sigbus(); /* the loop thread may be older than the lock guard */
     rc = store->reader == NULL ? vxc_lmdb_begin(store->env, MDB_RDONLY, &store->reader)
                                : mdb_txn_renew(store->reader);
     if (rc != 0) {

@@ -129,7 +129,6 @@ static bool run_commit(struct vxc_store *store)
 
     store->awaits_retry = false;
     (void)pthread_mutex_unlock(&store->mutex);
-    vxc_store_unblock_sigbus();
     clear_dead_readers(store);
     if (store->writer.freed_many_pages) {
         (void)reclaim(store); /* on failure, the file merely grows more */

@@ -23,7 +23,8 @@ vxc_test(storage state/lmdb/version NO_TSAN LINK vxc_state -Wl,--wrap=mdb_versio
 vxc_test(storage state/store LINK vxc_state)
 vxc_test(storage state/store/copy SOAK LINK vxc_state vxc_lmdb)
 vxc_test(storage state/store/space SYSTEM LINK vxc_state vxc_lmdb)
-vxc_test(storage state/store/idle LINK vxc_state vxc_lmdb -Wl,--wrap=mdb_reader_check)
+vxc_test(storage state/store/idle LINK vxc_state vxc_lmdb -Wl,--wrap=mdb_reader_check
+    -Wl,--wrap=vxc_disk_may_copy_on_write)
 vxc_test(storage state/store/pace LINK vxc_state
     -Wl,--wrap=vxc_clock_now_us -Wl,--wrap=usleep -Wl,--wrap=vxc_disk_write_out_range)
 vxc_test(storage state/store/spill LINK vxc_state vxc_lmdb
