@@ -4,7 +4,8 @@
 #include "base/minmax.h"
 #include "base/system/memory_limit.h"
 
-/* `least` still fits one message of the largest size; more than `most` brings no benefit. */
+/* `least` is the smallest share with which every allowed request, even the largest, still works;
+ * more than `most` brings no benefit. */
 static uint64_t clamped_share(uint64_t memory, unsigned divisor, uint64_t least, uint64_t most)
 {
     const uint64_t share = memory / divisor;

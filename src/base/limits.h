@@ -147,8 +147,8 @@
 /* ms that a client's requests may queue behind each other once they are sent: enough to keep a
  * server busy, and short for a lock call that follows them */
 #define VXC_CLIENT_WINDOW_QUEUE_MS 50u
-/* An overloaded client sends a request only with this fraction of its timeout to spare, so that a
- * slow commit does not make the outcome unknown. */
+/* An overloaded client sends a request only with 1/N of its timeout to spare, so that a slow commit
+ * does not make the outcome unknown. */
 #define VXC_CLIENT_WINDOWS_PER_TIMEOUT 4u
 /* ms until a client resends refused requests. The delay doubles while the same request is refused
  * first, and half of it is jitter. The maximum is far below a timeout. */
@@ -257,8 +257,8 @@
 #define VXC_ROW_KEY_PLAIN_MAX 440u /* bytes of a user key that a row key stores unhashed */
 #define VXC_CLEAN_BYTES_DEFAULT                                                                    \
     (256ull * VXC_MIB) /* bytes of clean rows that an offline tool caches */
-/* bytes of dirty and frozen rows, which a crash must replay; writes are throttled from half of
- * it */
+/* bytes of dirty and frozen rows, which a crash must replay; heavy writers wait from three
+ * quarters of it */
 #define VXC_DIRTY_BYTES_MAX (1024ull * VXC_MIB)
 /* Bytes of modified pages after which a commit writes them out, so that its final flush is short. A
  * very large commit raises this from the minimum to the maximum. */
@@ -274,7 +274,7 @@
 /* bytes of log to replay from which a start first preloads the state, if it fits in memory */
 #define VXC_PRELOAD_LOG_BYTES (16ull * VXC_MIB)
 /* Bytes of log not yet synced to LMDB, which limits the log's disk usage and the replay at startup.
- * An eighth starts a commit, and writes are throttled from half. */
+ * An eighth starts a commit, and heavy writers wait from three quarters. */
 #define VXC_LOG_UNSYNCED_MAX        (4096ull * VXC_MIB)
 #define VXC_WRITE_BEHIND_IDLE_MS    100u   /* ms without a change until dirty rows are committed */
 #define VXC_RECLAIM_ROWS_PER_COMMIT 20000u /* rows of cleared objects deleted per commit */
@@ -346,7 +346,8 @@
 #define VXC_SESSION_REPLY_BYTES_MAX    (1u * VXC_MIB) /* bytes of cached replies per session */
 #define VXC_SESSION_LOCKS_MAX          131072u        /* locks held or waited for per session */
 #define VXC_SESSION_WATCHES_MAX        4096u
-/* watches of single addresses, in addition to those: a Vert.x node has one per address it uses */
+/* watches of single addresses, in addition to VXC_SESSION_WATCHES_MAX: a Vert.x node has one per
+ * address it uses */
 #define VXC_SESSION_ADDRESS_WATCHES_MAX 131072u
 #define VXC_SESSION_REGISTRATIONS_MAX   1048576u
 #define VXC_LOCK_WAITERS_MAX            65536u /* waiters per lock */
@@ -407,7 +408,7 @@
 #define VXC_PROMOTION_LAG_MS_MAX 1000u
 /* A higher token means a corrupt state: the clock needs 140,000 years to get there. */
 #define VXC_FENCING_TOKEN_MAX (1ull << 62)
-/* sibling directories searched for tokens of earlier restores, at a restore and a first start */
+/* entries of the parent directory searched for earlier restores, at a restore and a first start */
 #define VXC_SIBLING_DIRECTORIES_MAX 4096u
 #define VXC_STATE_SYNC_IDS_MAX      1024u /* ids of state syncs remembered to detect duplicates */
 
@@ -423,7 +424,8 @@
 #define VXC_LIMITED_NAME_SIZE_MAX VXC_USER_SIZE_MAX    /* bytes; no grant names a longer one */
 /* Bytes that an item counts beyond its data: about what a row adds. Part of state format 3. */
 #define VXC_USAGE_ITEM_BYTES 64
-/* Limits of one resource in the metrics, fullest first; bounds the number of time series. */
+/* Tenant limits per resource that the metrics show, fullest first; caps the number of time
+ * series. */
 #define VXC_LIMIT_METRICS_MAX 100u
 
 /* ---- connections ---- */
@@ -482,8 +484,9 @@
 #define VXC_BACKLOG_STALL_MS 2000u
 /* ms that a reading watcher may throttle producers; longer is a sustained overload, not a burst */
 #define VXC_BACKLOG_THROTTLE_MS_MAX 30000u
-/* A watcher gets a resync if its call has waited CALL_WAIT_MS (half the default call timeout,
- * leaving time to retry) behind events that need over DRAIN_MS_MAX (twice that timeout) to send. */
+/* A watcher gets a resync if its call has waited CALL_WAIT_MS behind events that need over
+ * DRAIN_MS_MAX to send. The first leaves half of the default call timeout for a retry; the second
+ * is twice that timeout. */
 #define VXC_BACKLOG_CALL_WAIT_MS 1500u
 #define VXC_BACKLOG_DRAIN_MS_MAX 10000u
 /* bytes of replies queued behind a connection's events from which its requests are not read */
@@ -580,7 +583,8 @@
 
 /* --discover needs a port that is the same on every machine: the clients' default. */
 #define VXC_DISCOVERY_PORT 7400u
-/* Addresses per round, one connection each: four times the largest cluster. */
+/* A round queries fewer addresses than this, one connection each: four times the largest
+ * cluster. */
 #define VXC_DISCOVERY_ADDRESSES_MAX 64u
 /* ms for the lookup, the connection and the response. A longer wait would delay every step of a
  * join while one address is unreachable. */
@@ -664,8 +668,8 @@
 /* ms between two turns of the gateway, above which all leases are extended: a second more than its
  * longest sleep. */
 #define VXC_LEASE_PAUSE_MS 2000u
-/* ms that one turn adds to a member's delays, at most: the longest sleep of the loop. It is below
- * the delay that impairs a member, so a pause alone does not. */
+/* ms that one turn adds to a member's measured delays, at most: the loop's longest sleep. It is too
+ * short for a pause alone to mark the member as impaired. */
 #define VXC_DELAY_STEP_MS_MAX 500u
 
 /* ---- a disk that hangs ---- */
@@ -680,15 +684,17 @@
 #define VXC_STATE_STALL_MS_MIN 10000u
 /* ms after which a commit's progress is monitored; most have finished by then */
 #define VXC_STATE_WATCH_MS 2000u
-/* Multiples of the hang limit without a hang, after which a disk has recovered. The next hanging
- * write takes one of them to be detected. */
+/* Multiple of the disk timeout that must pass without a hang before a disk counts as recovered.
+ * Detecting the next hung write takes one timeout. */
 #define VXC_DISK_RECOVERY_FACTOR 2u
-/* While writes queue, a log is slow at this fraction of the usual delay, which admission caps. */
+/* Divides the threshold for a slow log while writes are throttled, because admission then keeps the
+ * measured delay short. */
 #define VXC_THROTTLED_LOG_DIVISOR 8u
-/* ms of fast entries after which a stage drops its peak delay: less than a primary needs to find
- * itself impaired. */
+/* ms of fast entries after which a member discards its recorded peak delay: less than a primary
+ * needs to find itself impaired. */
 #define VXC_DELAY_RECOVERY_MS 1000u
-/* ms from which a peak is dropped that way; a lower one is ordinary, and delays no handover. */
+/* Smallest peak in ms that VXC_DELAY_RECOVERY_MS discards; a lower one is ordinary, and delays no
+ * handover. */
 #define VXC_DELAY_OUTAGE_MS_MIN 250u
 
 /* ---- degraded members and overload ---- */

@@ -116,7 +116,8 @@ const char *vxc_cluster_spec_address(const struct vxc_cluster_spec *spec, uint64
 struct vxc_cluster_options {
     uint64_t node_id;
     uint64_t incarnation; /* unique id of the data directory */
-    uint64_t run_id; /* the start count in the upper 32 bits, a random number in the lower 32 */
+    /* the start count in the upper 32 bits, a random number in the lower 32; "life" in messages */
+    uint64_t run_id;
     uint32_t election_timeout_ms;
     const char *address;   /* where this node can be reached; "" = not known; copied */
     bool address_is_guess; /* the address that peers report takes precedence */

@@ -306,7 +306,8 @@ int vxc_cluster_check_founders(struct vxc_cluster *c, const struct peer_identity
         return 0;
     }
     describe_mismatch(c, identity, &theirs, &ours, err);
-    if (identity->is_anonymous) { /* a founder is checked when we dial it */
+    if (identity->is_anonymous) {
+        /* if it is one of our founders, its response to our own dial decides */
         vxc_cluster_report_dialer_conflict(c, identity, err->text);
     } else {
         on_founding_conflict(c, identity, err->text);

@@ -282,7 +282,7 @@ static bool record_member(struct vxc_cluster *c, struct peer *peer, uint64_t now
     vxc_store_u64(run_id, peer->identity.run_id);
     command.a = (int64_t)peer->identity.id;
     command.b = peer->identity.incarnation;
-    if (address[0] != '\0') { /* an empty name keeps the stored address */
+    if (address[0] != '\0') { /* an absent name keeps the stored address; "" would clear it */
         command.name = vxc_slice_of_string(address);
     }
     command.value = vxc_slice(run_id, sizeof run_id);

@@ -4,8 +4,8 @@
  *   1=10.0.0.1:7400,2=node-b.example:7400,3=[fd00::3]:7400
  *
  * Every node of a new cluster must be given the same text, and a restore derives the new cluster's
- * id from it (restore.c). The syntax is therefore strict: no leading zeros, and IPv6 addresses in
- * brackets. Only spaces around the commas are ignored. Names are not resolved here.
+ * id from it (node/data/restore.c). The syntax is therefore strict: no leading zeros, and IPv6
+ * addresses in brackets. Only spaces around the commas are ignored. Names are not resolved here.
  */
 #include "cluster/cluster.h"
 

@@ -149,7 +149,7 @@ static struct link *new_link(struct vxc_cluster *c, bool outgoing)
 
 void vxc_cluster_accept(struct vxc_cluster *c, struct vxc_conn *conn, const struct vxc_frame *frame)
 {
-    /* never called for a cut connection without user data */
+    /* a closed connection without user data calls no hooks */
     static const struct vxc_conn_hooks no_hooks = {0};
     struct link *link = new_link(c, false);
 

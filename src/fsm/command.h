@@ -34,7 +34,7 @@ enum {
     VXC_FORMAT_SHARED_LOCKS = 6, /* locks can share a session with registrations and writes */
     VXC_FORMAT_FENCES = 6,       /* writes can be conditional on a lock */
     VXC_FORMAT_ORDER = 7,        /* a session can require that its writes take effect in order */
-    VXC_FORMAT_MARKS = 7,        /* large removals are marks, and expiry lags per map */
+    VXC_FORMAT_MARKS = 7,        /* large removals are deferred (mark.h), and expiry lags per map */
     VXC_FORMAT_TRANSIENT = 7,    /* objects can be destroyed automatically when empty */
     VXC_FORMAT_PROCESSES = 7,    /* a session records the process that opened it */
     VXC_FORMAT_KEEP_TTL = 7,     /* a write can keep the expiry time of an entry */

@@ -45,7 +45,7 @@ enum vxc_event_type {
     VXC_EVENT_DESTROY = 5,
     VXC_EVENT_LOCKED = 6, /* lock watches; number = holder's session, token */
     VXC_EVENT_UNLOCKED = 7,
-    /* Member watches: key = node id, value = info, number = epoch. */
+    /* Member watches: key = node id, value = info, number = membership epoch. */
     VXC_EVENT_NODE_JOINED = 20,
     VXC_EVENT_NODE_LEFT = 21,
     VXC_EVENT_NODE_INFO = 22,
@@ -66,10 +66,11 @@ struct vxc_event {
     uint64_t index;           /* log index; events are ordered by (index, ordinal) */
     uint32_t ordinal;         /* position among the events of this index */
     union {
-        uint32_t count;          /* format 2: resulting number of members or registrations */
-        struct {                 /* map entries only */
-            bool existed;        /* the put replaced an entry */
-            bool old_value_lost; /* requested, but omitted because the backlog was too large */
+        uint32_t count;   /* format 2: resulting number of members or registrations */
+        struct {          /* map entries only */
+            bool existed; /* the put replaced an entry */
+            /* a watch wants the old value, but the event backlog was too large */
+            bool old_value_lost;
         };
     };
     uint64_t namespace_id;

@@ -141,7 +141,8 @@ struct vxc_fsm {
     uint64_t released_bytes; /* see vxc_fsm_released_bytes() */
     uint64_t next_due_ms;    /* lower bound on the next deadline; from format 6, lock waits only */
     uint64_t next_expiry_ms; /* format 6: lower bound on the next visible map entry's expiry */
-    uint64_t uncounted_ms;   /* format 6: lower bound on the deadlines not counted in `expired` */
+    /* format 6: lower bound on the deadlines that `expired` has not counted yet */
+    uint64_t uncounted_ms;
     /* key of the first deadline that is due but not expired, or empty */
     struct vxc_row_key horizon;
     struct vxc_buffer lanes;    /* format 7: per-map horizons (horizon.c) */
@@ -176,8 +177,8 @@ struct vxc_fsm {
     uint32_t limited_namespaces; /* namespaces with a byte limit; if 0, usage.h does nothing */
 
     /* Counts maintained by the modules. The meta row stores objects, counters, locks, locks_held,
-     * locks_waiting, nodes and registrations, so a change to these must set meta_dirty. The counts
-     * of sessions and watches are rebuilt at load. */
+     * locks_waiting, nodes, registrations and expired_rows_total, so a change to these must set
+     * meta_dirty. The counts of sessions and watches are rebuilt at load. */
     struct vxc_fsm_stats stats;
 };
 
@@ -395,7 +396,7 @@ void vxc_deadline_remove(struct vxc_fsm *fsm, uint64_t due_ms, enum vxc_deadline
                          struct vxc_slice key, uint64_t size);
 /* False when the map of this entry was cleared or destroyed since its deadline was added. */
 bool vxc_map_entry_is_current(struct vxc_fsm *fsm, struct vxc_slice row_key);
-/* Expires the command's map entry now if it is due and only awaits its event. */
+/* Expires the command's map entry now if it is due and only awaits its expiry event. */
 void vxc_map_entry_expire_if_late(struct vxc_fsm *fsm, const struct vxc_command *command);
 /* Bytes of a map entry's key and value. The entry must be current. */
 uint64_t vxc_map_entry_size(struct vxc_fsm *fsm, struct vxc_slice row_key);
@@ -405,7 +406,8 @@ void vxc_map_entry_notify_expiry(struct vxc_fsm *fsm, struct vxc_slice row_key);
 bool vxc_map_entry_remove_expired(struct vxc_fsm *fsm, struct vxc_slice row_key, uint64_t due_ms);
 /* Times out a waiter whose deadline is already removed. */
 void vxc_lock_wait_time_out(struct vxc_fsm *fsm, struct vxc_slice row_key, uint64_t due_ms);
-/* Called before a timeout, because releasing a marked holder may grant the lock instead. */
+/* Call before timing out a waiter. Releases its lock if the holder is marked, which may grant it to
+ * this waiter instead. */
 void vxc_lock_release_marked_holder(struct vxc_fsm *fsm, struct vxc_slice row_key);
 
 /* ---- watches and events (events/) ---- */

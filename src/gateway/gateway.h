@@ -17,7 +17,7 @@
  * each session's connection once its replies are sent. The sessions are resumed on the next
  * primary, with a full timeout.
  *
- *   gateway.c     dispatch and hooks
+ *   gateway.c     dispatch and hooks; invariant.c has the consistency checks
  *   scheduling/   the request FIFO, flow control, fairness, the slow request log
  *   requests/     message to command, result to reply; reads, membership, the legacy protocol
  *   sessions/     hello, namespaces, sessions, leases, write order

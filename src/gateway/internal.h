@@ -63,7 +63,7 @@ struct vxc_grace {
     uint32_t expire_ms;   /* the grace period; 0 = none */
     uint32_t withdraw_ms; /* delay until its registrations are removed; 0 = never */
     bool spares_holder;   /* the grace period does not expire a session that holds a lock */
-    uint32_t mark_ms;     /* delay until its node's info is marked; 0 = never */
+    uint32_t mark_ms;     /* delay until a mark is appended to its node's info; 0 = never */
     bool is_outlasted;    /* a lock has kept the session alive past the grace period */
     char mark;            /* last mark appended to the node's info; 0 = none */
 };
@@ -88,7 +88,8 @@ struct vxc_lease {
     struct {
         char *user; /* owned; NULL = no cached result */
         uint64_t user_index;
-        const char *forbidden; /* if set, only a successful resume renews the lease */
+        /* the forbidden item, or NULL; if set, only a successful resume renews the lease */
+        const char *forbidden;
     } permission_check;
     /* Writes from the session's earlier connections that are still in flight. */
     struct {
@@ -466,7 +467,7 @@ uint64_t vxc_gateway_applied_index(const struct vxc_gateway *gateway);
 /* `name` is valid until the next state query. Returns false for an unknown id. */
 bool vxc_gateway_namespace_name(const struct vxc_gateway *gateway, uint64_t id,
                                 struct vxc_slice *name);
-/* Proposes the latest state format that all members support and none holds back. */
+/* Proposes the latest state format that all members support and their --state-format allows. */
 void vxc_gateway_upgrade_format(struct vxc_gateway *gateway);
 /* 0 if this caller's node_start may be proposed now; otherwise a code and its static text. */
 int vxc_node_start_admit(struct vxc_caller *caller, const char **text);
@@ -611,6 +612,7 @@ bool vxc_write_must_wait(const struct vxc_gateway *g, enum vxc_write_class write
                          uint64_t size);
 /* Schedules the waiting connections to resume after the next log entry is applied. */
 void vxc_rounds_await_entry(struct vxc_gateway *g);
+/* Resumes the reads that yielded, and the writes that need not wait any longer. */
 void vxc_rounds_end_turn(struct vxc_gateway *g);
 
 /* ---- reply.c and record.c ---- */
@@ -631,6 +633,7 @@ int vxc_reply_registrations(struct vxc_slice view, struct vxc_buffer *out, struc
  * valid until the next delivery. */
 int vxc_reply_members(struct vxc_gateway *g, const struct vxc_join_reply *join,
                       struct vxc_slice list, struct vxc_message *m);
+/* Sends the reply that message.def specifies. */
 void vxc_reply_result(struct vxc_caller *caller, const struct vxc_pending *request,
                       const struct vxc_result *result);
 /* Answers reads that need more than a state machine query, such as status and session lists.

@@ -56,10 +56,12 @@ struct vxc_conn_hooks {
 bool vxc_conn_is_guest(const struct vxc_conn *conn);
 /* Moves a guest into a regular slot. Returns false if none is free. */
 bool vxc_conn_take_slot(struct vxc_conn *conn);
-/* Exempts a member's connection from the connection limits. The owner must limit their number. */
+/* Exempts a connection, such as a member's, from the connection limits. The owner must limit their
+ * number. */
 void vxc_conn_exempt_from_limit(struct vxc_conn *conn);
 
-/* The in-process replacement for a socket. No hook is called from within vxc_conn_feed(). */
+/* The in-process replacement for a socket. None of these hooks is called from within
+ * vxc_conn_feed(). */
 struct vxc_conn_peer {
     void *data;
     /* Delivers one frame at the end of a turn. The peer must accept it. */
@@ -70,9 +72,10 @@ struct vxc_conn_peer {
     void (*on_close)(void *data, int code, const char *reason);
     const char *acts_as; /* the user to act as; NULL = this process; borrowed until on_close */
     const void
-        *certificate;    /* or the remote client's certificate; opaque; borrowed until on_close */
-    const char *address; /* the remote client's address; NULL = "local"; copied */
-    const char *source;  /* the component that opened the connection; static; may be NULL */
+        /* the remote client's certificate, or NULL; opaque; borrowed until on_close */
+        *certificate;
+    const char *address;       /* the remote client's address; NULL = "local"; copied */
+    const char *source;        /* the component that opened the connection; static; may be NULL */
     bool is_exempt_from_limit; /* not counted against connections_max */
 };
 

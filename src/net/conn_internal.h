@@ -9,7 +9,8 @@
 #include <sys/queue.h>
 #include <uv.h>
 
-/* A connection with more unsent output than this is not read until half of it has drained. */
+/* A connection with more unsent output than this is not read until that falls to half this
+ * limit. */
 #define VXC_CONN_BACKPRESSURE_BYTES (VXC_CONN_OUTBOUND_BYTES_MAX / 16)
 
 /* How a connection counts against the listener's limits. */

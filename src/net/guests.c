@@ -22,7 +22,7 @@ bool vxc_conn_take_slot(struct vxc_conn *conn)
 
     vxc_check(conn->slot == SLOT_GUEST && conn->state != CONN_CLOSING);
     if (vxc_listener_count(l) >= l->connections_max) {
-        l->refused_total++; /* the caller refuses the guest */
+        l->refused_total++; /* even if the caller still admits the guest */
         return false;
     }
     vxc_guests_remove(conn);

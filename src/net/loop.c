@@ -114,7 +114,8 @@ int vxc_loop_create(struct vxc_loop **out, struct vxc_error *err)
     if (loop == NULL) {
         return vxc_error_set(err, VXC_ENOMEM, "event loop: out of memory");
     }
-    vxc_descriptors_reserve_standard(); /* libuv refuses to close descriptors 0 to 2 */
+    /* the loop needs descriptors above 2, or libuv would refuse to close them */
+    vxc_descriptors_reserve_standard();
     rv = uv_loop_init(&loop->uv);
     if (rv != 0) {
         vxc_free(loop);

@@ -126,8 +126,9 @@ struct vxc_node {
     bool discover_misses_cluster;           /* in the last round, --discover led to no member */
     struct vxc_cluster_spec discover_names; /* count 0 = no --discover */
     struct vxc_snapshot_sender *snapshot_sender;
-    struct vxc_fetch *fetch;       /* downloads a snapshot from a peer */
-    uint64_t lost_writes_retry_ms; /* 0 = the last attempt to save lost writes succeeded */
+    struct vxc_fetch *fetch; /* downloads a snapshot from a peer */
+    /* when to retry saving lost writes; 0 = the last attempt succeeded */
+    uint64_t lost_writes_retry_ms;
     struct vxc_corruption corruption;
     struct vxc_health *health;             /* NULL while the node starts or stops */
     char address[160];                     /* listen address; "" = not listening */

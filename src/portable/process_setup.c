@@ -11,7 +11,7 @@
 #define USE_NATIVE                                                                                 \
     "run the native vxcd on Linux or in a container (see docs/developers/portable.md)"
 
-/* Upper limit for --memory; the JVM's heap needs several times as much. */
+/* Upper limit for --memory; the JVM's heap limit (jvm.options) is several times as large. */
 enum { MEMORY_MIB_MAX = 256 };
 /* Java cannot read the open file limit. This uses about half of macOS's 10,240. */
 enum { CONNECTIONS_MAX = 5000 };

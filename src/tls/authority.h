@@ -37,8 +37,9 @@ struct vxc_tls_issue {
 };
 
 /* Issues a certificate into DIR/NAME. "node", "admin" and "client" abbreviate the three standard
- * names. An existing key is reused unless it is recorded as refused, and ca.crt keeps its other
- * CAs. Errors: VXC_EINVAL (invalid name, or no CA), VXC_EIO, VXC_ENOMEM. */
+ * names. An existing key is reused unless wants_new_key is set or the key is recorded as refused,
+ * and ca.crt keeps its other CAs. Errors: VXC_EINVAL (invalid name, or no CA), VXC_EIO,
+ * VXC_ENOMEM. */
 int vxc_tls_authority_issue(const char *dir, const char *name, struct vxc_tls_issue *request,
                             struct vxc_error *err);
 

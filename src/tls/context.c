@@ -150,7 +150,8 @@ static bool expires_before(const X509 *a, const X509 *b)
     return ASN1_TIME_compare(X509_get0_notAfter(a), X509_get0_notAfter(b)) < 0;
 }
 
-/* An expired CA may remain in ca.crt. Peers certainly fail only when the last one expires. */
+/* An expired CA may remain in ca.crt: verification of peers is certain to fail only when the last
+ * CA expires. */
 static void find_expiry(struct vxc_tls_context *context)
 {
     const X509 *in_chain = vxc_tls_chain_first_to_expire(&context->chain);

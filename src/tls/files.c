@@ -177,7 +177,7 @@ int vxc_tls_read_key(const char *dir, const char *name, struct vxc_slice text, E
                      struct vxc_error *err)
 {
     BIO *bio = BIO_new_mem_buf(text.data, (int)text.size);
-    /* Without its empty line, which normalize() drops, OpenSSL does not see this header. */
+    /* OpenSSL misses the encryption header, because normalize() drops the empty line after it. */
     bool is_encrypted = memmem(text.data, text.size, "4,ENCRYPTED", strlen("4,ENCRYPTED")) != NULL;
 
     ERR_clear_error();

@@ -1,10 +1,10 @@
 /* Low-level file operations: direct I/O, preallocation, whole-range reads and writes, writeback and
  * flushing.
  *
- * Functions that can fail return 0 or a VXC_E... code and preserve errno, so that the caller can
- * write the message. Reads and writes retry after EINTR and partial transfers. A descriptor from
- * vxc_disk_open_block() may use O_DIRECT, so its offsets, sizes and buffers must be aligned to
- * VXC_LOG_BLOCK_SIZE.
+ * Functions that can fail return 0 or a VXC_E... code and leave the cause in errno, so that the
+ * caller can write the message. Reads and writes retry after EINTR and partial transfers. A
+ * descriptor from vxc_disk_open_block() may use O_DIRECT, so its offsets, sizes and buffers must be
+ * aligned to VXC_LOG_BLOCK_SIZE.
  */
 #ifndef VXC_STORAGE_DISK_DISK_H
 #define VXC_STORAGE_DISK_DISK_H
@@ -29,8 +29,8 @@ void vxc_disk_start_writeback(int fd, uint64_t offset, size_t size);
  * file to disk when it is closed, even if it is temporary. */
 int vxc_disk_truncate_to_zero(int fd);
 
-/* Closes the last user's writable descriptor. A deleted file is first truncated in steps, because
- * discarding all its blocks at once stalls the disk for up to a second per gigabyte. While
+/* Closes a writable file that nothing else uses. A deleted file is first truncated in steps,
+ * because discarding all its blocks at once stalls the disk for up to a second per gigabyte. While
  * `*is_throttled`, pauses limit the steps to a quarter of the time. That pointer may be NULL. */
 void vxc_disk_close_gradually(int fd, const atomic_bool *is_throttled);
 

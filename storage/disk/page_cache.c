@@ -13,7 +13,7 @@
 
 enum {
     WINDOW_DIVISOR = 16,            /* window size = memory limit / this */
-    WINDOW_BYTES_MIN = 6 * VXC_MIB, /* more than LMDB's copy lags the walk (compact_copy.c) */
+    WINDOW_BYTES_MIN = 6 * VXC_MIB, /* exceeds LEAD_BYTES in compact_copy.c */
     WINDOW_STEPS = 4,               /* pages are dropped together, a step at a time */
     CALL_PAGES_MAX = 1024,          /* per system call, which can block mmap() in other threads */
 };

@@ -57,7 +57,7 @@ enum vxc_cache_need {
     VXC_CACHE_USE_ONCE, /* like WILL_USE, but dropped even if there is spare memory */
 };
 
-/* vxc_cache_advice_will_need_mapped(), and adds the pages that it reads. */
+/* Like vxc_cache_advice_will_need_mapped(), and adds the uncached pages to the window. */
 void vxc_cache_window_prefetch(struct vxc_cache_window *window, const void *address, size_t size,
                                enum vxc_cache_need need);
 /* Prefetches a range with gaps, using VXC_CACHE_WILL_USE. A gap between cached pages would cost a
@@ -67,7 +67,7 @@ bool vxc_cache_window_prefetch_needed(struct vxc_cache_window *window, const voi
                                       size_t size,
                                       bool (*is_needed)(void *data, uint64_t from, uint64_t to),
                                       void *data);
-/* Adds a range that a page fault has read. */
+/* Adds to the window a range that a page fault has read. */
 void vxc_cache_window_add(struct vxc_cache_window *window, const void *address, size_t size);
 /* Records that the pass uses a range, which advances the window. Only later calls drop parts of
  * this range. */

@@ -58,7 +58,7 @@ int log_base_store(struct vxc_log *log, struct vxc_log_base_record record)
     uint8_t bytes[VXC_LOG_BASE_SIZE];
     int rv;
 
-    /* even after a failure, which may leave a copy on disk */
+    /* A failed store also uses up its sequence number, because it may leave a copy on disk. */
     record.sequence = ++log->record.sequence;
     vxc_log_base_encode(&record, bytes);
     rv = vxc_pair_store(&log->base_pair, bytes);

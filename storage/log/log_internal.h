@@ -205,7 +205,7 @@ struct vxc_log {
     uint64_t idle_since_ms;
     /* flush latency */
     uint64_t progress_us;   /* when a unit last became durable, or waiting began */
-    struct vxc_peak recent; /* the longest flush, in µs */
+    struct vxc_peak recent; /* the longest recent flush, in microseconds */
     struct vxc_log_stats stats;
 };
 

@@ -43,8 +43,8 @@ struct vxc_log_device {
 int vxc_log_device_create(enum vxc_log_io kind, struct vxc_log_device **device,
                           struct vxc_error *err);
 
-/* For device implementations: creates the io_uring device (VXC_EUNSUPPORTED, VXC_ENOMEM); a default
- * `wait`. */
+/* For device implementations: the constructor of the io_uring device (VXC_EUNSUPPORTED,
+ * VXC_ENOMEM), and a default `wait` function. */
 int vxc_log_ring_create(struct vxc_log_device **device);
 void vxc_log_device_await_event(struct vxc_log_device *device);
 

@@ -52,8 +52,8 @@ static bool is_open_for_writing(int fd)
 
 /* Releases up to 0.2.0 take no lock, but their pending write keeps the segment open for writing. An
  * idle child of their host program, or a network file system that refuses all leases, looks the
- * same. Those two cases also affect the base record, which is always open but never written through
- * io_uring. */
+ * same. In those two cases the base record also appears open for writing. It is never written
+ * through io_uring, so it distinguishes them from a pending write. */
 static bool has_unlocked_write(int dir_fd, int segment)
 {
     const int base =

@@ -336,8 +336,8 @@ void log_segment_maintain(struct vxc_log *log)
 
 /* ---- truncating and dropping segments ---- */
 
-/* A segment that was started for the truncation's own unit already begins at `index`, and earlier
- * ones can begin after it. */
+/* The scan continues past a segment that begins exactly at `index`: it may have been started for
+ * the truncation unit itself, and earlier segments can begin after `index`. */
 void log_segment_truncate(struct vxc_log *log, uint64_t index, uint32_t prev_chain)
 {
     for (size_t i = log->segment_count; i > 0 && log->segments[i - 1]->first_index >= index; i--) {

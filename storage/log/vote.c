@@ -168,7 +168,7 @@ static int store_record(struct vxc_vote_file *file, struct record record)
     uint8_t bytes[VOTE_SIZE];
     int rv;
 
-    /* even after a failure, which may leave a copy on disk */
+    /* A failed store also uses up its sequence number, because it may leave a copy on disk. */
     record.sequence = ++file->record.sequence;
     record_encode(&record, bytes);
     rv = vxc_pair_store(&file->pair, bytes);

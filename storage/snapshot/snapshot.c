@@ -26,8 +26,9 @@
 
 enum { YIELD_BYTES = 512 * 1024 }; /* checked in about 200 us */
 
-/* A scratch file is not written back up to this size, because it is usually discarded first. If the
- * kernel wrote more at once, that could stall the Raft log of a node on the same disk. */
+/* Write-back of a scratch file starts only after this many bytes, because the file is usually
+ * discarded first. If the kernel wrote more at once, that could stall the Raft log of a node on the
+ * same disk. */
 #define SCRATCH_DIRTY_BYTES_MAX (1024ull * VXC_MIB)
 
 static int io_error(struct vxc_error *err, const char *action, const char *path)
@@ -39,8 +40,8 @@ static int io_error(struct vxc_error *err, const char *action, const char *path)
 
 /* ---- reading to the end ---- */
 
-/* Yields the CPU every YIELD_BYTES, because the machine may be serving clients. The shortest sleep
- * ends the time slice, for which their threads could wait milliseconds. */
+/* Yields the CPU every YIELD_BYTES, because threads that serve clients could otherwise wait
+ * milliseconds for this time slice to end. Even the shortest sleep ends it. */
 static void yield_cpu(uint64_t before, uint64_t after)
 {
     if (before / YIELD_BYTES != after / YIELD_BYTES) {

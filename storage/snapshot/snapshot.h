@@ -93,8 +93,9 @@ enum vxc_snapshot_step {
     VXC_SNAPSHOT_DOWNLOADING,    /* from a node; reported only by callers */
 };
 
-/* Progress callback, called on the caller's thread periodically and at the end of each step, in
- * bytes. Returning false cancels with VXC_ECANCELED. A `progress` argument may always be NULL. */
+/* Progress callback, called on the caller's thread periodically and at the end of each step. `done`
+ * and `total` are bytes. Returning false cancels with VXC_ECANCELED. A `progress` argument may
+ * always be NULL. */
 struct vxc_snapshot_progress {
     void *data;
     bool (*on_progress)(void *data, enum vxc_snapshot_step step, uint64_t done, uint64_t total);

@@ -1,5 +1,5 @@
 /* The input of the snapshot writer: a copy of the last commit (storage/state/store/copy.h), and its
- * metadata. The store's `gate` mutex blocks commits while the metadata is read and the commit is
+ * metadata. The store's `commit_mutex` blocks commits while the metadata is read and the commit is
  * pinned, so that both agree. Use from one thread at a time, which may run concurrently with
  * commits.
  */

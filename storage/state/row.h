@@ -37,7 +37,7 @@
     X(DEADLINES, "deadlines") /* (due time, what) of TTLs and lock waits */                        \
     X(EVENTS, "events")       /* membership and registration events kept for resuming */           \
     X(GARBAGE, "garbage")     /* local: cleared generations whose rows await deletion */           \
-    X(CLUSTER, "cluster")     /* members of the cluster, state syncs */
+    X(CLUSTER, "cluster")     /* members, users, limits, removal marks, state syncs */
 
 enum vxc_database {
 #define X(name, text) VXC_DB_##name,

@@ -257,7 +257,7 @@ static int compare_sums(struct tally *t, const char *path, struct vxc_error *err
     return 0;
 }
 
-/* The name "garbage" sorts before those of the databases with objects. */
+/* Garbage is needed before any object row. Its name sorts before the databases with objects. */
 static bool needs_order(void *data, struct vxc_slice database)
 {
     const struct tally *t = data;

@@ -89,7 +89,7 @@ static bool read_child_result(int in, struct child_result *child_result)
     return true;
 }
 
-/* Corrupt data and read errors can only cause these signals. */
+/* Whether corrupt data or a read error can cause this signal. */
 static bool is_crash(int number)
 {
     return number == SIGSEGV || number == SIGBUS || number == SIGABRT || number == SIGFPE ||

@@ -47,7 +47,8 @@ void vxc_status_poll_add_endpoints(struct vxc_status_poll *poller)
         }
         if (is_new) {
             (void)snprintf(address, sizeof address, "%.*s", (int)size, word);
-            (void)vxc_status_poll_add(poller, 0, address); /* there is a row for every endpoint */
+            /* `rows` has capacity for every endpoint */
+            (void)vxc_status_poll_add(poller, 0, address);
         }
     }
 }

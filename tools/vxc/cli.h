@@ -269,9 +269,10 @@ struct vxc_cli {
     bool verbose;
     bool spans_namespaces; /* the command listed all namespaces (view/view.h) */
     struct vxc_out out;
-    struct vxc_client *client;          /* created on demand */
-    struct vxc_client_cache *cache;     /* NULL if the process runs only this command */
-    struct vxc_client_cache_slot *slot; /* the client's cache slot; NULL if this command owns it */
+    struct vxc_client *client;      /* created on demand */
+    struct vxc_client_cache *cache; /* NULL if the process runs only this command */
+    /* the client's cache slot; NULL if the command owns the client */
+    struct vxc_client_cache_slot *slot;
     struct vxc_context_selection *selection; /* NULL if no context is selected */
     struct vxc_reply last_reply;             /* freed by the next call or on exit */
     char endpoints[1024];
@@ -379,7 +380,7 @@ int vxc_cli_pages(struct vxc_cli *cli, struct vxc_request *request, vxc_cli_row_
 int vxc_cli_select_rows(struct vxc_cli *cli, struct vxc_request *request, void *data,
                         vxc_cli_select_cb select);
 
-/* ---- running and help (main.c, help.c) ---- */
+/* ---- running and help (parse.c, help.c) ---- */
 
 extern const struct vxc_family vxc_families[]; /* terminated by a NULL name */
 const struct vxc_family *vxc_family_find(const char *name);

@@ -11,7 +11,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Formats the line that reports dropped lines, with its newline. Returns its size. */
+/* Formats the line that reports `lines` dropped lines, `audit_lines` included, with its newline.
+ * Returns its size. */
 typedef size_t (*vxc_async_output_dropped_cb)(char *line, size_t size, uint64_t lines,
                                               uint64_t audit_lines);
 

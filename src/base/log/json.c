@@ -104,7 +104,7 @@ struct members {
     char value[2048]; /* the size of the longest text line */
     size_t value_size;
     unsigned pieces; /* fragments appended to the value */
-    bool is_text;    /* a fragment was not an integer, so the value is a string */
+    bool is_text;    /* an argument was not a decimal integer, so the value is a string */
 };
 
 static bool is_number(const struct members *m)

@@ -144,7 +144,8 @@ void vxc_router_begin_attempt(struct vxc_router *router);
  * rejected the client. The disconnect must be reported too. */
 bool vxc_router_note_rejection(struct vxc_router *router);
 /* Records that the attempt timed out but its TLS handshake was pooled. If that node is the primary,
- * the client confirms the redirect and returns to it. Call it before vxc_router_on_disconnect(). */
+ * the client returns to it as soon as the follower repeats its redirect. Call it before
+ * vxc_router_on_disconnect(). */
 void vxc_router_note_queued_handshake(struct vxc_router *router);
 /* Resets the backoff, because the current node serves the client. */
 void vxc_router_found(struct vxc_router *router);

@@ -462,7 +462,7 @@ bool vxc_core_needs_primary(const struct vxc_core *core)
     return core->session.wanted;
 }
 
-/* Only writes outside a session cannot be retried. */
+/* Only a write without a sequence number cannot be retried. */
 bool vxc_core_may_leave(const struct vxc_core *core)
 {
     const struct pending *p;

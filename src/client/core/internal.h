@@ -69,7 +69,7 @@ struct pending {
     void *data;
     vxc_reply_cb on_reply;
     struct held_lock *lock; /* for an acquire; owned until it is granted */
-    struct pending *cancel; /* for an acquire, preallocated; owned until it is queued */
+    struct pending *cancel; /* an acquire's preallocated cancel; owned until it is submitted */
     struct held held;       /* used while its callback is held */
     struct loan *loan;      /* its unsent borrowed bytes; owned by the output */
     struct vxc_slice lent;  /* a value borrowed from the caller */
@@ -182,7 +182,7 @@ struct core_window {
     size_t extra_reads;                 /* reads allowed in flight beyond the minimum */
     size_t writes_since_floor;          /* sent since the floor was last allowed to advance */
     uint64_t bytes_max;                 /* limit for requests in flight and their responses */
-    uint64_t latency_ms, round_trip_ms; /* of the latest response; without queuing delay */
+    uint64_t latency_ms, round_trip_ms; /* latest response time; the same without queuing */
     uint64_t raised_ms;     /* when the round trip rose sharply; 0 = it was confirmed since */
     uint64_t late_since_ms; /* since when requests leave the queue late; 0 = on time */
     struct load submitted, answered; /* since late_since_ms */
@@ -276,8 +276,8 @@ struct vxc_core {
     bool has_other_servers;
     uint64_t hello_timeout_ms; /* 0 = use the general silence timeout */
     bool searching;            /* the last server was not the primary */
-    bool leaving;      /* send nothing more, and disconnect once the outstanding responses arrive */
-    uint64_t leave_ms; /* deadline for leaving */
+    bool leaving;              /* send nothing more, and disconnect once vxc_core_may_leave() */
+    uint64_t leave_ms;         /* deadline for leaving */
     /* the last node that timed out; silent_count counts its consecutive timeouts */
     uint64_t silent_node;
     unsigned silent_count;

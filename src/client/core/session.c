@@ -149,7 +149,7 @@ int vxc_core_request_session(struct vxc_core *core, uint64_t now_ms)
     } else {
         m = resume_message(core);
     }
-    s->grace_request_id = 0; /* drops a request from an earlier connection */
+    s->grace_request_id = 0; /* forgets an update from an earlier connection */
     core->mark_end = 0;      /* the lease starts with this request, not an earlier one */
     core->session_request_id = vxc_core_next_request_id(core);
     rv = vxc_message_frame(&m, VXC_FRAME_REQUEST, core->session_request_id, &core->out);

@@ -65,7 +65,7 @@ void vxc_discovery_accept(struct vxc_discovery *d, struct vxc_conn *conn,
                           const struct vxc_frame *frame)
 {
     static const struct vxc_conn_hooks no_hooks = {
-        0}; /* never called for a cut connection without user data */
+        0}; /* a closed connection without user data calls no hooks */
     struct vxc_discovery_channel channel = {
         .conn = conn, .secrets = &d->secrets, .refuses_anonymous = d->options.refuses_anonymous};
     struct vxc_discovery_request request;

@@ -7,8 +7,9 @@
 #include <stdio.h>
 #include <string.h>
 
-/* The run id in a candidate's row is first the term that wrote the row, modulo this value, and then
- * this value once it is added. A real run id is always higher. */
+/* Until a candidate starts, the run id (`life`) in its row is a placeholder: the term that wrote
+ * the row, modulo this value, or this value once the candidate is added. A real run id is always
+ * higher. */
 #define RUN_ID_ADDED UINT32_MAX
 
 /* The membership, as it concerns the sender of one request. */

@@ -43,7 +43,8 @@ struct vxc_discovery_response {
     /* Set by a member: */
     bool has_cluster_id;
     uint8_t cluster_id[VXC_CLUSTER_ID_SIZE];
-    char primary[VXC_ADDRESS_TEXT_MAX]; /* its address; "" = the responder, or unknown */
+    /* the primary's address; "" if it is the responder, or unknown */
+    char primary[VXC_ADDRESS_TEXT_MAX];
     bool is_primary;
     uint64_t admitted_id;            /* the requester's id, once committed as a member; else 0 */
     char reason[VXC_ERROR_TEXT_MAX]; /* why it is not admitted, for the log */

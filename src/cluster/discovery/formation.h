@@ -43,7 +43,7 @@ struct vxc_formation {
     const uint8_t *pinned_id;           /* --cluster-id; NULL = none; borrowed */
     char address[VXC_ADDRESS_TEXT_MAX]; /* of this node; "" = not known; may change */
     char site[VXC_SITE_TEXT_SIZE];      /* "" = none */
-    bool is_listening;                  /* no promise yet, as a member may still make contact */
+    bool is_listening; /* must not promise yet, as a member may still make contact */
     struct vxc_formation_record record; /* as loaded, or only a new incarnation */
 
     char reason[VXC_ERROR_TEXT_MAX];      /* what it is waiting for, as of the last round */

@@ -34,7 +34,7 @@ struct vxc_fetch {
     uint8_t cluster_id[VXC_SNAPSHOT_CLUSTER_ID_SIZE];
     uint64_t began_ms;
     uint64_t response_ms;  /* last response from the peer */
-    uint64_t arrived_ms;   /* when the last piece arrived */
+    uint64_t arrived_ms;   /* when the final piece arrived */
     uint64_t requested_ms; /* last request or piece; retries are timed from here */
 
     uint64_t snapshot_id;    /* assigned by the peer */

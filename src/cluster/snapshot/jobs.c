@@ -42,10 +42,10 @@ struct job {
     uint64_t index; /* the snapshot must include this entry */
     uint64_t began_ms, ready_ms;
     uint64_t requested_ms, read_ms; /* the owner's last request, and its last read */
-    uint64_t behind_ms;             /* total time that the writer has been ahead of the reader */
-    uint64_t first_headroom;        /* disk headroom when the writer started */
-    bool yields_space;              /* a save that was canceled to free disk space */
-    struct vxc_error err;           /* valid in state FAILED */
+    uint64_t behind_ms;      /* total time that the reader has been over half a buffer behind */
+    uint64_t first_headroom; /* disk headroom when the writer started */
+    bool yields_space;       /* a save that was canceled to free disk space */
+    struct vxc_error err;    /* valid in state FAILED */
 
     /* Shared with the thread. The thread frees the spool once the loop has closed it. */
     pthread_t thread;

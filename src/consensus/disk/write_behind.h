@@ -6,20 +6,20 @@
  *
  * - Size: a quarter of the budget for changed rows (half during replay, so that the node is ready
  *   sooner); an eighth of the log budget, which bounds the replay after a crash; or a commit that
- *   would need its whole memory budget. Apply then waits until the commit can begin.
+ *   would need its whole memory budget. In the last case, apply waits until the commit can begin.
  * - Age: VXC_WRITE_BEHIND_IDLE_MS after the newest change. Each commit is flushed, which delays
  *   flushes of the log. So under continuous load, a commit starts only when the oldest change is
- *   VXC_WRITE_BEHIND_TRICKLE_MS old, and is paced (vxc_store_pace). With many changed rows, most of
- *   the cost is per page, so the age limit grows with the pages to rewrite.
+ *   VXC_WRITE_BEHIND_TRICKLE_MS old, and is paced (vxc_store_pace) if the load is light. With many
+ *   changed rows, most of the cost is per page, so the age limit grows with the pages to rewrite.
  *
  * Truncation: the store is synced when its commits are VXC_SYNC_LOG_BYTES of log ahead of the last
  * sync, and at a clean shutdown. The synced index becomes the log's base, at which the caller trims
  * the engine and the log.
  *
- * Backpressure: reading from clients is reduced from 100 to 0 percent once changed and frozen rows
- * exceed half of their budget during a commit, or the unsynced log exceeds half of its budget. The
- * load then matches what the store can write. Rows removed with a session do not count: clients
- * cannot repeat that load, and pings must be read while it is committed.
+ * Backpressure: the admission percentage falls from 100 to 0 once changed and frozen rows exceed
+ * half of their budget during a commit, or the unsynced log exceeds half of its budget. At 50,
+ * heavy writers wait for the store; at 0, only removals are accepted. Rows removed with a session
+ * do not count: clients cannot repeat that load.
  *
  * `--apply each`, the reference mode, instead commits and waits after every command.
  */
@@ -47,7 +47,7 @@ enum {
     VXC_WRITE_BEHIND_BYTES_PER_S = 64 * 1024 * 1024,
     VXC_WRITE_BEHIND_LOADED_MS_MIN = 5000,
     VXC_WRITE_BEHIND_LOADED_MS_MAX = 20000, /* below VXC_LOG_RECYCLE_MS */
-    /* age limit for entries that change no row; 300 ticks to replay */
+    /* age limit for entries that change no row; a restart replays about 300 ticks */
     VXC_WRITE_BEHIND_TICKS_MS = 600000,
     VXC_WRITE_BEHIND_POLL_MS = 100, /* between reads of the store's statistics, which are costly */
     VXC_SYNC_LOG_BYTES = 32 * 1024 * 1024, /* log bytes between syncs: half of the trailing log */
@@ -148,10 +148,10 @@ bool vxc_write_behind_is_congested(const struct vxc_write_behind *write_behind, 
 /* Collects the commit or sync that the store has finished. */
 void vxc_write_behind_collect(struct vxc_write_behind *write_behind);
 
-/* Commits all applied entries and waits. Returns false if there is no space; the rows then stay in
- * memory and in the log. */
+/* Commits all applied entries and waits. Returns false if there is no space or another process
+ * blocks the commit; the rows then stay in memory and in the log. */
 bool vxc_write_behind_commit_and_wait(struct vxc_write_behind *write_behind);
-/* Commits all applied entries, syncs the store and waits. */
+/* Like vxc_write_behind_commit_and_wait(), and then syncs the store and waits. */
 bool vxc_write_behind_sync(struct vxc_write_behind *write_behind);
 /* For `--apply each`: commits after a command or an entry, and waits. Exits the process if a disk
  * space shortage persists. */
@@ -168,7 +168,7 @@ bool vxc_write_behind_awaits_disk(const struct vxc_write_behind *write_behind);
 /* Bytes of log that the synced state does not cover. */
 uint64_t vxc_write_behind_unsynced_log_bytes(const struct vxc_write_behind *write_behind);
 
-/* 0 to 100; see vxc_replica_admission_percent(). */
+/* 0 to 100; see "Backpressure" above. */
 int vxc_write_behind_admission_percent(const struct vxc_write_behind *write_behind);
 
 /* Whether the changed rows or the unsynced log have reached their budget, so that no growth is

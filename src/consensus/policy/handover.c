@@ -170,7 +170,8 @@ static bool is_acceptable(const struct vxc_handover_facts *facts,
     if (facts->log_hangs) {
         return true;
     }
-    /* Under overload the primary's disk may always seem the slowest, so this is a trial too. */
+    /* Under overload the primary's disk may always seem the slowest, so the role does not return to
+     * a member that gave it up for this reason. */
     if (facts->impairment == VXC_IMPAIRED_LOG && facts->log_ms < facts->slow_ms &&
         report->resigned_for == VXC_IMPAIRED_LOG && !VXC_PLANTED(handover_for_throughput_returns)) {
         return false;

@@ -17,7 +17,8 @@ enum {
     /* The part of the reserve that a backlog may occupy. Without it, commits would become ever
      * smaller as the disk fills. */
     OVERDRAFT_DIVISOR = 4,
-    /* A session value may take this part of the end of the file, so large ones stop first. */
+    /* A session value may take this fraction of the space at the end of the state file, so large
+     * ones are rejected first. */
     SESSION_VALUE_DIVISOR = 64,
     /* The part of the unused space that dropped segments may withhold from other programs. */
     RECYCLE_DIVISOR = 8,
@@ -101,7 +102,8 @@ static bool session_fits(const struct vxc_space *space, uint64_t pending, uint64
             growth_limit(space, 0) >= pending + SESSION_VALUE_DIVISOR * size);
 }
 
-/* Freeing less would not help a full disk, and would prevent its backups. */
+/* A few pinned pages count as none: freeing them would not help a full disk, and would prevent its
+ * backups. */
 uint64_t vxc_space_pinned(const struct vxc_space *space)
 {
     return space->state.pinned > space->state.reserve / OVERDRAFT_DIVISOR ? space->state.pinned : 0;

@@ -336,8 +336,8 @@ void vxc_replica_update_admission(struct vxc_replica *replica, uint64_t now_ms)
     struct vxc_replica_admission *a = &replica->admission;
 
     expire_backoff(replica, now_ms);
-    /* Otherwise waiting for space would count as an unresponsive disk, and the log would not be
-     * truncated. */
+    /* Without a backoff, waiting for space would count as an unresponsive disk, and the log would
+     * not be truncated. */
     if (!vxc_replica_log_is_blocked(replica) && vxc_log_is_out_of_space(replica->options.log)) {
         vxc_replica_back_off(replica, VXC_ENOSPC);
     }

@@ -168,8 +168,8 @@ static uint64_t apply_limit(const struct vxc_replica *replica)
     return commit < durable ? commit : durable;
 }
 
-/* A single node omits the marker after a tick: if corruption then cuts the tick from the log, it
- * loses only that time. In a cluster, other members rely on the entry. */
+/* A single node omits the log's durability marker after a tick: if corruption then cuts the tick
+ * from the log, it loses only that time. In a cluster, other members rely on the entry. */
 static void note_tick(struct vxc_replica *replica, uint64_t time_ms)
 {
     vxc_write_behind_on_tick(&replica->write_behind, time_ms);

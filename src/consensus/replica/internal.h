@@ -58,7 +58,7 @@ struct vxc_replica_lag {
     uint64_t term;         /* the term for which the other fields are valid */
     uint64_t nonce;        /* filters out results for an earlier run, which had another clock */
     uint64_t due_ms;       /* when the next request is sent */
-    uint64_t confirmed_ms; /* on the primary's clock; UINT64_MAX = nothing yet */
+    uint64_t confirmed_ms; /* primary's clock in the last applied result; UINT64_MAX = none */
     uint32_t round_trip_ms;
     uint32_t count;
     struct vxc_peer_lag_result results[VXC_LAG_RESULTS_MAX]; /* not applied yet, oldest first */
@@ -80,7 +80,7 @@ struct vxc_survey_response {
     uint64_t id;
     uint64_t sent_ms; /* when the request was sent */
     struct vxc_peer_survey_result result;
-    /* the first response; a log that is still replicated keeps growing */
+    /* the member's first response; its log may have grown since */
     struct vxc_peer_survey_result first;
     bool was_source;
     const char *failure; /* why the member's log could not be adopted */
@@ -259,7 +259,8 @@ struct vxc_replica_retention {
 struct vxc_replica_time {
     struct vxc_stamp stamp;
     struct vxc_stamped_entry last_entry; /* the last command entry recovered or received */
-    uint64_t primary_term; /* the term in which this node has since stamped entries; 0 = none */
+    /* the term in which this node has stamped entries after last_entry; 0 = none */
+    uint64_t primary_term;
     struct vxc_entry_id preceding;          /* see struct vxc_time_record */
     struct vxc_time_record record;          /* the latest record; its write may be incomplete */
     struct vxc_time_record previous_record; /* may still be the stored record after a crash */
@@ -769,7 +770,7 @@ void vxc_replica_init_retention(struct vxc_replica *replica);
 uint64_t vxc_replica_retain_index(const struct vxc_replica *replica);
 /* Bytes of trailing log to retain, with the log's base at this index. */
 uint64_t vxc_replica_retention_bytes(const struct vxc_replica *replica, uint64_t base_index);
-/* Records the retention index for a change of the primary, and logs remote standbys whose entries
+/* Records the retention index in case the primary changes, and logs remote standbys whose entries
  * are gone. */
 void vxc_replica_check_retention(struct vxc_replica *replica);
 

@@ -211,7 +211,7 @@ static bool advance_commit_and_apply(struct vxc_replica *replica)
     return more;
 }
 
-/* Whether the log's durable index differs from the engine's. A compaction also polls the log. */
+/* Whether more is durable than the engine knows, as can happen when a compaction polls the log. */
 static bool has_new_durable_entries(const struct vxc_replica *replica)
 {
     return vxc_log_durable_index(replica->options.log) != replica->durable_index;
@@ -611,7 +611,7 @@ bool vxc_replica_is_committing(const struct vxc_replica *replica)
 int vxc_replica_admission_percent(const struct vxc_replica *replica)
 {
     if (!vxc_replica_is_primary(replica)) {
-        return 100; /* a follower accepts no writes, and must read requests to redirect clients */
+        return 100; /* only a primary accepts writes */
     }
     if (vxc_proposals_bytes(&replica->proposals) >=
         VXC_LOG_UNCOMMITTED_MAX - VXC_ENTRY_SIZE_TARGET) {

@@ -194,17 +194,17 @@ void vxc_replica_on_partial_message(struct vxc_replica *replica, uint64_t peer);
 bool vxc_replica_next_urgent_message(struct vxc_replica *replica, uint64_t peer,
                                      struct vxc_peer_message *message);
 
-/* Takes the next message for `peer`; false if there is none. An append has at least one entry, and
- * more up to bytes_max; the rest comes with the next call. Slices are valid until the next call
- * into the replica. */
+/* Takes the next message for `peer`; false if there is none. An append has entries up to bytes_max,
+ * but at least one unless it is a heartbeat; the rest comes with the next call. Slices are valid
+ * until the next call into the replica. */
 bool vxc_replica_next_message(struct vxc_replica *replica, uint64_t peer, size_t bytes_max,
                               struct vxc_peer_message *message);
 
 /* Call when the connection to `peer` is lost or replaced. Discards the queued messages. */
 void vxc_replica_on_disconnect(struct vxc_replica *replica, uint64_t peer);
 
-/* Call when `peer` has closed its sending connection, which means that its process is exiting. If
- * it was the primary, an election starts without waiting for the election timeout. */
+/* Call when `peer` has closed its sending connection, which usually means that its process is
+ * exiting. If it was the primary, an election starts without waiting for the election timeout. */
 void vxc_replica_on_peer_closed(struct vxc_replica *replica, uint64_t peer);
 
 /* False once the snapshot of on_install must no longer be installed. The engine was restarted, as
@@ -327,8 +327,9 @@ bool vxc_replica_has_sites(const struct vxc_replica *replica);
  * come from that peer, may end at any index, and also replaces the log. */
 bool vxc_replica_has_diverged(const struct vxc_replica *replica);
 
-/* A sole voter elects itself whenever its engine starts, so it must not accept the term of a newer
- * epoch: it would lead that epoch without the failover command. */
+/* Whether this node is the only voter of the newest configuration. Such a node elects itself
+ * whenever its engine starts, so it must not accept the term of a newer epoch: it would lead that
+ * epoch without the failover command. */
 bool vxc_replica_is_sole_voter(const struct vxc_replica *replica);
 
 bool vxc_replica_is_primary(const struct vxc_replica *replica);
@@ -339,7 +340,8 @@ bool vxc_replica_is_ready(const struct vxc_replica *replica);
 /* Whether a commit or a sync of the state is running, and is not waiting for disk space. */
 bool vxc_replica_is_committing(const struct vxc_replica *replica);
 
-/* 100 until the uncommitted changes exceed half their limit; 0 when a limit is reached. */
+/* A status value: 100 until the uncommitted changes exceed half their limit; 0 when a limit is
+ * reached. */
 int vxc_replica_admission_percent(const struct vxc_replica *replica);
 
 /* Decides which writers may use the end of the write queue, and write while commits are

@@ -236,7 +236,8 @@ bool vxc_replica_has_overdue(struct vxc_replica *replica)
     if (vxc_fsm_next_deadline_ms(replica->options.fsm) == UINT64_MAX) {
         return false;
     }
-    detect_pause(&replica->time, boot_ns(replica)); /* requests are read before the turn */
+    /* a read can arrive here before the turn checks for a pause */
+    detect_pause(&replica->time, boot_ns(replica));
     return vxc_fsm_is_overdue(replica->options.fsm, replica->time.overdue_ms);
 }
 

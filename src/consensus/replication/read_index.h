@@ -39,8 +39,8 @@ struct vxc_read_index {
 
 void vxc_read_index_init(struct vxc_read_index *reads);
 
-/* Returns the round of a new read. It is due `spacing_ms` after the previous round, or sooner for
- * another read. */
+/* Returns the round of a new read. It is due `spacing_ms` after the previous round, or sooner if
+ * another read requires that. */
 uint64_t vxc_read_index_add_read(struct vxc_read_index *reads, uint32_t spacing_ms);
 
 /* Begins a round if reads are waiting, or repeats the last one if it is unanswered after retry_ms.

@@ -10,9 +10,7 @@
 #include "base/site.h"
 #include "fsm/fsm.h"
 
-enum {
-    VXC_INTENDED_MEMBERS_MAX = 16
-}; /* limit on sites and on demoted members: one per possible member */
+enum { VXC_INTENDED_MEMBERS_MAX = 16 }; /* limits sites and demoted members: one per member */
 
 struct vxc_voting_site {
     char name[VXC_SITE_TEXT_SIZE];

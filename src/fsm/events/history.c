@@ -26,8 +26,8 @@ uint64_t vxc_history_bytes(const struct vxc_fsm *fsm)
     return fsm->watches->ring.bytes;
 }
 
-/* Whether `index` is the newest old index of its topic or session. If not, records it as
- * expired. */
+/* Returns true if `index` is the newest old index of its topic or session, whose events are kept.
+ * Otherwise records it as expired. */
 static bool keep_or_expire_index(struct vxc_history_watermarks *marks, uint64_t index)
 {
     if (index < marks->kept_index) {

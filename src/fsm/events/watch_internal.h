@@ -1,4 +1,4 @@
-/* Internal declarations shared by watch*.c, feed*.c and history.c. */
+/* Internal declarations of watches, the feed and the event history. */
 #ifndef VXC_FSM_EVENTS_WATCH_INTERNAL_H
 #define VXC_FSM_EVENTS_WATCH_INTERNAL_H
 
@@ -84,8 +84,8 @@ bool vxc_coalesced_lists_add(struct vxc_fsm *fsm, struct vxc_coalesced_lists *li
 struct vxc_event_record *
 vxc_coalesced_lists_take(struct vxc_fsm *fsm, struct vxc_coalesced_lists *lists, uint64_t *watch);
 void vxc_coalesced_lists_clear(struct vxc_fsm *fsm, struct vxc_coalesced_lists *lists);
-/* Whether to skip a members event, because it is too far behind to send every list to `readers`
- * watchers. */
+/* Whether to skip a members event, because its `readers` watchers are too far behind to get the
+ * list of every event. */
 bool vxc_member_list_is_superseded(const struct vxc_fsm *fsm, const struct vxc_event *event,
                                    uint32_t readers);
 

@@ -22,7 +22,7 @@ struct source {
     uint64_t needed_after;          /* the session needs the events after this index */
     struct vxc_event_position from; /* where the search for `next` starts */
     struct vxc_event_record *next;  /* NULL: not yet searched */
-    uint64_t complete_after;        /* the source's value when the replay started */
+    uint64_t complete_after;        /* complete_after() when the replay started */
 };
 
 struct replay_watch {
@@ -74,7 +74,7 @@ static void require_source(struct vxc_replay *replay, bool is_ring, uint64_t nam
     source->needed_after = vxc_min_u64(source->needed_after, after);
 }
 
-/* Collects the session's watches. Returns false if an event that one needs has expired. */
+/* Collects the session's watches. Returns false if an event that a watch needs has expired. */
 static bool add_watches(struct vxc_replay *replay, struct vxc_session *session, uint64_t last_index)
 {
     const size_t count =
@@ -104,7 +104,7 @@ int vxc_replay_create(struct vxc_fsm *fsm, struct vxc_session *session, uint64_t
                       uint64_t last_index, struct vxc_replay **created)
 {
     struct vxc_replay *replay = vxc_must_calloc(1, sizeof *replay);
-    /* A higher index comes from a different history. */
+    /* A last_index above the applied index comes from a different log history. */
     bool complete = last_index <= fsm->applied_index;
 
     replay->fsm = fsm;

@@ -233,7 +233,7 @@ bool vxc_fsm_query_is_late(struct vxc_fsm *fsm, const struct vxc_command *query,
            vxc_horizon_of_map(fsm, lookup.object->id, &horizon) && horizon.due_ms <= time_ms;
 }
 
-/* ---- one pass, which changes only its struct and fsm->work ---- */
+/* ---- computing a pass; changes only struct pass and fsm->work ---- */
 
 struct budget {
     uint32_t rows, events;
@@ -244,7 +244,7 @@ struct pass {
     struct vxc_prefetch_step *step; /* prefetch step, or NULL to collect event rows in fsm->work */
     uint64_t stamp_ms;
     struct vxc_row_key horizon;
-    uint64_t next_ms; /* time of the first deadline after the common horizon */
+    uint64_t next_ms; /* time of the first deadline that the common horizon has not passed */
     struct vxc_buffer lanes;
 
     struct vxc_table_scan *scan;

@@ -32,8 +32,8 @@ bool vxc_fsm_write_awaits_reclaim(struct vxc_fsm *fsm, uint64_t namespace_id, ui
 bool vxc_fsm_count_reclaimable(struct vxc_fsm *fsm);
 /* Rows that vxc_fsm_plan_reclaim() could select now; UINT64_MAX if a mark is due. */
 uint64_t vxc_fsm_plannable_rows(const struct vxc_fsm *fsm);
-/* Selects up to `rows`, half expired and half marked, and passes them to `propose` as borrowed
- * commands. Until these are applied, another call selects the same expired rows. */
+/* Selects up to `rows`, shared between expired and marked rows, and passes them to `propose` as
+ * borrowed commands. Until these are applied, another call selects the same expired rows. */
 void vxc_fsm_plan_reclaim(struct vxc_fsm *fsm, uint64_t rows, void *data,
                           void (*propose)(void *data, const struct vxc_command *command));
 

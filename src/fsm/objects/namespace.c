@@ -38,7 +38,7 @@ static void row_key_of(struct vxc_slice name, struct vxc_row_key *key)
     vxc_row_key_user(key, name);
 }
 
-/* Whether the namespace's row exists. On a hash collision, also fails *result. */
+/* Whether the namespace's row exists. On a hash collision, returns false and fails *result. */
 static bool find_namespace_row(struct vxc_fsm *fsm, struct vxc_slice name,
                                const struct vxc_row_key *key, struct vxc_result *result)
 {

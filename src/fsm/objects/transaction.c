@@ -346,7 +346,7 @@ static bool preflight_operation(struct vxc_fsm *fsm, const struct vxc_command *c
 
     vxc_operation_probe(fsm, command, &before);
     if (before.code != 0) {
-        *result = before; /* a hash collision */
+        *result = before; /* a hash collision, or LOCK_DESTROY of a lock in use */
         return false;
     }
     if (vxc_op_stores_entry(command->op) && !vxc_map_check_ttl(fsm, command->a, result)) {
@@ -414,7 +414,7 @@ static bool preflight_operations(struct vxc_fsm *fsm, struct walk walk, struct p
         collect_long_key(fsm, command.name, VXC_ROW_KEY_PLAIN_MAX);
         collect_long_key(fsm, command.key, VXC_ROW_KEY_PLAIN_MAX);
         if (vxc_op_info(command.op)->object == VXC_OBJECT_MULTIMAP) {
-            /* a long key leaves only about this much space */
+            /* after a long key, a row key has only about HASH_SIZE bytes left for the value */
             collect_long_key(fsm, command.value, HASH_SIZE);
         }
     }

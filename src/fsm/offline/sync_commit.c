@@ -4,7 +4,7 @@
 
 enum {
     DIRTY_ROWS_MAX = 100000,
-    DIRTY_BYTES_MAX = 64 * 1024 * 1024, /* dirty bytes; the same threshold as in a running node */
+    DIRTY_BYTES_MAX = 64 * 1024 * 1024,
 };
 
 int vxc_fsm_sync_commit(struct vxc_store *store, struct vxc_table *table,

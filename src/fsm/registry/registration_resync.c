@@ -19,7 +19,7 @@ enum phase {
     SORT,
     CHECK,        /* dry run on each wanted address */
     CHECK_USAGE,  /* subtracts unwanted registrations until the growth fits the namespace's limit */
-    DROP_SURPLUS, /* leaves the addresses where nothing is wanted */
+    DROP_SURPLUS, /* removes the session from addresses where it wants no registration */
     APPLY,        /* updates each wanted address */
     DONE,
 };

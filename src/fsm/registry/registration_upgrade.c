@@ -1,6 +1,6 @@
-/* UPGRADE: migrates the state from format 1 to format 2. Each list becomes a header and one row per
- * registration, in the same order. Readers see no change, so there is no event. Event rows of
- * format 1 remain valid and are dropped as usual.
+/* UPGRADE: migrates the state to a later format. From format 1 to 2, each address's list becomes a
+ * header and one row per registration, in the same order. Readers see no change, so there is no
+ * event. Event rows of format 1 remain valid and are dropped as usual.
  *
  * The migration to format 6 moves the deadlines of lock waits. The migration to format 7 marks the
  * deadlines that earlier formats left behind.

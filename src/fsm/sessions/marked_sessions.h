@@ -18,7 +18,7 @@ void vxc_sessions_mark(struct vxc_fsm *fsm, uint64_t id, enum vxc_event_type typ
 /* Marks a session's registrations for removal; with VXC_MARK_NODE_ENTRY also its node entry. */
 void vxc_registrations_mark(struct vxc_fsm *fsm, uint64_t session, uint8_t flags);
 
-/* If false, the *_is_marked() functions are false too. */
+/* If this is false, the functions below find nothing marked. */
 static inline bool vxc_sessions_have_marks(const struct vxc_fsm *fsm)
 {
     return vxc_marks_exist(fsm, VXC_MARK_SESSIONS) || vxc_marks_exist(fsm, VXC_MARK_REGISTRATIONS);

@@ -83,9 +83,9 @@ bool vxc_reply_window_amend(struct vxc_reply_window *window, uint64_t sequence,
 /* Whether the window is unused, and so has no row. */
 bool vxc_reply_window_is_blank(const struct vxc_reply_window *window);
 
-/* Row body: floor u64 | last index u64 | count u32 | count x (sequence u64 | op u16 | result, u32
- * length + vxc_result_encode()), then u8 1 if it awaits a restart. Encoding also frees the slots of
- * an earlier burst. */
+/* Row body: floor u64 | last command index u64 | count u32 | count x (sequence u64 | op u16 |
+ * result, u32 length + vxc_result_encode()), then u8 1 if it awaits a restart. Encoding also frees
+ * the slots of an earlier burst. */
 void vxc_reply_window_encode(struct vxc_reply_window *window, struct vxc_buffer *out);
 int vxc_reply_window_decode(struct vxc_slice body, struct vxc_reply_window *window);
 

@@ -8,7 +8,7 @@
  *                    withdrawn index u64, if flagged | process, if flagged (u32 length + bytes)
  *   'r' session(8)   reply window (reply.h)
  *   'o' session(8) kind(1) key
- *                    empty: the session owns the row with that key
+ *                    the session owns that row; empty, or a version u64 (marked_sessions.c)
  *
  * Leases and reply windows stay in memory; a flush writes the changed ones.
  */

@@ -10,7 +10,7 @@
  *   SESSION_CLOSE   session → found
  *   SESSION_EXPIRE  a session id, b guard → found; a nonzero guard is a log index: a session
  *                   with a remembered command after it does not expire (found = false).
- *                   From format 6, the flags WITHDRAW and SPARE_HOLDER can restrict it to the
+ *                   From format 6, the flags WITHDRAW and WITHDRAW_IF_HOLDER can limit it to the
  *                   session's registrations (found = false)
  *   SESSION_GET     a session id → found, value a session record
  *   SESSION_LIST    key cursor, b limits → value a list of session records, by id

@@ -1,7 +1,8 @@
 /* Commands:
  *
- *   LIMIT_SET   a = resource, name = namespace or user, b = limit (0 removes it), key = a user that
- *               needs no row -> number = usage; found = the subject (for a removal, limit) existed
+ *   LIMIT_SET   a = resource, name = namespace or user, b = limit (0 removes it),
+ *               key = name of a user that exists implicitly, without a row
+ *               -> number = usage; found = the subject (for a removal, the limit) existed
  *   LIMIT_LIST  key = cursor, b = limits -> pairs (name, record)
  *
  * Rows.  'l' resource(1) namespace(8)   resource u8 | limit u64 | used u64 | TTL writes u64 | name
@@ -38,8 +39,8 @@ const char vxc_text_user_sessions[] = "the user has reached its session limit: c
 
 struct limit {
     struct vxc_limit_view view; /* owns view.name */
-    uint64_t ttl_writes;        /* TTLs added in the namespace since the limit was set */
-    struct vxc_slice key;       /* row key; owned */
+    uint64_t ttl_writes;  /* TTLs added since the limit was set; counted only before format 7 */
+    struct vxc_slice key; /* row key; owned */
     bool dirty;
     LIST_ENTRY(limit) of_dirty;
     UT_hash_handle by_key;

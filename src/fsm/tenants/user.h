@@ -70,7 +70,8 @@ int vxc_grant_decode(struct vxc_slice item, struct vxc_grant *grant);
 /* Appends the `value` of a USER_SET. */
 int vxc_user_lists_encode(const struct vxc_user_lists *lists, struct vxc_buffer *out);
 
-/* Whether a valid USER_SET has a guard, a monitor grant, a wildcard name or a revoked key. */
+/* Whether a valid USER_SET has an index guard (`b`), a monitor grant, a wildcard name or a revoked
+ * key. */
 bool vxc_user_set_needs_format_3(const struct vxc_command *command);
 
 /* Returns 0 or VXC_ENOTFOUND. */

@@ -31,8 +31,7 @@ enum {
     /* Clients whose denials are rate-limited separately, once for authenticated and once for other
      * clients. This bounds the lines per second; further clients share one limit. */
     VXC_AUDIT_CLIENTS_MAX = 256,
-    /* Separate limits for the hosts of one authenticated user, or the names that one host
-     * claims. */
+    /* Separately rate-limited hosts per authenticated user, or claimed names per host. */
     VXC_AUDIT_VARIANTS_MAX = 8,
 };
 

@@ -1,7 +1,7 @@
 /* Audit lines for refused requests.
  *
  * A client with a revoked token is refused thousands of times a second, so each client gets one
- * line a second, whose suppressed counts the denials since its previous line. When the client
+ * line a second, whose field "left_out" counts the denials since its previous line. When the client
  * stops, its last denial is logged late with the remaining count. Every denial is thus a line or
  * part of a count.
  *

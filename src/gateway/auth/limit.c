@@ -141,7 +141,8 @@ static uint64_t continued_session(struct vxc_fsm *fsm, const struct vxc_message 
     return view.id;
 }
 
-/* Such a resume is admitted, or its client would retry until a slot is free. */
+/* A resume of an expired session is admitted, so that its client learns of the expiry instead of
+ * retrying until a slot is free. */
 static bool resumes_expired_session(struct vxc_fsm *fsm, const struct vxc_message *m)
 {
     struct vxc_session_view view;

@@ -81,7 +81,7 @@ static void add_grant(struct vxc_levels *levels, const struct vxc_grant *grant)
 static struct vxc_levels base_levels(const struct vxc_caller *caller)
 {
     const struct vxc_gateway_options *o = &caller->gateway->options;
-    /* A token always has a user row. */
+    /* has_token needs no check: a valid token implies a nonzero user_index. */
     const bool is_generic_client =
         caller->user_index == 0 && caller->certificate != NULL && !o->require_auth &&
         caller->user != NULL && o->client_name != NULL && strcmp(caller->user, o->client_name) == 0;

@@ -157,7 +157,8 @@ bool vxc_read_may_execute(struct vxc_caller *caller, uint16_t kind, struct vxc_s
     struct vxc_gateway *g = caller->gateway;
     const bool is_data = vxc_op_is_on_data(vxc_message_op(kind));
 
-    /* Listing connections costs in proportion to their number, so it counts as a turn's work. */
+    /* Listing connections costs in proportion to their number, so it is subject to the turn's work
+     * limit. */
     if (is_answered_anywhere(kind, 0) &&
         (kind != VXC_KIND_CONNECTION_LIST || VXC_PLANTED(connection_list_is_free))) {
         return true;
@@ -367,7 +368,7 @@ void vxc_rounds_on_frame(struct vxc_caller *caller, const struct vxc_frame *fram
                                  &round); /* on failure, the ping is refused too */
     }
     caller->round_spacing_ms = 0;
-    /* Space only the rounds of idle sessions: a client that pings again immediately is measuring
+    /* Delay only the rounds of idle sessions: a client that pings again immediately is measuring
      * the round trip. */
     if (frame->kind == VXC_KIND_PING && caller->head == NULL &&
         idle_ms >= 2 * (uint64_t)VXC_PING_ROUND_SPACING_MS) {

@@ -604,7 +604,7 @@ void vxc_pending_mark_proposed(struct vxc_pending *r)
     struct vxc_caller *caller = r->caller;
 
     if (r->state == VXC_PENDING_PROPOSED) {
-        return; /* a later stage is already counted */
+        return; /* already counted at its first stage */
     }
     r->state = VXC_PENDING_PROPOSED;
     r->proposed_us = vxc_gateway_turn_us(caller->gateway);
@@ -674,7 +674,7 @@ void vxc_pending_on_result(struct vxc_pending *r, const struct vxc_result *resul
                             r->sequence != 0 && caller->conn != NULL;
 
     if (r->audit != NULL && !vxc_membership_is_change(r->kind)) {
-        /* those are audited after their last step */
+        /* membership changes are audited after their last step */
         vxc_audit_result(r, result);
     }
     if (result->code == VXC_EUNKNOWN && (r->flags & VXC_FRAME_SEQUENCED) != 0) {

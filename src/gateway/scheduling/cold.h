@@ -26,8 +26,8 @@ struct vxc_cold_share {
 
 struct vxc_cold {
     TAILQ_HEAD(, vxc_caller) paused;
-    /* Stall time in this turn. A request counts one step at most, so that one slow read does not
-     * block other connections. */
+    /* Stall time in this turn. A request adds at most VXC_STALL_US_PER_STEP, so that one slow read
+     * does not block other connections. */
     uint64_t stalled_us;
     uint64_t recent_us; /* moving sum of recent requests' stalls */
 };
@@ -41,7 +41,7 @@ static inline bool vxc_cold_turn_is_full(const struct vxc_cold *cold)
 /* Defers a request that could stall to a later turn. Pauses the connection if it has stalled the
  * loop at all. */
 void vxc_cold_yield(struct vxc_caller *caller);
-/* Charges a stall of the loop to the connection, and pauses it after a full step. */
+/* Charges a stall of the loop to the connection, and pauses it at VXC_STALL_US_PER_STEP. */
 void vxc_cold_charge(struct vxc_caller *caller, uint64_t stalled_us);
 /* Runs one step of vxc_fsm_prefetch(), charged to the connection. If incomplete, pauses it and
  * returns false. */

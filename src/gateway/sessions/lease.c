@@ -183,7 +183,8 @@ void vxc_lease_on_close(struct vxc_caller *caller, int code)
          lease->grace.mark_ms != 0)) {
         struct vxc_session_view view;
 
-        /* The client cannot learn of a later grant unless it resumes the session. */
+        /* A lock granted after the close must not keep the session alive: the client cannot learn
+         * of it without resuming. */
         if (vxc_gateway_has_state(g) &&
             vxc_fsm_session(g->options.fsm, lease->session, &view) == 0 && view.locks_held == 0) {
             lease->grace.spares_holder = false;

@@ -58,7 +58,8 @@ static bool output_is_full(const struct vxc_caller *c)
            c->outbound.awaits_writable;
 }
 
-/* Samples the received bytes. Returns true if new ones arrived and a frame is still incomplete. */
+/* Samples the received bytes. Returns true if new ones arrived and some input, such as a partial
+ * frame, is not handled yet. */
 static bool sample_input(struct vxc_caller *c, uint64_t now_ms)
 {
     const uint64_t received = vxc_conn_received_bytes(c->conn);
@@ -89,8 +90,8 @@ static bool is_silence_excused(struct vxc_caller *c, uint64_t now_ms)
     if (output_is_full(c)) {
         return acknowledged != before;
     }
-    /* The kernel of a stopped process also acknowledges, so the pause is limited. A live client
-     * reconnects in time. */
+    /* The kernel of a stopped process also acknowledges, so a pause excuses silence only for a
+     * limited time. A live client reconnects in time. */
     if (accepts_renewals(c) &&
         now_ms - c->contact.received_ms > (uint64_t)VXC_PAUSE_LEASES_MAX * c->lease->timeout_ms) {
         return false;

@@ -422,7 +422,8 @@ int vxc_backups_start(struct vxc_node *node, struct vxc_error *err)
     return await_first_check(b, err);
 }
 
-/* A failover also ends with a configuration entry. */
+/* Watching the configuration index also detects a site failover, which ends with a configuration
+ * entry. */
 void vxc_backups_turn(struct vxc_backups *b)
 {
     struct vxc_replica *replica = b != NULL ? b->link.node->replica : NULL;

@@ -23,7 +23,8 @@ struct vxc_backup_link {
     pthread_mutex_t lock;
     pthread_cond_t changed;
     bool has_change; /* the membership changed since the last wait; under the lock */
-    /* Written by the worker, for vxc_replica_set_backup(). */
+    /* The last backup's index, and the disk space that the log must leave for the next one. Written
+     * by the worker, for vxc_replica_set_backup(). */
     _Atomic uint64_t last_index, space_bytes;
     /* Written during vxc_backup_link_stats(); its caller may read them after a success. */
     int code;

@@ -23,7 +23,8 @@ int vxc_backup_record_read(struct vxc_local_client *client, const uint8_t cluste
                            struct vxc_backup_record *last, bool *is_busy, struct vxc_error *err);
 int vxc_backup_record_write(struct vxc_local_client *client, const uint8_t cluster_id[16],
                             const struct vxc_backup_record *last, struct vxc_error *err);
-/* TTL of the busy flag, which announces a backup in progress. It expires if the member dies. */
+/* TTL of the busy flag, which announces a backup in progress. The member renews the flag, so it
+ * expires if the member dies. */
 enum { VXC_BACKUP_BUSY_MS = 15000 };
 int vxc_backup_record_set_busy(struct vxc_local_client *client, bool is_busy,
                                struct vxc_error *err);

@@ -41,7 +41,8 @@ struct plan {
     uint64_t needed_bytes; /* free space that the next backup needs */
 };
 
-/* The periods beyond those that more frequent backups already cover (at least one). */
+/* The number of periods that more frequent backups do not cover. Those always cover at least
+ * one. */
 static uint64_t further_periods(uint64_t periods, uint64_t covered)
 {
     return periods - vxc_min_u64(periods, vxc_max_u64(covered, 1));

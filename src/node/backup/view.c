@@ -24,7 +24,8 @@ static const struct vxc_backup_record *newest_backup(const struct vxc_backup_vie
                : &s->found;
 }
 
-/* The log of a new epoch may not continue a backup of an earlier one. */
+/* Reports index 0 for a backup from an earlier epoch, because the new epoch's log may not continue
+ * it. */
 static void report_newest(const struct vxc_backup_view *s)
 {
     struct vxc_backup_record newest = *newest_backup(s);

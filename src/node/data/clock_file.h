@@ -14,8 +14,8 @@
 struct vxc_clock_file;
 struct vxc_loop;
 
-/* Call once the identity is claimed. Only the record of the directory's previous start is accepted:
- * a release that does not maintain the file may have run since an older one. `loop` is borrowed,
+/* Call once the identity is claimed. Only the record of the directory's previous start is accepted,
+ * because a release that does not maintain the file may have run in between. `loop` is borrowed,
  * and is woken when the thread completes a write. VXC_ENOMEM. */
 int vxc_clock_file_open(const struct vxc_identity *identity, struct vxc_loop *loop,
                         struct vxc_clock_file **file, struct vxc_error *err);

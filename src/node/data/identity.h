@@ -11,6 +11,8 @@
  *   DIR/fenced     a site failover has removed this node (site.h)
  *   DIR/lost-writes/  entries that a site failover did not keep (lost_writes.h)
  *   DIR/clock      the time record (clock_file.h)
+ *   DIR/corruption counters of detected corruption (corruption.h)
+ *   DIR/restored   the first log entry after a restore (storage/log/restore_entry.h)
  *   DIR/clean      written by a clean stop and removed at startup
  *   DIR/spare      reserves the space of endpoint and clean while neither exists
  *   DIR/log/ DIR/vote/ DIR/state/   see docs/reference/format.md
@@ -28,7 +30,7 @@
 struct vxc_identity {
     char path[1024]; /* without symbolic links; use this, not the option, to access files */
     uint64_t node_id;
-    uint64_t incarnation; /* random, never 0; constant for one directory */
+    uint64_t incarnation; /* random, never 0; constant and unique for each directory */
     uint64_t life;        /* number of starts, including this one; durable before open() returns */
     int lock_descriptor;
     bool fresh; /* the directory is new */

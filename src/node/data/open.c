@@ -12,7 +12,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-enum { COMPACT_REPORT_MS = 5000 }; /* interval between progress log lines */
+enum { COMPACT_REPORT_MS = 5000 }; /* interval between log lines about a compaction's progress */
 
 /* ---- the state ---- */
 

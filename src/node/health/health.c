@@ -1,4 +1,4 @@
-/* Episode tracking, and the checks of the disk and of state readers. */
+/* Evaluates a sample, and has the checks of the disk and of state readers. */
 #include "node/health/internal.h"
 
 #include "base/limits.h"

@@ -104,9 +104,9 @@ bool vxc_health_wants_pinned(const struct vxc_health *health, int pid, uint64_t 
 void vxc_health_evaluate(struct vxc_health *health, const struct vxc_health_sample *sample,
                          uint64_t now_ms);
 
-/* ---- for the status ---- */
+/* ---- for the status; a duration is 0 while its condition does not hold ---- */
 
-/* How long the disk has been full; 0 = it is not. */
+/* How long the disk has been full. */
 uint64_t vxc_health_full_ms(const struct vxc_health *health, uint64_t now_ms);
 /* How long log flushes have been slow or the state file unresponsive. */
 uint64_t vxc_health_slow_ms(const struct vxc_health *health, uint64_t now_ms);

@@ -81,8 +81,8 @@ static void sample_state(const struct vxc_node *n, const struct vxc_health *heal
     }
 }
 
-/* Samples only the limits at which requests are rejected. The others merely make work wait, so they
- * are routinely reached. */
+/* Samples the limits at which requests are rejected, and the unsynced log, which delays writes if
+ * the disk cannot keep up. The other limits merely make work wait, and are routinely reached. */
 static void sample_limits(const struct vxc_node *n, const struct vxc_replica_status *replica,
                           struct vxc_health_sample *s)
 {

@@ -212,7 +212,8 @@ static uint64_t on_round(void *data, const struct vxc_discovery_answer *answers,
     struct vxc_node *n = data;
     uint64_t members;
     uint64_t connected;
-    /* such addresses may soon have empty nodes, which must not found a cluster */
+    /* Addresses without a member are polled often, so that an empty node that starts there does not
+     * found another cluster. */
     bool lists_non_members = false;
 
     n->discover_misses_cluster = true;

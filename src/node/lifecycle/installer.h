@@ -74,7 +74,7 @@ bool vxc_installer_repair(struct vxc_installer *installer, uint64_t self,
 enum vxc_installer_action vxc_installer_next(struct vxc_installer *installer,
                                              const struct vxc_installer_view *view);
 
-/* The disk space of a member whose installation has run out of it. */
+/* The disk usage of a member that has run out of space during an installation. */
 struct vxc_installer_space {
     /* the primary is in another site; the log contradicts the primary's */
     bool is_remote, has_diverged;

@@ -23,7 +23,8 @@ struct vxc_local_client;
 struct vxc_local_client *vxc_local_client_open(struct vxc_node *node,
                                                const struct vxc_connection_principal *principal,
                                                const atomic_bool *canceled);
-/* Closes the connection and frees the client. Accepts NULL, and a client whose node was freed. */
+/* Closes the connection, which releases what it owns on the node, and frees the client. Accepts
+ * NULL, and a client whose node was freed. */
 void vxc_local_client_close(struct vxc_local_client *client);
 
 /* ---- adding to the batch: each returns the request's number, or -1 if the batch is full ---- */
@@ -33,8 +34,8 @@ int vxc_local_client_request(struct vxc_local_client *client, const struct vxc_r
 /* Adds a request. Reads are linearizable, unless the request has VXC_REQUEST_STALE. */
 int vxc_local_client_add(struct vxc_local_client *client, const struct vxc_request *request);
 /* Sets the namespace and the token (size 0: the same user as before) of later requests. The reply
- * has the user as `value` and its VXC_LEVEL_BIT set as `number`, or VXC_EDENIED and the reason if
- * authentication failed. */
+ * has the user as `value` and the user's permissions (a mask of VXC_LEVEL_BIT) as `number`, or
+ * VXC_EDENIED and the reason if authentication failed. */
 int vxc_local_client_hello(struct vxc_local_client *client, struct vxc_bytes token,
                            struct vxc_bytes namespace_name);
 /* Sets the staleness limit of later stale reads. */

@@ -16,7 +16,7 @@ struct vxc_visitor {
 
 struct vxc_visitor_identity {
     char user[VXC_USER_NAME_SIZE_MAX + 1];
-    uint8_t levels; /* VXC_LEVEL_BIT set in the default namespace */
+    uint8_t levels; /* permissions in the default namespace; a mask of VXC_LEVEL_BIT */
 };
 
 /* Uses this node's own state, so it needs no primary, and waits for at most VXC_PROBE_TIMEOUT_MS.

@@ -1,5 +1,6 @@
-/* The label is site_name, because operators often give their targets a label "site". Prometheus
- * would then rename ours, and the alert rules would group by the wrong one. */
+/* These metrics use the label site_name, because operators often give their targets a label "site".
+ * Prometheus would then rename ours, and the alert rules would group by the wrong one.
+ */
 #include "node/monitor/metrics_sites.h"
 
 #include "base/text/json_view.h"

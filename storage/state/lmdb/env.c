@@ -50,7 +50,7 @@ enum {
     ATTEMPTS_MAX = 32,              /* for pid collisions and concurrent file growth */
 };
 
-/* A writer fails if the address space has no map of this size. */
+/* A writer fails if not even a map of this size fits in the address space. */
 #define MAP_SIZE_MIN (64ull * VXC_MIB)
 /* Allowance for file growth between stat() and mapping. */
 #define MAP_SIZE_HEADROOM (64ull * VXC_MIB)

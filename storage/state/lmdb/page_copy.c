@@ -112,8 +112,8 @@ int vxc_pages_copy_note_value(struct vxc_pages_copy *copy, uint64_t first, const
 }
 
 /* A separator stays in its branch page when the row with that key is deleted. The next leaf's first
- * key, cut after the first differing byte, separates the same rows and is no longer. Returns that
- * key's (size << 8 | last byte), or 0 if the separator is a prefix of `key`. */
+ * key, cut after the first differing byte, separates the same rows and is no longer. Returns (size
+ * << 8 | last byte) of the cut key, or 0 if the separator is a prefix of `key`. */
 static uint64_t shorten_separator(struct vxc_slice separator, struct vxc_slice key)
 {
     for (size_t i = 0; i < separator.size && i < key.size; i++) {

@@ -17,7 +17,7 @@ uint64_t vxc_lmdb_page_size(MDB_env *env);
 /* The number of pages up to the last one that was ever used. */
 uint64_t vxc_lmdb_file_pages(MDB_env *env);
 uint64_t vxc_lmdb_database_bytes(const MDB_stat *stat);
-/* What a compacted copy needs in addition to the named databases. */
+/* Bytes that a compacted copy needs in addition to the named databases. */
 uint64_t vxc_lmdb_overhead_bytes(MDB_txn *txn);
 /* The offset of the meta page that the commit of this write transaction overwrites. */
 uint64_t vxc_lmdb_meta_offset(MDB_txn *txn);

@@ -133,7 +133,7 @@ static bool copy_fits_in_reserve(const struct vxc_store *store)
            size <= vxc_store_reserve_on_disk(store) + vxc_capacity_of(store->path).free;
 }
 
-/* vxc_store_regain_reserve() must follow. */
+/* May borrow the reserve, so vxc_store_regain_reserve() must follow. */
 static bool secure_space_for_copy(struct vxc_store *store)
 {
     return has_space_for_copy(store) ||
@@ -333,8 +333,8 @@ bool vxc_store_wants_compaction(struct vxc_store *store, bool idle)
            (has_space_for_copy(store) || copy_fits_in_reserve(store));
 }
 
-/* A commit or a sync may wait briefly for the copy. Closing or a blocked thread cancels it at
- * once. */
+/* A commit or a sync may wait briefly for the copy. Closing, abandoning or vxc_store_wait() cancels
+ * it at once. */
 static bool can_continue_copy(struct vxc_store *store, uint64_t done)
 {
     const uint64_t now_ms = vxc_clock_now_ms();

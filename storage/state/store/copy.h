@@ -33,8 +33,8 @@ int vxc_store_copy_begin(struct vxc_store_copy *copy, struct vxc_store *store,
                          struct vxc_pages_progress progress, struct vxc_error *err);
 
 /* Returns `size` bytes, or fewer at the end. The first call is slow; `progress` can throttle or
- * cancel it. VXC_ECORRUPT comes at the latest instead of the last bytes. Do not read after a
- * failure. */
+ * cancel it. A corrupt copy never completes: the last read, or an earlier one, returns
+ * VXC_ECORRUPT. Do not read after a failure. */
 int vxc_store_copy_read(struct vxc_store_copy *copy, void *data, size_t size, size_t *got,
                         struct vxc_error *err);
 

@@ -25,7 +25,7 @@
 
 enum {
     VXC_STORE_FORMAT_SIZE = 8 + 4,             /* magic, version */
-    VXC_STORE_COMMIT_SIZE = 8 + 8 + 4 + 8 * 4, /* see vxc_store_meta_encode */
+    VXC_STORE_COMMIT_SIZE = 8 + 8 + 4 + 8 * 4, /* see vxc_store_commit_encode() */
     VXC_STORE_GARBAGE_KEY_SIZE = 1 + 8 + 8,    /* database, object id, generation */
 };
 
@@ -58,7 +58,7 @@ struct vxc_store_writer {
     uint64_t readers_checked_us; /* time of the last check for dead readers */
     uint64_t advised_ms;         /* time of the last madvise() of the map */
     uint64_t undropped_txnid;    /* first transaction whose freed pages may still be cached */
-    uint64_t kept_bytes;         /* upper bound on the page buffers that LMDB retains */
+    uint64_t kept_bytes;         /* upper bound on the memory of LMDB's page buffers */
     uint64_t large_txn_at_ms;    /* when a transaction last needed VXC_STORE_RETAINED_BYTES */
     uint64_t paused_us;          /* total pauses of the running commit */
     bool garbage_left;
@@ -78,7 +78,7 @@ struct vxc_store_writer {
     struct vxc_read_ahead read_ahead; /* for reclaiming */
 };
 
-/* Progress of a request that the loop thread replace data.mdb with the compacted copy. */
+/* The state of a request to the loop thread to replace data.mdb with the compacted copy. */
 enum vxc_store_swap { VXC_SWAP_NONE, VXC_SWAP_DUE, VXC_SWAP_DONE, VXC_SWAP_FAILED };
 
 /* The thread that observes a long commit (watch.c). */
@@ -179,7 +179,8 @@ void vxc_store_close_env(struct vxc_store *store);
 void vxc_store_record_written_pages(struct vxc_store *store, uint64_t pages);
 /* Whether the buffers of large transactions should be released now. Storage thread. */
 bool vxc_store_wants_reopen(const struct vxc_store *store);
-/* Storage thread, with the mutex held, which it releases while it unmaps the state. */
+/* Asks the loop thread to reopen the environment. Storage thread, with the mutex held, which it
+ * releases while it unmaps the state. */
 void vxc_store_request_reopen(struct vxc_store *store);
 /* Reopens the environment if that was requested and it is not in use. Loop thread, with the mutex
  * held. */
@@ -222,7 +223,8 @@ int vxc_store_compact_at_open(struct vxc_store *store, struct vxc_error *err);
 /* Both run on the storage thread with the mutex held, which is released during the copy. */
 bool vxc_store_wants_compaction(struct vxc_store *store, bool idle);
 void vxc_store_compact(struct vxc_store *store);
-/* Compacts before the pending commit. The copy is canceled if clients wait too long. */
+/* Compacts before the pending commit. The copy is canceled if clients wait too long. Called like
+ * vxc_store_compact(). */
 void vxc_store_compact_before_commit(struct vxc_store *store);
 /* Compacts first if the pending commit would search too long for free pages (holes.c). */
 void vxc_store_compact_if_fragmented(struct vxc_store *store);

@@ -317,7 +317,7 @@ static void set_close_on_exec(MDB_env *env)
         int flags = fcntl(fd, F_GETFD);
 
         if (flags >= 0) {
-            (void)fcntl(fd, F_SETFD, flags | FD_CLOEXEC); /* LMDB does so itself for the others */
+            (void)fcntl(fd, F_SETFD, flags | FD_CLOEXEC); /* LMDB sets it on its other files */
         }
     }
 }

@@ -142,13 +142,13 @@ void vxc_store_abandon(struct vxc_store *store);
 
 /* A number that changes whenever a commit or a sync finishes or is retried. */
 uint64_t vxc_store_progress(struct vxc_store *store);
-/* Until no commit or sync is pending, makes vxc_store_progress() also change while one advances,
- * however slowly. This starts a thread, so use it only for a long-running job. */
+/* Makes vxc_store_progress() also change while a commit or sync advances, however slowly, until
+ * none is pending. This starts a thread, so use it only for a long-running job. */
 void vxc_store_watch(struct vxc_store *store);
 
 /* With true, the commit that is started next spreads its writes over at most
- * VXC_COMMIT_PACE_MS_MAX, so that they do not delay the Raft log. False ends that, as does hurrying
- * the commit or waiting for it. A synchronous store is never paced. */
+ * VXC_COMMIT_PACE_MS_MAX, so that they do not delay the Raft log. Pacing ends with false, or by
+ * hurrying the commit or waiting for it. A synchronous store is never paced. */
 void vxc_store_pace(struct vxc_store *store, bool paced);
 
 /* While true, LMDB keeps its page buffers: releasing them blocks the loop, and the next commit
@@ -178,7 +178,7 @@ struct vxc_store_stats {
     uint64_t commit_us_max;
     struct vxc_latency commits;
     uint64_t synced_index; /* applied index covered by the last sync */
-    uint64_t kept_bytes;   /* upper bound on the page buffers that LMDB retains */
+    uint64_t kept_bytes;   /* upper bound on the memory of LMDB's page buffers */
     uint64_t file_bytes;   /* up to the last page that was ever used */
     uint64_t live_bytes;   /* the part of the file in used pages */
     uint64_t free_bytes;   /* the part of the file in free pages */

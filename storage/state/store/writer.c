@@ -159,7 +159,7 @@ static bool run_commit(struct vxc_store *store)
         return false;
     }
     store->reopen_due = false;
-    if (vxc_store_wants_reopen(store)) { /* a busy store is never idle */
+    if (vxc_store_wants_reopen(store)) { /* a busy store never reaches run_idle() */
         vxc_store_request_reopen(store);
     }
     store->stats.kept_bytes = store->writer.kept_bytes;
@@ -208,7 +208,7 @@ static void run_reclaim(struct vxc_store *store)
     store->stats.live_bytes = store->writer.live_bytes;
 }
 
-/* The commit's rows are in the Raft log, so nothing is lost. */
+/* Discards the pending commit. Its rows are in the Raft log, so nothing is lost. */
 static void drop_commit(struct vxc_store *store)
 {
     store->commit_pending = store->awaits_retry = false;

@@ -18,7 +18,7 @@ struct vxc_stall_meter {
     uint64_t faults;
 };
 
-/* The major page faults of the calling thread so far, and a meter for them. */
+/* Returns the calling thread's major page faults so far. The system's meter is based on them. */
 uint64_t vxc_stall_faults(void);
 struct vxc_stall_meter vxc_stall_meter_system(void);
 

@@ -6,14 +6,13 @@
 enum {
     MISS_WORK = 4,                /* units of work for a read from LMDB */
     CLEANUP_ROWS_PER_TURN = 2048, /* committed rows cleaned up at the end of a turn */
-    CLEANUP_ROWS_PER_CHANGE =
-        2, /* rows cleaned up per put or del, to finish before the next freeze */
-    EVICT_STEPS_PER_TURN = 8192, /* a bucket is one step, and each row in it two */
-    EVICT_BYTES_PER_STEP = 16,   /* one extra step per this many bytes cached in the turn */
-    EVICT_URGENT_FACTOR = 8,     /* multiplies the steps while the cache is far above its limit */
-    ROW_BYTES_MIN = 64,          /* a typical small row with its overhead */
-    PREFETCH_DISTANCE = 16,      /* prefetch distance, in rows */
-    CACHED_VALUE_MAX = VXC_MIB   /* bytes; larger values are read from the store each time */
+    CLEANUP_ROWS_PER_CHANGE = 2,  /* per put or del, to finish before the next freeze */
+    EVICT_STEPS_PER_TURN = 8192,  /* a bucket is one step, and each row in it two */
+    EVICT_BYTES_PER_STEP = 16,    /* one extra step per this many bytes cached in the turn */
+    EVICT_URGENT_FACTOR = 8,      /* multiplies the steps while the cache is far above its limit */
+    ROW_BYTES_MIN = 64,           /* a typical small row with its overhead */
+    PREFETCH_DISTANCE = 16,       /* prefetch distance, in rows */
+    CACHED_VALUE_MAX = VXC_MIB    /* bytes; larger values are read from the store each time */
 };
 
 /* ---- creation and teardown ---- */

@@ -34,7 +34,7 @@ void vxc_table_free(struct vxc_table *table);
  * left for a later get to report. */
 void vxc_table_preload(struct vxc_table *table, uint64_t rows);
 
-/* Returns 0 with the body (borrowed until the next put, del or end_turn), or VXC_ENOTFOUND.
+/* Returns 0 with the body (borrowed until the next put, del or end of turn), or VXC_ENOTFOUND.
  * Corruption or a read error is latched: see vxc_table_error(). */
 int vxc_table_get(struct vxc_table *table, enum vxc_database db, struct vxc_slice key,
                   struct vxc_slice *body);

@@ -136,7 +136,7 @@ void vxc_context_prepare_exec(const struct vxc_cli *cli)
 
 /* ---- selection ---- */
 
-/* Returns NULL for the current context, and "" for none. */
+/* Returns the name from --context or the variable: NULL if neither is set, "" for no context. */
 static const char *find_name(const struct vxc_cli *cli)
 {
     const char *name = cli->value[VXC_OPTION_CONTEXT];

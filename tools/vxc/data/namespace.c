@@ -23,7 +23,8 @@ bool vxc_namespace_only_reads(const struct vxc_cli *cli)
 struct names {
     char *list[SUGGESTION_CANDIDATES_MAX];
     size_t count;
-    /* includes the default namespace; a user who cannot see that gets a filtered list */
+    /* the list includes the default namespace; otherwise the server has filtered it by the user's
+     * grants */
     bool is_complete;
 };
 

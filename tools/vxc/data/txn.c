@@ -138,7 +138,8 @@ static int encode_condition(struct vxc_typed *typed, struct vxc_condition_on *co
     return rv;
 }
 
-/* Encodes the operations for --type, or else checks that Vert.x could read the writes. */
+/* Encodes the operations for --type. Without it, checks on a terminal that Vert.x could read the
+ * writes. */
 static int prepare(struct vxc_txn *t, struct vxc_typed *typed,
                    uint64_t lost_ttls_ms[2][VXC_TRANSACTION_OPS_MAX])
 {

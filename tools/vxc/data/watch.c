@@ -24,7 +24,7 @@ struct watcher {
     bool is_session_lost;
     uint64_t disconnected_since_ms;             /* 0 while connected */
     char disconnect_reason[VXC_ERROR_TEXT_MAX]; /* cause of the disconnection */
-    bool is_outage_reported;                    /* the outage was reported */
+    bool is_outage_reported;
     struct vxc_buffer output;
     size_t written; /* bytes of `output` already written */
 };

@@ -104,9 +104,9 @@ static void check_clock(struct vxc_doctor *d)
     }
 }
 
-/* A node that holds its directory lock but does not respond is hung or starting. Otherwise no
- * response is a finding only for endpoints that the user set, because a directory may be checked
- * before a start. */
+/* A node that holds its directory lock but does not respond is hung or starting. Otherwise, a
+ * missing response is a finding only if the user set the endpoints, because a directory may be
+ * checked before its node starts. */
 static void check_response(struct vxc_doctor *d)
 {
     const bool has_responded = d->cause != VXC_FAILURE_OTHER && d->cause != VXC_FAILURE_DISCOVERING;

@@ -9,7 +9,7 @@
 #include <sys/resource.h>
 
 enum {
-    THROTTLED_PERCENT = 5, /* of scheduling periods, or one heartbeat in 20 */
+    THROTTLED_PERCENT = 5, /* of scheduling periods: about one heartbeat in 20 is delayed */
     PERIODS_MIN = 600,     /* one minute, because startup may use the whole quota */
 };
 

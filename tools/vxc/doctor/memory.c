@@ -10,7 +10,7 @@ enum {
     BUDGET_PERCENT_MAX = 80, /* of available memory; the rest is for connections and LMDB's files */
 };
 
-#define SWAP_WARNING_BYTES   (16ull * VXC_MIB)   /* less may be only idle pages */
+#define SWAP_WARNING_BYTES   (16ull * VXC_MIB)   /* smaller amounts may be just idle pages */
 #define HUGE_PAGES_MIN_BYTES (1024ull * VXC_MIB) /* table size from which huge pages matter */
 
 /* Compares the node's memory budget, twice its limit for cached rows, with the available memory. */

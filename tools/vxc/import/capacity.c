@@ -248,7 +248,8 @@ static int read_capacity(const struct vxc_import_input *input, struct capacity *
     c->disk = (struct resource){json_object_get(status, "disk_headroom_bytes") != NULL,
                                 vxc_status_number(status, "disk_headroom_bytes"), 0};
     json_decref(status);
-    /* A full disk accepts writes again only after net removals of this size. */
+    /* A full disk accepts writes again only after net removals of the shortfall plus the
+     * hysteresis. */
     if (vxc_cli_has(cli, VXC_OPTION_REPLACE) &&
         (shortfall > 0 ||
          (!exceeds(c->quota, (int64_t)input->name.size) && rejects_growth(input)))) {

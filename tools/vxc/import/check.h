@@ -34,8 +34,8 @@ int vxc_import_check_permission(struct vxc_import_input *input);
 
 /* ---- suspects.c ---- */
 
-/* A suspect is the first line of an object that is not validly tagged. `list` starts empty. Returns
- * whether the line was added; this needs no connection. */
+/* Adds the line to `list`, which starts empty, if it is a suspect: its object's first line without
+ * valid type tags. Returns whether it was added. Needs no connection. */
 bool vxc_import_note_suspect(struct vxc_buffer *list, const struct vxc_import_input *input,
                              const struct vxc_entry_line *line);
 /* Samples the object of each suspect, and refuses or warns as typed/guard.h describes. */

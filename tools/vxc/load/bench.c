@@ -275,7 +275,7 @@ static int run_bench(struct vxc_cli *cli)
     static struct vxc_load_report result; /* static because of its 32 KiB histogram */
     int rv = read_options(cli, &options);
 
-    rv = rv != 0 ? rv : vxc_cli_client(cli); /* finds a reachable endpoint */
+    rv = rv != 0 ? rv : vxc_cli_client(cli);
     if (rv != 0) {
         return rv;
     }

@@ -69,10 +69,11 @@ struct load {
     unsigned running; /* connections past the handshake */
     unsigned done;
     enum phase phase;
-    unsigned window, window_max; /* requests in flight per connection: in this phase, in any */
-    uint64_t issued, answered;   /* requests in this phase */
-    uint64_t began_ns, end_ns;   /* of the measurement; UINT64_MAX = no time limit */
-    uint64_t now_ns;             /* when the connection's turn began */
+    /* requests in flight per connection: in this phase, and at most in any phase */
+    unsigned window, window_max;
+    uint64_t issued, answered; /* requests in this phase */
+    uint64_t began_ns, end_ns; /* of the measurement; UINT64_MAX = no time limit */
+    uint64_t now_ns;           /* when the connection's turn began */
     uint64_t last_receive_ns;
     uint64_t last_success_ns; /* time of the last turn with a successful operation */
     uint64_t second_end_ns;   /* end of the second being counted */

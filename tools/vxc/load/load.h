@@ -28,7 +28,7 @@
     X(MAP_PUT, "map-put")                                                                          \
     X(MAP_GET, "map-get")                                                                          \
     X(COUNTER_ADD, "counter-add")                                                                  \
-    X(LOCK, "lock")   /* alternates acquire and release of a lock per connection */                \
+    X(LOCK, "lock")   /* a lock per connection; acquire and release each count as one */           \
     X(MIXED, "mixed") /* 70% get, 20% put, 10% counter add */                                      \
     X(PING, "ping")
 
@@ -72,7 +72,7 @@ struct vxc_load_report {
         error_kinds[VXC_LOAD_ERROR_KINDS_MAX]; /* in order of first occurrence */
     unsigned error_kinds_count;
     double seconds;
-    uint64_t stall_ns;    /* longest time without a successful operation */
+    uint64_t stall_ns;    /* longest wait for the next successful operation */
     uint64_t *per_second; /* successes of each whole second; owned */
     size_t per_second_count;
     struct vxc_histogram latency_ns;

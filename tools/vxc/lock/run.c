@@ -23,8 +23,8 @@ struct front {
     int signals;
     struct vxc_descendants_spared spared; /* children that predate the supervisor */
     bool is_subreaper;                    /* adopts the supervisor's orphans */
-    bool sigterm_sent;                    /* because the supervisor is unresponsive */
-    bool interrupted;                     /* by Ctrl-C */
+    bool sigterm_sent;         /* to the command, because the supervisor is unresponsive */
+    bool interrupted;          /* by Ctrl-C */
     int quit_signal;           /* a terminating signal received before the lock; 0 = none */
     uint64_t quit_deadline_ms; /* by then the supervisor must have left the lock's queue */
 };

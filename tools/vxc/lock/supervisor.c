@@ -444,8 +444,8 @@ int vxc_lock_supervise(struct vxc_cli *cli, struct vxc_lock_wait *wait,
         rv = fork_command(&k, inherited, &gate);
     }
     if (rv == 0) {
-        (void)signal(SIGPIPE, SIG_IGN);          /* a closed stderr must not kill us */
-        (void)setsid();                          /* fails only for a process group leader */
+        (void)signal(SIGPIPE, SIG_IGN); /* a closed stderr must not kill us */
+        (void)setsid();                 /* cannot fail: we are not a process group leader */
         (void)prctl(PR_SET_NAME, "lock keeper"); /* so that `killall -9 vxc` misses it */
         (void)prctl(PR_SET_CHILD_SUBREAPER, 1);  /* supported since Linux 3.4 */
         /* wakes us up, or interrupts the wait for the lock */

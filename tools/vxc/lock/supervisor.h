@@ -7,7 +7,8 @@
  *   command     the supervisor's child, in the front's process group, as if exec'd by the front.
  *
  * The front kills everything if the supervisor is killed or does not report a renewal in time. Both
- * adopt the command's orphans (PR_SET_CHILD_SUBREAPER).
+ * adopt the command's orphans (PR_SET_CHILD_SUBREAPER). In ps and in messages, the supervisor is
+ * called "lock keeper".
  */
 #ifndef VXC_TOOLS_VXC_LOCK_SUPERVISOR_H
 #define VXC_TOOLS_VXC_LOCK_SUPERVISOR_H
@@ -19,7 +20,7 @@
 
 /* Memory shared by the front and the supervisor. Times are from vxc_lock_now_ms(). */
 struct vxc_lock_shared {
-    _Atomic bool server_is_local;      /* so it is suspended together with this host */
+    _Atomic bool server_is_local;      /* the server is on this host, and is suspended with it */
     struct vxc_session_handle session; /* the lock's session; valid once `command_pid` is set */
     _Atomic int64_t command_pid;       /* 0 until the command runs */
     _Atomic int killed_by;             /* the signal that killed the command, or 0 */

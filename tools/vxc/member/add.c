@@ -90,7 +90,7 @@ static int put_host(struct vxc_buffer *out, const struct vxc_endpoint *endpoint,
 
 /* Settings of the existing members that the new node must share. */
 struct shared_settings {
-    bool secret; /* required off loopback */
+    bool secret; /* the members use a shared secret, as they must off loopback */
     bool tls;
     bool require_auth;
     char admin_name[VXC_USER_NAME_SIZE_MAX + 1]; /* "" = the default */
@@ -423,8 +423,8 @@ static int await_member(struct vxc_cli *cli, uint64_t id)
     return rv;
 }
 
-/* Checks that the voters can reach `address`, which a primary before 0.3.0 omits. Returns 0, or an
- * exit status after a message. */
+/* Checks that the voters can reach `address`, because a primary before 0.3.0 does not check it.
+ * Returns 0, or an exit status after a message. */
 static int check_reachable(struct vxc_cli *cli, const char *address,
                            const struct vxc_members *members)
 {

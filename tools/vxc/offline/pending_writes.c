@@ -36,7 +36,7 @@ bool vxc_has_running_node(const char *data)
     (void)snprintf(path, sizeof path, "%s/lock", data);
     fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0) {
-        return errno == EACCES; /* the writer may be a running node, which would never finish */
+        return errno == EACCES; /* assume a running node: waiting for its writes would never end */
     }
     locked = !vxc_share_directory_lock(fd);
     (void)close(fd); /* releases the lock; a starting node retries */

@@ -14,7 +14,8 @@
 int vxc_history_open(void (*each)(void *data, const char *line), void *data, int *error);
 /* Adds a line unless it may hold a secret. */
 void vxc_history_add(int fd, const char *line);
-/* Whether the line must not be saved, because it begins with a space or mentions a secret. */
+/* Whether the line must not be saved: it begins with a space, contains a newline or mentions a
+ * secret. */
 bool vxc_history_is_secret(const char *line);
 
 #endif

@@ -231,8 +231,8 @@ struct checkpoint {
     bool equal;      /* all digests are equal */
 };
 
-/* Returns the index of a node's digest: its checkpoint if that is recent enough, else its last
- * commit. */
+/* Returns the index of a node's digest: its checkpoint if that is at `at_least` or later, else its
+ * last LMDB commit. */
 static uint64_t digest_index(const json_t *status, uint64_t at_least, const char **digest)
 {
     const uint64_t index = vxc_status_number(status, "checkpoint_index");

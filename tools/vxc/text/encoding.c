@@ -53,7 +53,7 @@ int vxc_encoding_convert(enum vxc_encoding from, struct vxc_slice text, size_t *
 struct vxc_slice vxc_encoding_skip_bom(struct vxc_slice text)
 {
     while (vxc_slice_has_prefix(
-        text, vxc_slice_of_string("\xef\xbb\xbf"))) { /* a conversion may have added a second one */
+        text, vxc_slice_of_string("\xef\xbb\xbf"))) { /* a conversion may have added a second BOM */
         text = vxc_slice(text.data + 3, text.size - 3);
     }
     return text;

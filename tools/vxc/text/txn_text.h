@@ -1,4 +1,4 @@
-/* Parses the JSON text of a transaction, as described in txn.c, into a request.
+/* Parses the JSON text of a transaction, as described in data/txn.c, into a request.
  *
  * No member is ignored: unknown ones are rejected, and if a condition has several comparisons, all
  * must hold.

@@ -89,7 +89,7 @@ static json_t *member_json(const struct vxc_top_monitor *monitor,
     if (m->status != NULL) {
         put_member_stats(object, monitor, m);
     }
-    /* The error of a failed request replaces "no answer", but follows what the primary reports. */
+    /* A failed request's error replaces the summary "no answer", and is appended to any other. */
     const char *error = m->status == NULL ? m->err.text : "";
     summary = error[0] != '\0' && strcmp(summary, "no answer") == 0 ? "" : summary;
     (void)snprintf(problem, sizeof problem, "%s%s%s", summary,

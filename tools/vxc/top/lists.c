@@ -244,7 +244,8 @@ static void on_notice(void *data, const struct vxc_notice *notice)
     struct vxc_top_lists *l = data;
 
     l->response_count +=
-        notice->type == VXC_NOTICE_CONNECTED ? 2 : 0; /* the hello and the member list */
+        /* connecting takes two responses: hello and member list */
+        notice->type == VXC_NOTICE_CONNECTED ? 2 : 0;
 }
 
 static int create_client(struct vxc_top_lists *l, struct vxc_bytes name, struct vxc_client **client)

@@ -412,7 +412,9 @@ static bool resolve_identity(struct vxc_typed *t, const struct vxc_request *requ
         return encode_as(t, a, tags[0], text);
     }
     t->is_found = false;
-    if (is_stored_form) { /* Java's text of a Double or Float depends on its version */
+    if (is_stored_form) {
+        /* Normalize the text, except for Double and Float, whose text depends on the Java
+         * version. */
         (void)(strchr("lihyja", given.tag) != NULL && encode_as(t, a, given.tag, text));
         return true;
     }

@@ -48,7 +48,9 @@ int vxc_grant_parse(const char *text, struct vxc_buffer *out)
     grant.namespace_name = vxc_buffer_slice(&namespace_name);
     grant.prefix = vxc_slice_of_string(text[0] == '/' ? text + 1 : "");
     if (rv == 0 && text[0] == '/' && (text[1] == '\0' || grant.level == VXC_LEVEL_ADMIN)) {
-        rv = VXC_EINVAL; /* an empty prefix, or a prefix with admin, which covers sessions */
+        /* the prefix is empty, or the level is admin, which applies to sessions rather than
+         * names */
+        rv = VXC_EINVAL;
     }
     rv = rv != 0 ? rv : vxc_grant_encode(&grant, out);
     out->size = rv != 0 ? before : out->size;

@@ -175,7 +175,8 @@ static int add_owners(struct vxc_view *view, struct candidates *c)
 static int find_candidates(struct vxc_view *view, struct candidates *c)
 {
     void *data = view->data;
-    int rv = VXC_EKIND; /* also a pre-0.5.0 server's response to a usage request */
+    /* VXC_EKIND selects the full list; a server before 0.5.0 also returns it for a usage request */
+    int rv = VXC_EKIND;
 
     view->data = c;
     if (view->is_operator && c->kind != VXC_OBJECT_NAMESPACE) {

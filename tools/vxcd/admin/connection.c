@@ -180,7 +180,7 @@ static void add_connection(struct connections *all, struct evhttp_connection *ht
     *c = (struct connection){.all = all, .http = http, .stream = stream};
     evhttp_connection_set_closecb(http, on_close, c);
     if (getpeername(fd, (struct sockaddr *)&peer, &peer_size) == 0) {
-        /* fails if the peer reset the connection */
+        /* getpeername() fails if the peer has reset the connection */
         c->visitor = visitors_add(&all->visitors, c, (struct sockaddr *)&peer);
     }
     c->deadline = evtimer_new(bufferevent_get_base(stream), on_deadline, c);

@@ -60,7 +60,7 @@ int listen_on(const char *address, bool has_tls, int backlog, int *out, struct v
     }
     fd = socket(bind_address.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     /* The address may be assigned later; the node's startup waits for it, or fails. */
-    /* on failure, bind() reports the error */
+    /* if this fails, bind() rejects an unassigned address */
     (void)setsockopt(fd, IPPROTO_IP, IP_FREEBIND, &yes, sizeof yes);
     if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes) != 0 ||
         bind(fd, (const struct sockaddr *)&bind_address,

@@ -5,7 +5,7 @@
 #include "page_text.h"
 
 enum {
-    LOCK_REQUESTS_MAX = 3,      /* fewer than for other lists, because locks are polled */
+    LOCK_REQUESTS_MAX = 3,      /* fewer than for other lists, because the web UI polls the locks */
     SESSIONS_PER_REQUEST = 250, /* sessions searched for nodes; each node costs two more requests */
     CONSUMERS_MAX = 20,         /* nodes listed per address */
     NODE_INFO_MAX = 16384       /* bytes of a node's info that are parsed as JSON */

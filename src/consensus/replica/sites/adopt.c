@@ -201,7 +201,7 @@ void vxc_replica_begin_adoption(struct vxc_replica *replica,
         .raised_term = a->raised_term,
     };
     if (source->id == replica->options.node_id) {
-        /* otherwise this node would be a participant, and its log would be kept */
+        /* this node is its own source only if it cannot store, and so is not a participant */
         a->failure = REASON_NO_SPACE;
     } else if ((r->flags & VXC_SURVEY_SENDS_LOG) == 0) {
         a->failure = "that member runs an earlier release";
