@@ -87,24 +87,25 @@ static bool members_support_version(void *data, uint8_t version)
     return n->cluster != NULL && vxc_cluster_version(n->cluster) >= version;
 }
 
-static bool certificate_of(void *data, struct vxc_conn *conn, struct vxc_client_certificate *shown)
+static bool certificate_of(void *data, struct vxc_conn *conn,
+                           struct vxc_client_certificate *certificate)
 {
     const struct vxc_client_certificate *given = vxc_conn_peer_certificate(conn);
     const struct vxc_tls_stream *tls = vxc_conn_tls(conn);
 
     (void)data;
     if (given != NULL) { /* an in-process connection on behalf of a client */
-        *shown = *given;
+        *certificate = *given;
         return true;
     }
     if (tls == NULL || !vxc_tls_stream_has_peer(tls)) {
         return false;
     }
-    vxc_tls_stream_names(tls, shown->names, sizeof shown->names);
-    shown->problem = vxc_tls_stream_problem(tls);
-    if (!vxc_tls_stream_fingerprint(tls, shown->fingerprint) ||
-        !vxc_tls_stream_key_fingerprint(tls, shown->key)) {
-        shown->problem = "the node ran out of memory while checking it";
+    vxc_tls_stream_names(tls, certificate->names, sizeof certificate->names);
+    certificate->problem = vxc_tls_stream_problem(tls);
+    if (!vxc_tls_stream_fingerprint(tls, certificate->fingerprint) ||
+        !vxc_tls_stream_key_fingerprint(tls, certificate->key)) {
+        certificate->problem = "the node ran out of memory while checking it";
     }
     return true;
 }

@@ -34,18 +34,18 @@ enum {
 #undef X
     PERMISSION_OF_COUNTER_COMPARE_AND_SET = PERMISSION_OF_COUNTER_CAS,
     PERMISSION_OF_LOCK_GET = PERMISSION_OF_LOCK_INFO,
-#define S(NAME, OP) RIGHT_OF_##NAME = PERMISSION_OF_##OP,
+#define S(NAME, OP) REQUEST_PERMISSION_##NAME = PERMISSION_OF_##OP,
     VXC_REQUEST_MAP(C, R, S, A)
 #undef S
 };
 #undef C
 #undef R
 
-#define RIGHT_READ(NAME)   RIGHT_OF_##NAME
-#define RIGHT_WRITE(NAME)  RIGHT_OF_##NAME
-#define RIGHT_REPLY(NAME)  0
-#define RIGHT_EVENT(NAME)  0
-#define RIGHT_RECORD(NAME) 0
+#define ROLE_PERMISSION_READ(NAME)   REQUEST_PERMISSION_##NAME
+#define ROLE_PERMISSION_WRITE(NAME)  REQUEST_PERMISSION_##NAME
+#define ROLE_PERMISSION_REPLY(NAME)  0
+#define ROLE_PERMISSION_EVENT(NAME)  0
+#define ROLE_PERMISSION_RECORD(NAME) 0
 
 /* Every field of a regular request has an argument. */
 #define F(owner, TYPE, name) 0,
@@ -75,7 +75,7 @@ VXC_MESSAGE_MAP(M)
 
 #define M(kind, NAME, name, role, reply)                                                           \
     {(kind),          #name,                                                                       \
-     VXC_ROLE_##role, RIGHT_##role(NAME),                                                          \
+     VXC_ROLE_##role, ROLE_PERMISSION_##role(NAME),                                                \
      KIND_OF_##reply, sizeof fields_of_##name / sizeof fields_of_##name[0] - 1,                    \
      fields_of_##name},
 static const struct vxc_message_schema schemas[] = {VXC_MESSAGE_MAP(M)};

@@ -19,8 +19,8 @@ struct vxc_feed_cursor {
     struct vxc_subscriber *subscriber;
     struct vxc_chain *chain;    /* NULL once closed: it is freed after delivering up to `last` */
     struct vxc_feed_link *link; /* the next to deliver; NULL while idle */
-    struct vxc_replay *replay;  /* owned; used instead of chain and link */
-    uint64_t sequence;          /* with `watch`, the key in the heap */
+    struct vxc_watch_replay *replay; /* owned; used instead of chain and link */
+    uint64_t sequence;               /* with `watch`, the key in the heap */
     uint64_t watch;
     uint64_t last;
     uint32_t list_readers; /* the chain's count when the cursor was closed */
@@ -172,7 +172,7 @@ static struct vxc_feed_cursor *cursor_open(struct vxc_subscriber *subscriber,
 static void cursor_free(struct vxc_feed_cursor *cursor)
 {
     link_release(feed_of(cursor->subscriber), cursor->link);
-    vxc_replay_free(cursor->replay);
+    vxc_watch_replay_free(cursor->replay);
     vxc_free(cursor);
 }
 
@@ -195,7 +195,7 @@ static void advance(struct vxc_subscriber *subscriber)
     struct vxc_feed_link *done = cursor->link;
 
     if (cursor->replay != NULL) {
-        vxc_replay_pop(cursor->replay);
+        vxc_watch_replay_pop(cursor->replay);
         return;
     }
     cursor->link = done->next != NULL && done->next->sequence <= cursor->last ? done->next : NULL;
@@ -362,9 +362,9 @@ void vxc_subscriber_start(struct vxc_subscriber *subscriber, uint64_t session)
 int vxc_subscriber_replay(struct vxc_subscriber *subscriber, uint64_t last_index)
 {
     struct vxc_fsm *fsm = subscriber->fsm;
-    struct vxc_replay *replay = NULL;
-    const int rv = vxc_replay_create(fsm, vxc_session_find(fsm, subscriber->session),
-                                     subscriber->session, last_index, &replay);
+    struct vxc_watch_replay *replay = NULL;
+    const int rv = vxc_watch_replay_create(fsm, vxc_session_find(fsm, subscriber->session),
+                                           subscriber->session, last_index, &replay);
 
     if (replay != NULL) {
         struct vxc_feed_cursor *cursor = vxc_must_calloc(1, sizeof *cursor);
@@ -433,7 +433,7 @@ static enum vxc_feed_status peek(struct vxc_subscriber *subscriber, struct next 
                    ? VXC_FEED_LOST
                    : VXC_FEED_EVENT;
     }
-    status = vxc_replay_peek(cursor->replay, &next->record, &watch);
+    status = vxc_watch_replay_peek(cursor->replay, &next->record, &watch);
     next->watch = watch != NULL ? watch->id : 0;
     next->detail = watch != NULL ? watch->detail : VXC_DETAIL_NONE;
     next->list_readers =

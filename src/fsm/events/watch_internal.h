@@ -91,17 +91,18 @@ bool vxc_member_list_is_superseded(const struct vxc_fsm *fsm, const struct vxc_e
 
 /* ---- watch_replay.c: incremental replay of the events that a session missed ---- */
 
-struct vxc_replay;
+struct vxc_watch_replay;
 
 /* Returns VXC_ERESYNC if the history lacks some missed events. *replay is NULL if there is nothing
  * to replay. */
-int vxc_replay_create(struct vxc_fsm *fsm, struct vxc_session *session, uint64_t id,
-                      uint64_t last_index, struct vxc_replay **replay);
-void vxc_replay_free(struct vxc_replay *replay);
+int vxc_watch_replay_create(struct vxc_fsm *fsm, struct vxc_session *session, uint64_t id,
+                            uint64_t last_index, struct vxc_watch_replay **replay);
+void vxc_watch_replay_free(struct vxc_watch_replay *replay);
 /* VXC_FEED_EVENT with the next event, borrowed until pop, and its watch (NULL for an event to the
  * session itself); VXC_FEED_AGAIN, VXC_FEED_EMPTY or VXC_FEED_LOST. */
-enum vxc_feed_status vxc_replay_peek(struct vxc_replay *replay, struct vxc_event_record **record,
-                                     const struct vxc_watch **watch);
-void vxc_replay_pop(struct vxc_replay *replay);
+enum vxc_feed_status vxc_watch_replay_peek(struct vxc_watch_replay *replay,
+                                           struct vxc_event_record **record,
+                                           const struct vxc_watch **watch);
+void vxc_watch_replay_pop(struct vxc_watch_replay *replay);
 
 #endif

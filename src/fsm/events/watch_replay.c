@@ -30,7 +30,7 @@ struct replay_watch {
     uint64_t id;
 };
 
-struct vxc_replay {
+struct vxc_watch_replay {
     struct vxc_fsm *fsm;
     uint64_t session;
     uint32_t removals;             /* the session's count of removed watches at the start */
@@ -46,7 +46,7 @@ struct vxc_replay {
     size_t recipient_next;
 };
 
-static uint64_t complete_after(const struct vxc_replay *replay, const struct source *source)
+static uint64_t complete_after(const struct vxc_watch_replay *replay, const struct source *source)
 {
     const struct vxc_watch_set *set = replay->fsm->watches;
 
@@ -56,7 +56,7 @@ static uint64_t complete_after(const struct vxc_replay *replay, const struct sou
 
 /* ---- starting ---- */
 
-static void require_source(struct vxc_replay *replay, bool is_ring, uint64_t namespace_id,
+static void require_source(struct vxc_watch_replay *replay, bool is_ring, uint64_t namespace_id,
                            uint64_t after)
 {
     struct source *source = replay->sources;
@@ -75,7 +75,8 @@ static void require_source(struct vxc_replay *replay, bool is_ring, uint64_t nam
 }
 
 /* Collects the session's watches. Returns false if an event that a watch needs has expired. */
-static bool add_watches(struct vxc_replay *replay, struct vxc_session *session, uint64_t last_index)
+static bool add_watches(struct vxc_watch_replay *replay, struct vxc_session *session,
+                        uint64_t last_index)
 {
     const size_t count =
         (size_t)vxc_session_owned_count(replay->fsm, replay->session, VXC_OWNED_WATCH);
@@ -100,10 +101,10 @@ static bool add_watches(struct vxc_replay *replay, struct vxc_session *session, 
     return complete;
 }
 
-int vxc_replay_create(struct vxc_fsm *fsm, struct vxc_session *session, uint64_t id,
-                      uint64_t last_index, struct vxc_replay **created)
+int vxc_watch_replay_create(struct vxc_fsm *fsm, struct vxc_session *session, uint64_t id,
+                            uint64_t last_index, struct vxc_watch_replay **created)
 {
-    struct vxc_replay *replay = vxc_must_calloc(1, sizeof *replay);
+    struct vxc_watch_replay *replay = vxc_must_calloc(1, sizeof *replay);
     /* A last_index above the applied index comes from a different log history. */
     bool complete = last_index <= fsm->applied_index;
 
@@ -127,14 +128,14 @@ int vxc_replay_create(struct vxc_fsm *fsm, struct vxc_session *session, uint64_t
     }
     complete = complete || VXC_PLANTED(resync_not_told);
     if (!complete || replay->source_count == 0) {
-        vxc_replay_free(replay);
+        vxc_watch_replay_free(replay);
         replay = NULL;
     }
     *created = replay;
     return complete ? 0 : VXC_ERESYNC;
 }
 
-void vxc_replay_free(struct vxc_replay *replay)
+void vxc_watch_replay_free(struct vxc_watch_replay *replay)
 {
     if (replay == NULL) {
         return;
@@ -161,7 +162,7 @@ static int compare_u64(const void *a, const void *b) /* also replay_watch, by it
 }
 
 /* Adds `watch` if it watches `topic` or, when `keys` is set, one of its keys. */
-static void add_recipient(struct vxc_replay *replay, const struct vxc_watch *watch,
+static void add_recipient(struct vxc_watch_replay *replay, const struct vxc_watch *watch,
                           const struct vxc_topic *topic, bool keys)
 {
     if ((watch->topic == topic || (keys && watch->topic->object == topic)) &&
@@ -170,7 +171,8 @@ static void add_recipient(struct vxc_replay *replay, const struct vxc_watch *wat
     }
 }
 
-static void add_recipients(struct vxc_replay *replay, const struct vxc_topic *topic, bool keys)
+static void add_recipients(struct vxc_watch_replay *replay, const struct vxc_topic *topic,
+                           bool keys)
 {
     size_t low = 0;
     size_t high = keys ? 0 : replay->watch_count;
@@ -192,7 +194,7 @@ static void add_recipients(struct vxc_replay *replay, const struct vxc_topic *to
     }
 }
 
-static void find_recipients(struct vxc_replay *replay)
+static void find_recipients(struct vxc_watch_replay *replay)
 {
     const struct vxc_topics *topics = &replay->fsm->watches->topics;
     const struct vxc_event *event = &replay->record->event;
@@ -218,7 +220,7 @@ static void find_recipients(struct vxc_replay *replay)
 /* ---- reading ---- */
 
 /* Finds the next event of a source. Returns false if it may have been dropped. */
-static bool find_next_event(struct vxc_replay *replay, struct source *source)
+static bool find_next_event(struct vxc_watch_replay *replay, struct source *source)
 {
     struct vxc_watch_set *set = replay->fsm->watches;
     const uint64_t now = complete_after(replay, source);
@@ -242,7 +244,7 @@ static bool find_next_event(struct vxc_replay *replay, struct source *source)
 }
 
 /* Reads the next event, merging the sources by position. */
-static enum vxc_feed_status read_next(struct vxc_replay *replay)
+static enum vxc_feed_status read_next(struct vxc_watch_replay *replay)
 {
     struct source *first = NULL;
 
@@ -272,15 +274,16 @@ static enum vxc_feed_status read_next(struct vxc_replay *replay)
 
 /* Whether the session still has all its watches. A removed watch's missed events cannot be
  * identified. */
-static bool has_all_watches(const struct vxc_replay *replay)
+static bool has_all_watches(const struct vxc_watch_replay *replay)
 {
     struct vxc_session *session = vxc_session_find_open(replay->fsm, replay->session);
 
     return session != NULL && vxc_session_watches(session)->removals == replay->removals;
 }
 
-enum vxc_feed_status vxc_replay_peek(struct vxc_replay *replay, struct vxc_event_record **record,
-                                     const struct vxc_watch **watch)
+enum vxc_feed_status vxc_watch_replay_peek(struct vxc_watch_replay *replay,
+                                           struct vxc_event_record **record,
+                                           const struct vxc_watch **watch)
 {
     if (!has_all_watches(replay)) {
         return VXC_FEED_LOST;
@@ -293,7 +296,7 @@ enum vxc_feed_status vxc_replay_peek(struct vxc_replay *replay, struct vxc_event
     return VXC_FEED_EVENT;
 }
 
-void vxc_replay_pop(struct vxc_replay *replay)
+void vxc_watch_replay_pop(struct vxc_watch_replay *replay)
 {
     replay->recipient_next++;
 }

@@ -119,13 +119,13 @@ const char *vxc_session_find_forbidden(struct vxc_fsm *fsm, uint64_t id, void *d
 bool vxc_session_may_have_events(struct vxc_fsm *fsm, uint64_t id, struct vxc_index_range range)
 {
     struct vxc_session *session = vxc_session_find_open(fsm, id);
-    struct vxc_replay *replay;
+    struct vxc_watch_replay *replay;
     bool may_have = true;
 
     if (range.after >= range.until || session == NULL) {
         return false;
     }
-    if (vxc_replay_create(fsm, session, id, range.after, &replay) != 0) {
+    if (vxc_watch_replay_create(fsm, session, id, range.after, &replay) != 0) {
         return true;
     }
     if (replay == NULL) {
@@ -134,7 +134,7 @@ bool vxc_session_may_have_events(struct vxc_fsm *fsm, uint64_t id, struct vxc_in
     for (int step = 0; step < SEARCH_STEPS_MAX; step++) {
         struct vxc_event_record *record;
         const struct vxc_watch *watch;
-        const enum vxc_feed_status status = vxc_replay_peek(replay, &record, &watch);
+        const enum vxc_feed_status status = vxc_watch_replay_peek(replay, &record, &watch);
 
         fsm->extra_work++;
         if (status != VXC_FEED_AGAIN) {
@@ -143,6 +143,6 @@ bool vxc_session_may_have_events(struct vxc_fsm *fsm, uint64_t id, struct vxc_in
             break;
         }
     }
-    vxc_replay_free(replay);
+    vxc_watch_replay_free(replay);
     return may_have;
 }

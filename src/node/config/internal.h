@@ -99,7 +99,7 @@ bool vxc_config_path_is_within(const char *path, const char *directory);
 enum vxc_given_rank { NOT_GIVEN, BY_SERVICE_LINK, BY_FILE, BY_ENVIRONMENT, BY_FLAG, BY_PROGRAM };
 
 /* For each option, the value from the highest-ranking source. Within one source, the last wins. */
-struct vxc_given_option {
+struct vxc_given_options {
     struct {
         enum vxc_given_rank rank;
         const char *value;    /* borrowed */
@@ -111,28 +111,28 @@ struct vxc_given_option {
     const struct vxc_config_collector *collector; /* may be NULL */
 };
 
-void vxc_given_record(struct vxc_given_option *given, const struct vxc_option *o,
+void vxc_given_record(struct vxc_given_options *given, const struct vxc_option *o,
                       enum vxc_given_rank rank, const char *value);
-void vxc_given_record_line(struct vxc_given_option *given, const struct vxc_option *o,
+void vxc_given_record_line(struct vxc_given_options *given, const struct vxc_option *o,
                            unsigned line, const char *value);
 /* Records the options in the environment. With `embedded`, short variable names also count, and
  * values point into the environment unconverted. */
-void vxc_given_record_environment(struct vxc_given_option *given, bool embedded);
+void vxc_given_record_environment(struct vxc_given_options *given, bool embedded);
 /* Records the options in argv, and sets config->help and config->version. VXC_EINVAL. */
-int vxc_given_record_flags(struct vxc_given_option *given, int argc, char **argv,
+int vxc_given_record_flags(struct vxc_given_options *given, int argc, char **argv,
                            struct vxc_config *config, struct vxc_error *err);
 /* Describes a value's source: "default", "--port", "VERTX_CLUSTER_PORT", "vxcd.conf:3". */
-void vxc_given_origin(const struct vxc_given_option *given, const struct vxc_option *o,
+void vxc_given_origin(const struct vxc_given_options *given, const struct vxc_option *o,
                       char text[VXC_ERROR_TEXT_MAX]);
 /* Sets one option to its given value. */
-int vxc_given_apply(const struct vxc_given_option *given, const struct vxc_option *o,
+int vxc_given_apply(const struct vxc_given_options *given, const struct vxc_option *o,
                     struct vxc_config *config, struct vxc_error *err);
 /* Overwrites all given options in *config, which borrows the strings. */
-int vxc_given_apply_all(struct vxc_given_option *given, struct vxc_config *config,
+int vxc_given_apply_all(struct vxc_given_options *given, struct vxc_config *config,
                         struct vxc_error *err);
-void vxc_given_free(struct vxc_given_option *given);
+void vxc_given_free(struct vxc_given_options *given);
 
-enum vxc_given_rank vxc_given_rank_of(const struct vxc_given_option *given, const char *name);
+enum vxc_given_rank vxc_given_rank_of(const struct vxc_given_options *given, const char *name);
 /* The source of an option's applied value. */
 enum vxc_given_rank vxc_config_source(const struct vxc_config *config, const char *name);
 

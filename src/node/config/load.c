@@ -13,7 +13,7 @@
 static int on_setting(void *data, unsigned line, const char *name, const char *value,
                       struct vxc_error *err)
 {
-    struct vxc_given_option *given = data;
+    struct vxc_given_options *given = data;
     const struct vxc_option *o = vxc_option_find_any_spelling(name);
 
     if (o == NULL) {
@@ -33,7 +33,7 @@ static bool name_equals(const char *name, size_t size, const char *word)
     return size == strlen(word) && memcmp(name, word, size) == 0;
 }
 
-int vxc_given_record_flags(struct vxc_given_option *given, int argc, char **argv,
+int vxc_given_record_flags(struct vxc_given_options *given, int argc, char **argv,
                            struct vxc_config *config, struct vxc_error *err)
 {
     for (int i = 1; i < argc; i++) {
@@ -103,7 +103,7 @@ void vxc_config_free(struct vxc_config *config)
 
 /* Applies the given values and those of the file at given->path: all of them or none. Frees
  * *given. */
-static int apply(struct vxc_given_option *given, struct vxc_config *config, struct vxc_error *err)
+static int apply(struct vxc_given_options *given, struct vxc_config *config, struct vxc_error *err)
 {
     struct vxc_buffer text = {0}; /* contents of the file */
     struct vxc_config next = *config;
@@ -136,7 +136,7 @@ static int find(const char *operation, const char *name, const struct vxc_option
 int vxc_config_set(struct vxc_config *config, const char *name, const char *value,
                    struct vxc_error *err)
 {
-    struct vxc_given_option given = {0};
+    struct vxc_given_options given = {0};
     const struct vxc_option *o;
 
     if (find("vxc_config_set", name, &o, err) != 0) {
@@ -183,7 +183,7 @@ void vxc_config_set_log(struct vxc_config *config, void *data,
 
 int vxc_config_read_file(struct vxc_config *config, const char *path, struct vxc_error *err)
 {
-    struct vxc_given_option given = {.path = path};
+    struct vxc_given_options given = {.path = path};
 
     return path == NULL ? vxc_error_set(err, VXC_EINVAL, "vxc_config_read_file: the path is NULL")
                         : apply(&given, config, err);
@@ -191,7 +191,7 @@ int vxc_config_read_file(struct vxc_config *config, const char *path, struct vxc
 
 int vxc_config_read_environment(struct vxc_config *config, struct vxc_error *err)
 {
-    struct vxc_given_option given = {0};
+    struct vxc_given_options given = {0};
 
     vxc_given_record_environment(&given, false);
     return apply(&given, config, err);
@@ -200,7 +200,7 @@ int vxc_config_read_environment(struct vxc_config *config, struct vxc_error *err
 int vxc_config_read_arguments(struct vxc_config *config, int argc, char **argv,
                               struct vxc_error *err)
 {
-    struct vxc_given_option given = {0};
+    struct vxc_given_options given = {0};
     const int rv = vxc_given_record_flags(&given, argc, argv, config, err);
 
     if (rv != 0 || config->help || config->version) {

@@ -24,7 +24,7 @@ static const char *short_name(const struct vxc_option *o)
     return NULL;
 }
 
-void vxc_given_record(struct vxc_given_option *given, const struct vxc_option *o,
+void vxc_given_record(struct vxc_given_options *given, const struct vxc_option *o,
                       enum vxc_given_rank rank, const char *value)
 {
     const size_t at = (size_t)(o - vxc_option_table);
@@ -35,7 +35,7 @@ void vxc_given_record(struct vxc_given_option *given, const struct vxc_option *o
     }
 }
 
-void vxc_given_record_line(struct vxc_given_option *given, const struct vxc_option *o,
+void vxc_given_record_line(struct vxc_given_options *given, const struct vxc_option *o,
                            unsigned line, const char *value)
 {
     vxc_given_record(given, o, BY_FILE, value);
@@ -66,7 +66,7 @@ static const char *strip_trailing_newlines(const char *value, char **copy)
     return value;
 }
 
-void vxc_given_record_environment(struct vxc_given_option *given, bool embedded)
+void vxc_given_record_environment(struct vxc_given_options *given, bool embedded)
 {
     for (size_t i = 0; i < vxc_option_count; i++) {
         const struct vxc_option *o = &vxc_option_table[i];
@@ -92,7 +92,7 @@ void vxc_given_record_environment(struct vxc_given_option *given, bool embedded)
     }
 }
 
-void vxc_given_origin(const struct vxc_given_option *given, const struct vxc_option *o,
+void vxc_given_origin(const struct vxc_given_options *given, const struct vxc_option *o,
                       char text[VXC_ERROR_TEXT_MAX])
 {
     const size_t at = (size_t)(o - vxc_option_table);
@@ -120,7 +120,7 @@ void vxc_given_origin(const struct vxc_given_option *given, const struct vxc_opt
     }
 }
 
-int vxc_given_apply(const struct vxc_given_option *given, const struct vxc_option *o,
+int vxc_given_apply(const struct vxc_given_options *given, const struct vxc_option *o,
                     struct vxc_config *config, struct vxc_error *err)
 {
     const size_t at = (size_t)(o - vxc_option_table);
@@ -151,7 +151,7 @@ int vxc_given_apply(const struct vxc_given_option *given, const struct vxc_optio
     return vxc_option_set(config, o, where, value, err);
 }
 
-void vxc_given_free(struct vxc_given_option *given)
+void vxc_given_free(struct vxc_given_options *given)
 {
     for (size_t i = 0; i < vxc_option_count; i++) {
         vxc_free(given->options[i].copy);
@@ -160,13 +160,13 @@ void vxc_given_free(struct vxc_given_option *given)
 
 /* ---- options that depend on each other ---- */
 
-enum vxc_given_rank vxc_given_rank_of(const struct vxc_given_option *given, const char *name)
+enum vxc_given_rank vxc_given_rank_of(const struct vxc_given_options *given, const char *name)
 {
     return given->options[vxc_option_find(name, strlen(name)) - vxc_option_table].rank;
 }
 
 /* Of initial-cluster and join, the one from the higher-ranking source overrides the other. */
-static void choose_initial_cluster_or_join(struct vxc_given_option *given)
+static void choose_initial_cluster_or_join(struct vxc_given_options *given)
 {
     const size_t initial =
         (size_t)(vxc_option_find("initial-cluster", sizeof "initial-cluster" - 1) -
@@ -191,7 +191,7 @@ enum vxc_given_rank vxc_config_source(const struct vxc_config *config, const cha
 
 /* A file may allow plaintext on a non-loopback address only if the host was chosen deliberately, in
  * the file or by a flag. VXC_EINVAL if the host comes from the environment. */
-static int check_plaintext_source(const struct vxc_given_option *given,
+static int check_plaintext_source(const struct vxc_given_options *given,
                                   const struct vxc_config *config, struct vxc_error *err)
 {
     if (vxc_config_source(config, "i-accept-plaintext-on") != BY_FILE ||
@@ -207,7 +207,7 @@ static int check_plaintext_source(const struct vxc_given_option *given,
                          config->host);
 }
 
-int vxc_given_apply_all(struct vxc_given_option *given, struct vxc_config *config,
+int vxc_given_apply_all(struct vxc_given_options *given, struct vxc_config *config,
                         struct vxc_error *err)
 {
     int rv = 0;

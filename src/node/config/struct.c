@@ -97,7 +97,7 @@ struct vxc_node_options vxc_node_options(void)
 int vxc_node_options_environment(struct vxc_node_options *options, struct vxc_error *err)
 {
     struct vxc_config config = vxc_config_defaults();
-    struct vxc_given_option given = {0};
+    struct vxc_given_options given = {0};
     size_t mark = 0;
     int rv = from_struct(options, &config, err);
 
@@ -142,7 +142,7 @@ int vxc_node_create_tls(const struct vxc_node_options *options, const char *tls,
                         struct vxc_node **node, struct vxc_error *err)
 {
     struct vxc_config config = vxc_config_defaults();
-    struct vxc_given_option given = {0};
+    struct vxc_given_options given = {0};
     int rv = from_struct(options, &config, err);
 
     if (rv != 0) {

@@ -134,7 +134,7 @@ bool vxc_config_describe(size_t index, struct vxc_config_description *d)
 struct view {
     const struct vxc_config_viewer *viewer;
     struct vxc_config *config;
-    struct vxc_given_option given;
+    struct vxc_given_options given;
     unsigned lines[VXC_OPTIONS_MAX]; /* each option's last line in the file; 0 = absent */
     bool is_valid;
 };

@@ -6,7 +6,7 @@
 #include <poll.h>
 #include <string.h>
 
-struct submit_save {
+struct save_arguments {
     struct vxc_node *node;
     struct vxc_snapshot_job_request request;
     struct vxc_error *err;
@@ -16,7 +16,7 @@ struct submit_save {
 /* Runs on the driver thread. */
 static void begin_save(void *data)
 {
-    struct submit_save *o = data;
+    struct save_arguments *o = data;
     struct vxc_node *n = o->node;
     uint64_t id;
 
@@ -35,7 +35,7 @@ static void begin_save(void *data)
 static int submit_save(struct vxc_node *n, const char *path, int compression, void *data,
                        vxc_snapshot_save_done_cb on_done, struct vxc_error *err)
 {
-    struct submit_save o = {
+    struct save_arguments o = {
         .node = n,
         .request = {.compression = (uint8_t)compression, .on_done = on_done, .data = data},
         .err = err};

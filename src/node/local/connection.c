@@ -95,7 +95,7 @@ static void on_frame(void *data, struct vxc_slice frame)
     c->options.on_frame(c->options.data, frame.data, frame.size);
 }
 
-static void on_want(void *data)
+static void on_can_feed(void *data)
 {
     struct vxc_connection *c = data;
 
@@ -105,7 +105,7 @@ static void on_want(void *data)
 }
 
 /* Feeds the inbox to the listener's connection. Returns true if all of it was processed; otherwise
- * on_want posts the message again. */
+ * on_can_feed posts the message again. */
 static bool feed_inbox(struct vxc_connection *c)
 {
     struct vxc_buffer filled;
@@ -134,7 +134,7 @@ static void on_message(struct vxc_mailbox_message *message)
     const struct vxc_conn_peer peer = {
         .data = c,
         .on_frame = on_frame,
-        .on_can_feed = on_want,
+        .on_can_feed = on_can_feed,
         .on_close = on_close,
         .acts_as = c->user,
         .certificate = c->peer_certificate == NULL ? NULL : &c->peer_certificate->details,

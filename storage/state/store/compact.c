@@ -43,7 +43,7 @@ enum {
 /* Less free space is not worth a copy, because it is soon reused. */
 #define FREE_BYTES_MIN (64ull * VXC_MIB)
 
-void (*vxc_store_compact_test_hook)(const char *call_test_hook);
+void (*vxc_store_compact_test_hook)(const char *step);
 
 static void call_test_hook(const char *name)
 {

@@ -27,7 +27,7 @@ struct vxc_batch *vxc_batch_create(uint32_t epoch)
 void vxc_batch_drop_views(struct vxc_batch *batch)
 {
     for (int db = 0; db < VXC_DB_COUNT; db++) {
-        vxc_view_clear(&batch->views[db]);
+        vxc_table_view_clear(&batch->views[db]);
     }
     vxc_free(batch->sorted);
     batch->sorted = NULL;
@@ -47,5 +47,5 @@ size_t vxc_batch_add(struct vxc_batch *batch, struct vxc_row *row)
 {
     vxc_rows_append(&batch->rows, &batch->count, &batch->capacity, row);
     row->epoch = batch->epoch;
-    return vxc_view_add(&batch->views[vxc_packed_database(vxc_row_key_of(row))], row);
+    return vxc_table_view_add(&batch->views[vxc_packed_database(vxc_row_key_of(row))], row);
 }

@@ -135,27 +135,27 @@ enum {
     VXC_VIEW_RUN_ROWS = 32768, /* sorting this many takes about 3 ms */
 };
 
-struct vxc_view_node;  /* a skip list node */
-struct vxc_view_chunk; /* an arena block for nodes */
+struct vxc_table_view_node;  /* a skip list node */
+struct vxc_table_view_chunk; /* an arena block for nodes */
 
 /* The rows of one database and batch, in key order. All zeros when empty. A row is either in `rows`
  * or in the skip list. */
-struct vxc_view {
+struct vxc_table_view {
     struct vxc_row **rows; /* sorted runs, then the rows that are still unsorted */
     size_t count;
     size_t capacity;
     size_t run_rows;
-    struct vxc_view_node *heads[VXC_VIEW_HEIGHT_MAX]; /* the first node of each level */
+    struct vxc_table_view_node *heads[VXC_VIEW_HEIGHT_MAX]; /* the first node of each level */
     unsigned height;
     uint64_t random; /* PRNG state for node heights */
-    struct vxc_view_chunk *chunks;
+    struct vxc_table_view_chunk *chunks;
 };
 
 /* All zeros before its first use. A cursor may miss rows that are added after the seek. */
-struct vxc_view_cursor {
+struct vxc_table_view_cursor {
     struct vxc_row *row; /* NULL = the end */
-    const struct vxc_view *view;
-    const struct vxc_view_node *node;
+    const struct vxc_table_view *view;
+    const struct vxc_table_view_node *node;
     size_t *heap; /* for each run that has rows left, the position of the next */
     size_t heap_count;
     size_t heap_capacity;
@@ -164,13 +164,14 @@ struct vxc_view_cursor {
 void vxc_rows_sort(struct vxc_row **rows, size_t count);
 
 /* Returns the number of rows that it had to sort. */
-size_t vxc_view_add(struct vxc_view *view, struct vxc_row *row);
+size_t vxc_table_view_add(struct vxc_table_view *view, struct vxc_row *row);
 /* Frees everything but the rows. */
-void vxc_view_clear(struct vxc_view *view);
+void vxc_table_view_clear(struct vxc_table_view *view);
 /* Moves the cursor to the first row >= `from`. Returns the number of runs that it searched. */
-size_t vxc_view_seek(struct vxc_view *view, struct vxc_slice from, struct vxc_view_cursor *cursor);
-void vxc_view_step(struct vxc_view_cursor *cursor);
-void vxc_view_cursor_deinit(struct vxc_view_cursor *cursor);
+size_t vxc_table_view_seek(struct vxc_table_view *view, struct vxc_slice from,
+                           struct vxc_table_view_cursor *cursor);
+void vxc_table_view_step(struct vxc_table_view_cursor *cursor);
+void vxc_table_view_cursor_deinit(struct vxc_table_view_cursor *cursor);
 
 /* ---- batches (batch.c) ---- */
 
@@ -183,7 +184,7 @@ struct vxc_batch {
     size_t count;
     size_t capacity;
     uint64_t bytes; /* memory of its rows */
-    struct vxc_view views[VXC_DB_COUNT];
+    struct vxc_table_view views[VXC_DB_COUNT];
     struct vxc_store_meta meta; /* set by the freeze; its configuration is in the buffer below */
     struct vxc_buffer configuration;
 };

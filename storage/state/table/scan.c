@@ -18,8 +18,8 @@ struct vxc_table_scan {
     enum vxc_database db;
     struct vxc_row_key prefix;
     struct vxc_row_key from;
-    bool after;                                               /* skip a row equal to `from` */
-    struct vxc_view_cursor batches[1 + VXC_TABLE_FROZEN_MAX]; /* the newest first */
+    bool after;                                                     /* skip a row equal to `from` */
+    struct vxc_table_view_cursor batches[1 + VXC_TABLE_FROZEN_MAX]; /* the newest first */
     unsigned batch_count;
     struct vxc_row_key unpacked; /* the key of the last row that came from a batch */
     struct vxc_store_cursor *stored;
@@ -218,7 +218,7 @@ static void open_sources(struct vxc_table_scan *scan)
     for (unsigned i = 0; i < scan->batch_count; i++) {
         struct vxc_batch *batch = i == 0 ? table->dirty : table->frozen[table->frozen_count - i];
 
-        table->work += vxc_view_seek(&batch->views[scan->db], bound, &scan->batches[i]);
+        table->work += vxc_table_view_seek(&batch->views[scan->db], bound, &scan->batches[i]);
     }
     scan->stored_page = 0;
     vxc_table_measure_stall(table, false);
@@ -275,7 +275,7 @@ void vxc_table_scans_free(struct vxc_table *table)
 
         table->idle_scans = scan->next_idle;
         for (unsigned i = 0; i <= VXC_TABLE_FROZEN_MAX; i++) {
-            vxc_view_cursor_deinit(&scan->batches[i]);
+            vxc_table_view_cursor_deinit(&scan->batches[i]);
         }
         vxc_buffer_free(&scan->header_copy);
         vxc_free(scan);
@@ -364,7 +364,7 @@ static bool take_next(struct vxc_table_scan *scan, struct candidate *out)
     *out = (struct candidate){key, vxc_row_value_of(newest), newest->deleted != 0, false};
     for (unsigned i = 0; i < scan->batch_count; i++) {
         if ((holders & 1u << i) != 0) {
-            vxc_view_step(&scan->batches[i]);
+            vxc_table_view_step(&scan->batches[i]);
         }
     }
     if (order == 0) {

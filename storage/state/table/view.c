@@ -17,14 +17,14 @@ enum {
     HEIGHT_BITS = 2          /* each level has a quarter of the nodes of the one below */
 };
 
-struct vxc_view_node {
+struct vxc_table_view_node {
     struct vxc_row *row;
     uint64_t word; /* eight bytes of the key, big-endian: decides most comparisons */
-    struct vxc_view_node *next[];
+    struct vxc_table_view_node *next[];
 };
 
-struct vxc_view_chunk {
-    struct vxc_view_chunk *next;
+struct vxc_table_view_chunk {
+    struct vxc_table_view_chunk *next;
     size_t used;
     size_t size;
     max_align_t data[];
@@ -50,9 +50,9 @@ void vxc_rows_sort(struct vxc_row **rows, size_t count)
 
 /* ---- the skip list ---- */
 
-static void *allocate(struct vxc_view *view, size_t size)
+static void *allocate(struct vxc_table_view *view, size_t size)
 {
-    struct vxc_view_chunk *chunk = view->chunks;
+    struct vxc_table_view_chunk *chunk = view->chunks;
     void *at;
 
     size = (size + 7) & ~(size_t)7;
@@ -86,7 +86,7 @@ static uint64_t word_of(struct vxc_slice key)
     return word;
 }
 
-static bool node_before(const struct vxc_view_node *node, struct vxc_slice key, uint64_t word)
+static bool node_before(const struct vxc_table_view_node *node, struct vxc_slice key, uint64_t word)
 {
     if (node->word != word) {
         return node->word < word;
@@ -94,7 +94,7 @@ static bool node_before(const struct vxc_view_node *node, struct vxc_slice key, 
     return vxc_slice_compare(vxc_row_key_of(node->row), key) < 0;
 }
 
-static unsigned random_height(struct vxc_view *view)
+static unsigned random_height(struct vxc_table_view *view)
 {
     unsigned height = 1;
     uint64_t x;
@@ -110,10 +110,10 @@ static unsigned random_height(struct vxc_view *view)
 }
 
 /* Finds, for each level, the link that follows the last node before `key`. */
-static void find_links(struct vxc_view *view, struct vxc_slice key, uint64_t word,
-                       struct vxc_view_node **links[VXC_VIEW_HEIGHT_MAX])
+static void find_links(struct vxc_table_view *view, struct vxc_slice key, uint64_t word,
+                       struct vxc_table_view_node **links[VXC_VIEW_HEIGHT_MAX])
 {
-    struct vxc_view_node **nexts = view->heads;
+    struct vxc_table_view_node **nexts = view->heads;
 
     for (unsigned level = VXC_VIEW_HEIGHT_MAX; level-- > 0;) {
         if (level < view->height) {
@@ -126,12 +126,12 @@ static void find_links(struct vxc_view *view, struct vxc_slice key, uint64_t wor
 }
 
 /* Inserts a node for `row` at `links`, and advances them past it for the next row in order. */
-static void link_node(struct vxc_view *view, struct vxc_row *row,
-                      struct vxc_view_node **links[VXC_VIEW_HEIGHT_MAX])
+static void link_node(struct vxc_table_view *view, struct vxc_row *row,
+                      struct vxc_table_view_node **links[VXC_VIEW_HEIGHT_MAX])
 {
     unsigned height = random_height(view);
-    struct vxc_view_node *node =
-        allocate(view, sizeof *node + height * sizeof(struct vxc_view_node *));
+    struct vxc_table_view_node *node =
+        allocate(view, sizeof *node + height * sizeof(struct vxc_table_view_node *));
 
     node->row = row;
     node->word = word_of(vxc_row_key_of(row));
@@ -145,9 +145,9 @@ static void link_node(struct vxc_view *view, struct vxc_row *row,
     }
 }
 
-static void insert_row(struct vxc_view *view, struct vxc_row *row)
+static void insert_row(struct vxc_table_view *view, struct vxc_row *row)
 {
-    struct vxc_view_node **links[VXC_VIEW_HEIGHT_MAX];
+    struct vxc_table_view_node **links[VXC_VIEW_HEIGHT_MAX];
     struct vxc_slice key = vxc_row_key_of(row);
 
     find_links(view, key, word_of(key), links);
@@ -155,9 +155,9 @@ static void insert_row(struct vxc_view *view, struct vxc_row *row)
 }
 
 /* Sorts the rows and inserts them. An empty skip list needs no searches. */
-static void insert_many(struct vxc_view *view, struct vxc_row **rows, size_t count)
+static void insert_many(struct vxc_table_view *view, struct vxc_row **rows, size_t count)
 {
-    struct vxc_view_node **links[VXC_VIEW_HEIGHT_MAX];
+    struct vxc_table_view_node **links[VXC_VIEW_HEIGHT_MAX];
     bool empty = view->height == 0;
 
     vxc_rows_sort(rows, count);
@@ -176,7 +176,7 @@ static void insert_many(struct vxc_view *view, struct vxc_row **rows, size_t cou
     }
 }
 
-static void insert_pending_rows(struct vxc_view *view)
+static void insert_pending_rows(struct vxc_table_view *view)
 {
     const size_t pending = view->count - view->run_rows;
 
@@ -192,7 +192,7 @@ static void insert_pending_rows(struct vxc_view *view)
 
 /* ---- the view ---- */
 
-size_t vxc_view_add(struct vxc_view *view, struct vxc_row *row)
+size_t vxc_table_view_add(struct vxc_table_view *view, struct vxc_row *row)
 {
     vxc_rows_append(&view->rows, &view->count, &view->capacity, row);
     if (view->count - view->run_rows < VXC_VIEW_RUN_ROWS) {
@@ -203,16 +203,16 @@ size_t vxc_view_add(struct vxc_view *view, struct vxc_row *row)
     return VXC_VIEW_RUN_ROWS;
 }
 
-void vxc_view_clear(struct vxc_view *view)
+void vxc_table_view_clear(struct vxc_table_view *view)
 {
     while (view->chunks != NULL) {
-        struct vxc_view_chunk *next = view->chunks->next;
+        struct vxc_table_view_chunk *next = view->chunks->next;
 
         vxc_free(view->chunks);
         view->chunks = next;
     }
     vxc_free(view->rows);
-    *view = (struct vxc_view){0};
+    *view = (struct vxc_table_view){0};
 }
 
 /* ---- cursors ---- */
@@ -223,7 +223,7 @@ static bool row_before(const struct vxc_row *a, const struct vxc_row *b)
 }
 
 /* Restores the order of the heap after the position at `at` has changed. */
-static void sift_down(struct vxc_view_cursor *cursor, size_t at)
+static void sift_down(struct vxc_table_view_cursor *cursor, size_t at)
 {
     struct vxc_row *const *rows = cursor->view->rows;
     size_t *heap = cursor->heap;
@@ -244,7 +244,7 @@ static void sift_down(struct vxc_view_cursor *cursor, size_t at)
 }
 
 /* Adds to the heap the first row >= `from` of the run that starts at `low`, if it has one. */
-static void seek_in_run(struct vxc_view_cursor *cursor, size_t low, struct vxc_slice from)
+static void seek_in_run(struct vxc_table_view_cursor *cursor, size_t low, struct vxc_slice from)
 {
     struct vxc_row *const *rows = cursor->view->rows;
     const size_t end = low + VXC_VIEW_RUN_ROWS;
@@ -263,7 +263,7 @@ static void seek_in_run(struct vxc_view_cursor *cursor, size_t low, struct vxc_s
     }
 }
 
-static void select_smallest_row(struct vxc_view_cursor *cursor)
+static void select_smallest_row(struct vxc_table_view_cursor *cursor)
 {
     struct vxc_row *linked = cursor->node == NULL ? NULL : cursor->node->row;
     struct vxc_row *listed = cursor->heap_count == 0 ? NULL : cursor->view->rows[cursor->heap[0]];
@@ -272,10 +272,11 @@ static void select_smallest_row(struct vxc_view_cursor *cursor)
         listed == NULL || (linked != NULL && row_before(linked, listed)) ? linked : listed;
 }
 
-size_t vxc_view_seek(struct vxc_view *view, struct vxc_slice from, struct vxc_view_cursor *cursor)
+size_t vxc_table_view_seek(struct vxc_table_view *view, struct vxc_slice from,
+                           struct vxc_table_view_cursor *cursor)
 {
     const size_t runs = view->run_rows / VXC_VIEW_RUN_ROWS;
-    struct vxc_view_node **links[VXC_VIEW_HEIGHT_MAX];
+    struct vxc_table_view_node **links[VXC_VIEW_HEIGHT_MAX];
 
     insert_pending_rows(view);
     find_links(view, from, word_of(from), links);
@@ -297,7 +298,7 @@ size_t vxc_view_seek(struct vxc_view *view, struct vxc_slice from, struct vxc_vi
     return runs;
 }
 
-void vxc_view_step(struct vxc_view_cursor *cursor)
+void vxc_table_view_step(struct vxc_table_view_cursor *cursor)
 {
     if (cursor->node != NULL && cursor->node->row == cursor->row) {
         cursor->node = cursor->node->next[0];
@@ -310,7 +311,7 @@ void vxc_view_step(struct vxc_view_cursor *cursor)
     select_smallest_row(cursor);
 }
 
-void vxc_view_cursor_deinit(struct vxc_view_cursor *cursor)
+void vxc_table_view_cursor_deinit(struct vxc_table_view_cursor *cursor)
 {
     vxc_free(cursor->heap);
 }

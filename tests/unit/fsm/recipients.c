@@ -78,23 +78,24 @@ int recipients_replay(struct vxc_fsm *fsm, uint64_t session, uint64_t last_index
                       recipient_cb *each)
 {
     enum vxc_feed_status status = VXC_FEED_AGAIN;
-    struct vxc_replay *replay = NULL;
+    struct vxc_watch_replay *replay = NULL;
     int rv = VXC_ESESSION;
 
     if (vxc_session_is_live(fsm, session)) {
-        rv = vxc_replay_create(fsm, vxc_session_find(fsm, session), session, last_index, &replay);
+        rv = vxc_watch_replay_create(fsm, vxc_session_find(fsm, session), session, last_index,
+                                     &replay);
     }
     while (replay != NULL && status != VXC_FEED_EMPTY) {
         struct vxc_event_record *record;
         const struct vxc_watch *watch;
 
-        status = vxc_replay_peek(replay, &record, &watch);
+        status = vxc_watch_replay_peek(replay, &record, &watch);
         vxc_check(status != VXC_FEED_LOST);
         if (status == VXC_FEED_EVENT) {
             give(fsm, &record->event, watch, data, each);
-            vxc_replay_pop(replay);
+            vxc_watch_replay_pop(replay);
         }
     }
-    vxc_replay_free(replay);
+    vxc_watch_replay_free(replay);
     return rv;
 }

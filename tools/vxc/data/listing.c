@@ -147,7 +147,7 @@ static int list_pages(struct listing *l, const struct vxc_request *request)
 
 static int list_with_ttls(struct listing *l, const struct vxc_request *request)
 {
-    struct vxc_fetch_source source;
+    struct vxc_source source;
     int rv = vxc_source_open(l->cli, &source);
 
     rv = rv != 0

@@ -94,7 +94,7 @@ static void add_parts(struct debug *g)
 {
     for (size_t i = 0; i < PARTS; i++) {
         struct vxc_buffer *bytes = add_file(g, parts[i].name, parts[i].description);
-        const enum vxc_subprocess_run result =
+        const enum vxc_subprocess_result result =
             vxc_subprocess_run(parts[i].write, &g->doctor, PART_TIMEOUT_MS, bytes);
 
         if (result != VXC_SUBPROCESS_DONE) {

@@ -248,7 +248,7 @@ void vxc_doctor_check_disk(struct vxc_doctor *d)
 {
     struct vxc_buffer output = {0};
     struct volume_info s = {.error = EIO};
-    const enum vxc_subprocess_run result =
+    const enum vxc_subprocess_result result =
         vxc_subprocess_run(inspect_volume, d->data_dir, INSPECT_TIMEOUT_MS, &output);
 
     if (result == VXC_SUBPROCESS_DONE && output.size == sizeof s) {

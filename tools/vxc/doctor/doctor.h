@@ -92,7 +92,7 @@ void vxc_doctor_check_cluster(struct vxc_doctor *d); /* cluster.c */
 
 /* ---- subprocesses (subprocess.c) ---- */
 
-enum vxc_subprocess_run {
+enum vxc_subprocess_result {
     VXC_SUBPROCESS_DONE,
     VXC_SUBPROCESS_FAILED,    /* killed by a signal, or could not be started */
     VXC_SUBPROCESS_TIMED_OUT, /* sent SIGTERM; it may still be running */
@@ -100,8 +100,8 @@ enum vxc_subprocess_run {
 
 /* Runs work(data, out) in a subprocess for at most `timeout_ms`. *output receives what it wrote to
  * `out`, even if incomplete. `work` should return once vxc_subprocess_is_canceled() is true. */
-enum vxc_subprocess_run vxc_subprocess_run(void (*work)(void *data, FILE *out), void *data,
-                                           unsigned timeout_ms, struct vxc_buffer *output);
+enum vxc_subprocess_result vxc_subprocess_run(void (*work)(void *data, FILE *out), void *data,
+                                              unsigned timeout_ms, struct vxc_buffer *output);
 bool vxc_subprocess_is_canceled(void);
 
 /* Reads the value from a "name: value" or "name value" line of a /proc or /sys file; false if there

@@ -168,7 +168,7 @@ void vxc_doctor_check_flushes(struct vxc_doctor *d)
     char path[PATH_MAX + 16];
     struct vxc_buffer output = {0};
     struct flush_stats f = {0};
-    const enum vxc_subprocess_run result =
+    const enum vxc_subprocess_result result =
         vxc_subprocess_run(measure, d, d->flush_timeout_ms, &output);
 
     if (result == VXC_SUBPROCESS_FAILED) {

@@ -97,8 +97,8 @@ static bool exits_within(pid_t pid, unsigned timeout_ms, int *status)
     return true;
 }
 
-enum vxc_subprocess_run vxc_subprocess_run(void (*work)(void *data, FILE *out), void *data,
-                                           unsigned timeout_ms, struct vxc_buffer *output)
+enum vxc_subprocess_result vxc_subprocess_run(void (*work)(void *data, FILE *out), void *data,
+                                              unsigned timeout_ms, struct vxc_buffer *output)
 {
     const pid_t parent = getpid();
     int status = 0;

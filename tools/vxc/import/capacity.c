@@ -56,7 +56,7 @@ void vxc_import_size_add(struct vxc_import_size *size, const struct vxc_import_i
 
 struct simulation {
     struct vxc_import_input *input;
-    struct vxc_fetch_source source;
+    struct vxc_source source;
     struct vxc_size_table items;   /* maps each item to its size plus one */
     struct vxc_import_size growth; /* net change so far; negative after a removal */
     struct vxc_import_size peak;   /* highest `growth` after a growing write, or NO_GROWTH */

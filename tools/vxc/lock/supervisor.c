@@ -85,256 +85,256 @@ _Noreturn static void exec_command(const struct vxc_cli *cli, int gate, pid_t su
 
 /* Forks the command's process. It waits for the token on the socket *gate, and exits if that
  * closes. */
-static int fork_command(struct supervisor *k, const sigset_t *inherited, int *gate)
+static int fork_command(struct supervisor *s, const sigset_t *inherited, int *gate)
 {
     const pid_t supervisor = getpid();
     int ends[2];
 
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0) {
-        return vxc_cli_fail(k->cli, VXC_EXIT_CANNOT_RUN, "socketpair: %s", strerror(errno));
+        return vxc_cli_fail(s->cli, VXC_EXIT_CANNOT_RUN, "socketpair: %s", strerror(errno));
     }
     (void)fflush(NULL); /* or the child would repeat buffered output */
-    k->command = fork();
-    if (k->command == 0) {
+    s->command = fork();
+    if (s->command == 0) {
         (void)close(ends[1]);
-        exec_command(k->cli, ends[0], supervisor, inherited);
+        exec_command(s->cli, ends[0], supervisor, inherited);
     }
     const int error = errno;
     (void)close(ends[0]);
     *gate = ends[1];
-    return k->command > 0 ? 0
-                          : vxc_cli_fail(k->cli, VXC_EXIT_CANNOT_RUN, "fork: %s", strerror(error));
+    return s->command > 0 ? 0
+                          : vxc_cli_fail(s->cli, VXC_EXIT_CANNOT_RUN, "fork: %s", strerror(error));
 }
 
 /* Stops the front along with the command, so that the calling shell takes the terminal back. */
-static void mirror_stop(struct supervisor *k)
+static void mirror_stop(struct supervisor *s)
 {
     siginfo_t info = {0};
 
-    k->command_stopped = true;
-    (void)kill(k->front, SIGSTOP); /* fails only if it has just exited */
+    s->command_stopped = true;
+    (void)kill(s->front, SIGSTOP); /* fails only if it has just exited */
     /* If the shell has continued both in the meantime, undo the stop. */
-    if (waitid(P_PID, (id_t)k->command, &info, WCONTINUED | WNOHANG | WNOWAIT) == 0 &&
-        info.si_pid == k->command) {
-        (void)kill(k->front, SIGCONT); /* fails only if it has just exited */
+    if (waitid(P_PID, (id_t)s->command, &info, WCONTINUED | WNOHANG | WNOWAIT) == 0 &&
+        info.si_pid == s->command) {
+        (void)kill(s->front, SIGCONT); /* fails only if it has just exited */
     }
 }
 
 /* Reaps children, and records whether the command has stopped, continued or exited. */
-static void reap_children(struct supervisor *k)
+static void reap_children(struct supervisor *s)
 {
     int status;
     pid_t child;
 
     while ((child = waitpid(-1, &status, WNOHANG | WUNTRACED | WCONTINUED)) > 0) {
-        if (child != k->command) {
+        if (child != s->command) {
             continue;
         }
         if (WIFSTOPPED(status)) {
-            mirror_stop(k);
+            mirror_stop(s);
             continue;
         }
-        if (k->command_stopped) {
-            k->command_stopped = false;
-            (void)kill(k->front, SIGCONT); /* fails only if it has just exited */
+        if (s->command_stopped) {
+            s->command_stopped = false;
+            (void)kill(s->front, SIGCONT); /* fails only if it has just exited */
         }
         if (!WIFCONTINUED(status)) {
-            k->command_exited = true;
-            atomic_store(&k->shared->killed_by, WIFSIGNALED(status) ? WTERMSIG(status) : 0);
-            k->status =
+            s->command_exited = true;
+            atomic_store(&s->shared->killed_by, WIFSIGNALED(status) ? WTERMSIG(status) : 0);
+            s->status =
                 WIFEXITED(status) ? WEXITSTATUS(status) : VXC_EXIT_SIGNAL + WTERMSIG(status);
         }
     }
-    k->childless = child < 0 && errno == ECHILD;
+    s->childless = child < 0 && errno == ECHILD;
 }
 
 /* ---- the lock ---- */
 
 static void on_notice(void *data, const struct vxc_notice *notice)
 {
-    struct supervisor *k = data;
+    struct supervisor *s = data;
 
     if (notice->type == VXC_NOTICE_SESSION_EXPIRED || notice->type == VXC_NOTICE_SESSION_CLOSED) {
-        k->session_lost = true;
-        (void)snprintf(k->loss_reason, sizeof k->loss_reason, "%s",
+        s->session_lost = true;
+        (void)snprintf(s->loss_reason, sizeof s->loss_reason, "%s",
                        notice->text != NULL ? notice->text : "");
     }
 }
 
 /* The last tenth of the lease covers clock drift and the exit of the command. */
-static uint64_t lost_at_ms(const struct supervisor *k)
+static uint64_t lost_at_ms(const struct supervisor *s)
 {
-    return k->contact_ms + k->lease_ms - k->lease_ms / 10;
+    return s->contact_ms + s->lease_ms - s->lease_ms / 10;
 }
 
-static uint64_t expiry_ms(const struct supervisor *k)
+static uint64_t expiry_ms(const struct supervisor *s)
 {
-    return k->contact_ms + k->lease_ms - k->lease_ms / 50;
+    return s->contact_ms + s->lease_ms - s->lease_ms / 50;
 }
 
-static void update_lease_deadlines(struct supervisor *k)
+static void update_lease_deadlines(struct supervisor *s)
 {
     enum { ROUNDING_MS = 5 }; /* the two clocks are not read at the same moment */
-    const int64_t silence_ms = vxc_client_silence_ms(k->cli->client);
+    const int64_t silence_ms = vxc_client_silence_ms(s->cli->client);
     const uint64_t contact_mono_ms =
         read_ms(CLOCK_MONOTONIC) - (uint64_t)(silence_ms < 0 ? 0 : silence_ms);
 
-    if (silence_ms >= 0 && contact_mono_ms > k->contact_mono_ms + ROUNDING_MS) {
-        k->contact_mono_ms = contact_mono_ms;
-        k->contact_ms = vxc_lock_now_ms(k->shared) - (uint64_t)silence_ms;
-        atomic_store(&k->shared->expiry_ms, expiry_ms(k));
-        atomic_store(&k->shared->lost_at_ms, lost_at_ms(k));
+    if (silence_ms >= 0 && contact_mono_ms > s->contact_mono_ms + ROUNDING_MS) {
+        s->contact_mono_ms = contact_mono_ms;
+        s->contact_ms = vxc_lock_now_ms(s->shared) - (uint64_t)silence_ms;
+        atomic_store(&s->shared->expiry_ms, expiry_ms(s));
+        atomic_store(&s->shared->lost_at_ms, lost_at_ms(s));
     }
 }
 
 /* ---- termination ---- */
 
-static void schedule_termination(struct supervisor *k, uint64_t sigterm_at_ms,
+static void schedule_termination(struct supervisor *s, uint64_t sigterm_at_ms,
                                  uint64_t sigkill_at_ms)
 {
-    k->sigterm_at_ms = sigterm_at_ms < k->sigterm_at_ms ? sigterm_at_ms : k->sigterm_at_ms;
-    k->sigkill_at_ms = sigkill_at_ms < k->sigkill_at_ms ? sigkill_at_ms : k->sigkill_at_ms;
+    s->sigterm_at_ms = sigterm_at_ms < s->sigterm_at_ms ? sigterm_at_ms : s->sigterm_at_ms;
+    s->sigkill_at_ms = sigkill_at_ms < s->sigkill_at_ms ? sigkill_at_ms : s->sigkill_at_ms;
 }
 
 /* Schedules termination if the lock is lost, the front was killed, or the command has exited and
  * left processes behind. */
-static void check_termination(struct supervisor *k, uint64_t now_ms)
+static void check_termination(struct supervisor *s, uint64_t now_ms)
 {
-    k->session_lost = k->session_lost || vxc_client_session(k->cli->client) == 0;
-    if (!k->lock_lost && (k->session_lost || now_ms >= lost_at_ms(k))) {
-        const char *cause = k->session_lost ? k->loss_reason : vxc_client_message(k->cli->client);
+    s->session_lost = s->session_lost || vxc_client_session(s->cli->client) == 0;
+    if (!s->lock_lost && (s->session_lost || now_ms >= lost_at_ms(s))) {
+        const char *cause = s->session_lost ? s->loss_reason : vxc_client_message(s->cli->client);
 
-        k->lock_lost = true;
-        atomic_store(&k->shared->lock_lost, true);
+        s->lock_lost = true;
+        atomic_store(&s->shared->lock_lost, true);
         (void)fprintf(stderr, "vxc: %s: the lock is lost: %s; sending SIGTERM to the command\n",
-                      k->cli->label,
-                      k->session_lost ? "the session has expired or was closed"
+                      s->cli->label,
+                      s->session_lost ? "the session has expired or was closed"
                                       : "the server is not responding");
         if (cause[0] != '\0') {
             (void)fprintf(stderr, "  %s\n", cause);
         }
-        schedule_termination(k, now_ms, k->session_lost ? now_ms + VXC_LOCK_KILL_MS : expiry_ms(k));
+        schedule_termination(s, now_ms, s->session_lost ? now_ms + VXC_LOCK_KILL_MS : expiry_ms(s));
     }
-    if (!k->front_died && getppid() != k->front) {
-        k->front_died = true;
+    if (!s->front_died && getppid() != s->front) {
+        s->front_died = true;
         (void)fprintf(stderr, "vxc: %s: vxc was killed; sending SIGTERM to the command\n",
-                      k->cli->label);
-        schedule_termination(k, now_ms, now_ms + VXC_LOCK_KILL_MS);
+                      s->cli->label);
+        schedule_termination(s, now_ms, now_ms + VXC_LOCK_KILL_MS);
     }
-    if (k->command_exited && !k->childless && !k->has_leftovers) {
+    if (s->command_exited && !s->childless && !s->has_leftovers) {
         struct vxc_descendants_result left;
-        k->has_leftovers = true;
+        s->has_leftovers = true;
         if (vxc_descendants_signal(getpid(), 0, NULL, &left) && left.signaled > 0) {
             vxc_cli_print_message(
-                k->cli,
+                s->cli,
                 "%s: the command has exited; terminating the processes that it left running (%zu)",
-                k->cli->label, left.signaled);
+                s->cli->label, left.signaled);
         }
-        schedule_termination(k, now_ms, now_ms + VXC_LOCK_KILL_MS);
+        schedule_termination(s, now_ms, now_ms + VXC_LOCK_KILL_MS);
     }
 }
 
-static void signal_all(const struct supervisor *k, int number,
+static void signal_all(const struct supervisor *s, int number,
                        struct vxc_descendants_result *result)
 {
-    if (!vxc_descendants_signal(getpid(), number, NULL, result) && !k->command_exited) {
-        (void)kill(k->command, number); /* fails only if it has just exited */
+    if (!vxc_descendants_signal(getpid(), number, NULL, result) && !s->command_exited) {
+        (void)kill(s->command, number); /* fails only if it has just exited */
     }
 }
 
 /* Sends the signals that are due. Returns false if the command has exited and the remaining
  * processes cannot be killed. */
-static bool send_due_signals(struct supervisor *k, uint64_t now_ms)
+static bool send_due_signals(struct supervisor *s, uint64_t now_ms)
 {
     struct vxc_descendants_result result;
 
-    if (!k->sigterm_sent && now_ms >= k->sigterm_at_ms) {
-        k->sigterm_sent = true;
-        signal_all(k, SIGTERM, &result);
+    if (!s->sigterm_sent && now_ms >= s->sigterm_at_ms) {
+        s->sigterm_sent = true;
+        signal_all(s, SIGTERM, &result);
     }
-    if (now_ms < k->sigkill_at_ms) {
+    if (now_ms < s->sigkill_at_ms) {
         return true;
     }
-    if (now_ms < k->sigkill_at_ms + VXC_LOCK_KILL_MS) {
-        signal_all(k, SIGKILL, &result); /* repeatedly, because new processes may appear */
+    if (now_ms < s->sigkill_at_ms + VXC_LOCK_KILL_MS) {
+        signal_all(s, SIGKILL, &result); /* repeatedly, because new processes may appear */
         return true;
     }
-    if (!k->unkillable) {
-        k->unkillable = true;
-        signal_all(k, SIGKILL, &result);
+    if (!s->unkillable) {
+        s->unkillable = true;
+        signal_all(s, SIGKILL, &result);
         (void)fprintf(stderr, "vxc: %s: %s%s cannot be killed and is still running\n",
-                      k->cli->label,
+                      s->cli->label,
                       result.denied_pid != 0 ? result.denied_name : "a process of the command",
                       result.denied_pid != 0 ? ", which runs as another user," : "");
     }
-    return !k->command_exited;
+    return !s->command_exited;
 }
 
 /* ---- signals ---- */
 
 /* Forwards signals to the command, except those from the terminal, which it has already
  * received. */
-static void forward_signals(struct supervisor *k, int signals)
+static void forward_signals(struct supervisor *s, int signals)
 {
     struct signalfd_siginfo info;
 
     while (read(signals, &info, sizeof info) > 0) {
         const int number = (int)info.ssi_signo;
-        const bool by_front = info.ssi_code == SI_QUEUE && info.ssi_pid == (uint32_t)k->front;
-        const uint64_t now_ms = vxc_lock_now_ms(k->shared);
-        if (number == SIGCHLD || k->command_exited ||
+        const bool by_front = info.ssi_code == SI_QUEUE && info.ssi_pid == (uint32_t)s->front;
+        const uint64_t now_ms = vxc_lock_now_ms(s->shared);
+        if (number == SIGCHLD || s->command_exited ||
             (by_front && info.ssi_int == VXC_LOCK_SENT_TO_GROUP) ||
-            (number == SIGCONT && !k->command_stopped) || getppid() != k->front) {
+            (number == SIGCONT && !s->command_stopped) || getppid() != s->front) {
             continue;
         }
-        (void)kill(k->command, number); /* fails only if it has just exited */
+        (void)kill(s->command, number); /* fails only if it has just exited */
         if (number == SIGTERM || number == SIGINT) {
             /* Only the command is signaled for now, because its cleanup may need its children. */
-            schedule_termination(k, now_ms + k->kill_after_ms / 2, now_ms + k->kill_after_ms);
+            schedule_termination(s, now_ms + s->kill_after_ms / 2, now_ms + s->kill_after_ms);
         }
     }
 }
 
-static int64_t poll_timeout_ms(const struct supervisor *k, uint64_t now_ms)
+static int64_t poll_timeout_ms(const struct supervisor *s, uint64_t now_ms)
 {
-    uint64_t due_ms = k->lock_lost ? NEVER : lost_at_ms(k);
+    uint64_t due_ms = s->lock_lost ? NEVER : lost_at_ms(s);
 
-    due_ms = !k->sigterm_sent && k->sigterm_at_ms < due_ms ? k->sigterm_at_ms : due_ms;
-    due_ms = k->sigkill_at_ms < due_ms ? k->sigkill_at_ms : due_ms;
+    due_ms = !s->sigterm_sent && s->sigterm_at_ms < due_ms ? s->sigterm_at_ms : due_ms;
+    due_ms = s->sigkill_at_ms < due_ms ? s->sigkill_at_ms : due_ms;
     if (due_ms <= now_ms) {
-        return k->unkillable ? 1000 : 20; /* interval between SIGKILL attempts */
+        return s->unkillable ? 1000 : 20; /* interval between SIGKILL attempts */
     }
     due_ms -= now_ms;
-    return (int64_t)(due_ms < k->lease_ms / 10 ? due_ms : k->lease_ms / 10);
+    return (int64_t)(due_ms < s->lease_ms / 10 ? due_ms : s->lease_ms / 10);
 }
 
 /* Keeps the session alive until all processes have exited. Returns the command's status. */
-static int supervise(struct supervisor *k, int signals)
+static int supervise(struct supervisor *s, int signals)
 {
-    k->cli->data = k;
-    k->cli->on_notice = on_notice;
+    s->cli->data = s;
+    s->cli->on_notice = on_notice;
     for (;;) {
-        reap_children(k);
-        if (k->command_exited && k->childless) {
+        reap_children(s);
+        if (s->command_exited && s->childless) {
             break;
         }
-        update_lease_deadlines(k);
-        const uint64_t now_ms = vxc_lock_now_ms(k->shared);
-        check_termination(k, now_ms);
-        if (!send_due_signals(k, now_ms)) {
+        update_lease_deadlines(s);
+        const uint64_t now_ms = vxc_lock_now_ms(s->shared);
+        check_termination(s, now_ms);
+        if (!send_due_signals(s, now_ms)) {
             break;
         }
-        if (vxc_cli_poll(k->cli, signals, poll_timeout_ms(k, vxc_lock_now_ms(k->shared)))) {
-            forward_signals(k, signals);
+        if (vxc_cli_poll(s->cli, signals, poll_timeout_ms(s, vxc_lock_now_ms(s->shared)))) {
+            forward_signals(s, signals);
         }
     }
-    k->cli->on_notice = NULL;
-    return k->status;
+    s->cli->on_notice = NULL;
+    return s->status;
 }
 
 /* Routes the forwarded signals to a signalfd; SIGCHLD and job control only once the command
  * runs. */
-static int open_signal_fd(const struct supervisor *k, bool has_command, int *signals)
+static int open_signal_fd(const struct supervisor *s, bool has_command, int *signals)
 {
     static const int numbers[] = {SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2};
     sigset_t set;
@@ -350,7 +350,7 @@ static int open_signal_fd(const struct supervisor *k, bool has_command, int *sig
     }
     *signals = signalfd(*signals, &set, SFD_CLOEXEC | SFD_NONBLOCK);
     return *signals >= 0 ? 0
-                         : vxc_cli_fail(k->cli, VXC_EXIT_REFUSED,
+                         : vxc_cli_fail(s->cli, VXC_EXIT_REFUSED,
                                         "cannot set up signal handling: %s", strerror(errno));
 }
 
@@ -365,52 +365,52 @@ static bool is_loopback_address(const char *address)
 /* A session whose handle was taken has no grace period, so the command can rely on the whole lease
  * even if a proxy closes the connection. If this process is killed, the front closes the session.
  * The response to the read shows that the server has received the change. */
-static int disable_grace(struct supervisor *k)
+static int disable_grace(struct supervisor *s)
 {
-    struct vxc_client *client = k->cli->client;
+    struct vxc_client *client = s->cli->client;
     struct vxc_request get = vxc_request(VXC_CALL_LOCK_GET);
     int rv;
 
-    vxc_client_session_handle(client, &k->shared->session);
-    get.name = vxc_text(k->cli->argv[0]);
-    get.timeout_ms = k->lease_ms;
+    vxc_client_session_handle(client, &s->shared->session);
+    get.name = vxc_text(s->cli->argv[0]);
+    get.timeout_ms = s->lease_ms;
     rv = vxc_client_call(client, &get, NULL);
     if (rv != 0) {
-        return vxc_cli_fail_code(k->cli, rv, vxc_client_message(client));
+        return vxc_cli_fail_code(s->cli, rv, vxc_client_message(client));
     }
     return vxc_client_session(client) != 0
                ? 0
-               : vxc_cli_fail_code(k->cli, VXC_ESESSION,
+               : vxc_cli_fail_code(s->cli, VXC_ESESSION,
                                    "the session expired before the command was started");
 }
 
-static int start_and_supervise(struct supervisor *k, const struct vxc_lock_wait *wait, int gate,
+static int start_and_supervise(struct supervisor *s, const struct vxc_lock_wait *wait, int gate,
                                int *signals)
 {
-    int rv = disable_grace(k);
+    int rv = disable_grace(s);
 
-    rv = rv != 0 ? rv : open_signal_fd(k, true, signals);
+    rv = rv != 0 ? rv : open_signal_fd(s, true, signals);
     if (rv != 0) {
         return rv;
     }
-    atomic_store(&k->shared->server_is_local,
-                 is_loopback_address(vxc_client_endpoint(k->cli->client)));
-    k->contact_ms = vxc_lock_now_ms(k->shared);
-    update_lease_deadlines(k);
-    atomic_store(&k->shared->command_pid, k->command);
-    (void)kill(k->front, SIGCHLD); /* wakes the front to reread the shared memory */
-    vxc_cli_print_verbose(k->cli, "fencing token %" PRIu64, wait->token);
-    if (atomic_load(&k->shared->front_stopped)) {
-        (void)kill(k->command, SIGSTOP); /* it is continued together with the front */
+    atomic_store(&s->shared->server_is_local,
+                 is_loopback_address(vxc_client_endpoint(s->cli->client)));
+    s->contact_ms = vxc_lock_now_ms(s->shared);
+    update_lease_deadlines(s);
+    atomic_store(&s->shared->command_pid, s->command);
+    (void)kill(s->front, SIGCHLD); /* wakes the front to reread the shared memory */
+    vxc_cli_print_verbose(s->cli, "fencing token %" PRIu64, wait->token);
+    if (atomic_load(&s->shared->front_stopped)) {
+        (void)kill(s->command, SIGSTOP); /* it is continued together with the front */
     }
     /* Fails only if that process was killed, which waitpid() reports. */
     (void)send(gate, &wait->token, sizeof wait->token, MSG_NOSIGNAL);
-    return supervise(k, *signals);
+    return supervise(s, *signals);
 }
 
-static int acquire_and_run(struct supervisor *k, struct vxc_lock_wait *wait, int gate, int *signals)
+static int acquire_and_run(struct supervisor *s, struct vxc_lock_wait *wait, int gate, int *signals)
 {
-    struct vxc_cli *cli = k->cli;
+    struct vxc_cli *cli = s->cli;
     int rv = vxc_cli_session(cli, wait->lease_ms);
 
     if (rv != 0) {
@@ -418,7 +418,7 @@ static int acquire_and_run(struct supervisor *k, struct vxc_lock_wait *wait, int
     }
     rv = vxc_lock_wait_acquire(cli, wait, cli->argv[0], *signals);
     if (rv == 0) {
-        rv = start_and_supervise(k, wait, gate, signals);
+        rv = start_and_supervise(s, wait, gate, signals);
     }
     if (cli->client != NULL && vxc_client_session_close(cli->client) != VXC_OK) {
         vxc_cli_print_message(cli, "%s: cannot release the lock; its lease expires within %u ms",
@@ -430,7 +430,7 @@ static int acquire_and_run(struct supervisor *k, struct vxc_lock_wait *wait, int
 int vxc_lock_supervise(struct vxc_cli *cli, struct vxc_lock_wait *wait,
                        struct vxc_lock_shared *shared, pid_t front, const sigset_t *inherited)
 {
-    struct supervisor k = {.cli = cli,
+    struct supervisor s = {.cli = cli,
                            .shared = shared,
                            .front = front,
                            .lease_ms = wait->lease_ms,
@@ -438,10 +438,10 @@ int vxc_lock_supervise(struct vxc_cli *cli, struct vxc_lock_wait *wait,
                            .sigkill_at_ms = NEVER};
     int gate = -1, signals = -1;
     int rv =
-        vxc_cli_time(cli, VXC_OPTION_KILL_AFTER, VXC_LOCK_KILL_AFTER_MS_DEFAULT, &k.kill_after_ms);
+        vxc_cli_time(cli, VXC_OPTION_KILL_AFTER, VXC_LOCK_KILL_AFTER_MS_DEFAULT, &s.kill_after_ms);
 
     if (rv == 0) {
-        rv = fork_command(&k, inherited, &gate);
+        rv = fork_command(&s, inherited, &gate);
     }
     if (rv == 0) {
         (void)signal(SIGPIPE, SIG_IGN); /* a closed stderr must not kill us */
@@ -450,10 +450,10 @@ int vxc_lock_supervise(struct vxc_cli *cli, struct vxc_lock_wait *wait,
         (void)prctl(PR_SET_CHILD_SUBREAPER, 1);  /* supported since Linux 3.4 */
         /* wakes us up, or interrupts the wait for the lock */
         (void)prctl(PR_SET_PDEATHSIG, SIGTERM);
-        rv = getppid() != front ? VXC_EXIT_SIGNAL + SIGKILL : open_signal_fd(&k, false, &signals);
+        rv = getppid() != front ? VXC_EXIT_SIGNAL + SIGKILL : open_signal_fd(&s, false, &signals);
     }
     if (rv == 0) {
-        rv = acquire_and_run(&k, wait, gate, &signals);
+        rv = acquire_and_run(&s, wait, gate, &signals);
     }
     if (gate >= 0) {
         (void)close(gate); /* the command's process exits if it has no token yet */

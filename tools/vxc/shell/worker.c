@@ -84,7 +84,7 @@ static bool starts_program(char **words, size_t count)
     return false;
 }
 
-static int run_captured(struct vxc_client_cache *keep, int capture, int argc, char **argv)
+static int run_captured(struct vxc_client_cache *cache, int capture, int argc, char **argv)
 {
     const int out = dup(STDOUT_FILENO), err = dup(STDERR_FILENO);
     const int null_fd = open("/dev/null", O_WRONLY | O_CLOEXEC);
@@ -94,7 +94,7 @@ static int run_captured(struct vxc_client_cache *keep, int capture, int argc, ch
         lseek(capture, 0, SEEK_SET) == 0) {
         (void)dup2(capture, STDOUT_FILENO);
         (void)dup2(null_fd, STDERR_FILENO);
-        status = vxc_cli_run(keep, argc, argv);
+        status = vxc_cli_run(cache, argc, argv);
         (void)fflush(stdout);
         (void)dup2(out, STDOUT_FILENO);
         (void)dup2(err, STDERR_FILENO);
@@ -105,7 +105,7 @@ static int run_captured(struct vxc_client_cache *keep, int capture, int argc, ch
     return status;
 }
 
-static int run_request(const struct vxc_worker *worker, struct vxc_client_cache *keep,
+static int run_request(const struct vxc_worker *worker, struct vxc_client_cache *cache,
                        const struct request *request, char *words)
 {
     char **argv = calloc((size_t)request->count + 1, sizeof *argv);
@@ -122,8 +122,8 @@ static int run_request(const struct vxc_worker *worker, struct vxc_client_cache 
     if (!worker->takes_input) {
         replace_stdin(starts_program(argv, request->count));
     }
-    status = request->captured ? run_captured(keep, worker->capture_fd, (int)request->count, argv)
-                               : vxc_cli_run(keep, (int)request->count, argv);
+    status = request->captured ? run_captured(cache, worker->capture_fd, (int)request->count, argv)
+                               : vxc_cli_run(cache, (int)request->count, argv);
     free(argv);
     return status;
 }
@@ -133,13 +133,13 @@ static bool ignores_sigint;
 
 static void worker_loop(const struct vxc_worker *worker, int fd)
 {
-    struct vxc_client_cache keep = {.is_interactive = worker->is_interactive,
-                                    .inherited_count = worker->inherited_count};
+    struct vxc_client_cache cache = {.is_interactive = worker->is_interactive,
+                                     .inherited_count = worker->inherited_count};
     struct request request;
     struct response response = {.worker_exits = false};
 
     while (!response.worker_exits) {
-        vxc_client_cache_wait(&keep, fd);
+        vxc_client_cache_wait(&cache, fd);
         if (!receive_all(fd, &request, sizeof request)) {
             break;
         }
@@ -149,16 +149,16 @@ static void worker_loop(const struct vxc_worker *worker, int fd)
             break;
         }
         (void)signal(SIGINT, ignores_sigint ? SIG_IGN : SIG_DFL);
-        response.status = run_request(worker, &keep, &request, words);
+        response.status = run_request(worker, &cache, &request, words);
         (void)signal(SIGINT, SIG_IGN); /* at the prompt, Ctrl-C only discards the line */
         free(words);
         clearerr(stdin); /* a Ctrl-D must not affect the next command */
-        response.worker_exits = keep.is_tainted || ferror(stdout);
+        response.worker_exits = cache.is_tainted || ferror(stdout);
         if (!send_all(fd, &response, sizeof response)) {
             break;
         }
     }
-    vxc_client_cache_free(&keep);
+    vxc_client_cache_free(&cache);
 }
 
 /* ---- the shell's side ---- */

@@ -39,16 +39,16 @@ struct top {
 /* The view is valid until the next dispatch(). */
 static struct vxc_top_view view_of(struct top *t)
 {
-    const char *only = vxc_namespace_filter(t->cli);
+    const char *namespace_filter = vxc_namespace_filter(t->cli);
 
     vxc_buffer_clear(&t->clients);
-    vxc_top_clients_add(&t->clients, vxc_top_lists_connections(t->lists), only);
+    vxc_top_clients_add(&t->clients, vxc_top_lists_connections(t->lists), namespace_filter);
     for (size_t i = 0; i < t->monitor.status_poll.count; i++) {
         const struct vxc_status_poll_row *m = &t->monitor.status_poll.rows[i];
         const struct vxc_top_history *history = m->data;
 
         if (m->status != NULL && history != NULL) {
-            vxc_top_clients_add(&t->clients, &history->connections, only);
+            vxc_top_clients_add(&t->clients, &history->connections, namespace_filter);
         }
     }
     const size_t count = vxc_top_clients_rank(&t->clients, t->client_order);
@@ -236,7 +236,7 @@ static int read_options(struct top *t)
 
 /* Reports the error with the row's client in place of the command's, because the remedy depends on
  * it. */
-static int fail_unreached(const struct vxc_cli *cli, const struct vxc_status_poll_row *row)
+static int fail_unreachable(const struct vxc_cli *cli, const struct vxc_status_poll_row *row)
 {
     struct vxc_cli failed = *cli;
 
@@ -259,7 +259,7 @@ static int connect_to_members(struct top *t)
     vxc_top_monitor_init(&t->monitor, t->cli->endpoints);
     refresh_and_wait(t);
     if (vxc_top_responding_count(&t->monitor) == 0) {
-        return fail_unreached(t->cli, &t->monitor.status_poll.rows[0]);
+        return fail_unreachable(t->cli, &t->monitor.status_poll.rows[0]);
     }
     refresh_and_wait(t); /* baseline for rates, excluding the load of connecting */
     if (vxc_namespace_filter(t->cli) != NULL && vxc_top_lists_error(t->lists)[0] != '\0') {

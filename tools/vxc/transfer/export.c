@@ -11,7 +11,7 @@
 
 struct exporter {
     struct vxc_cli *cli;
-    struct vxc_fetch_source source;
+    struct vxc_source source;
     struct vxc_typed typed;
     enum vxc_entry_kind kind;
     bool is_namespace;

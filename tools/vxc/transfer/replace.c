@@ -42,7 +42,7 @@ static int on_listed(void *data, const struct vxc_source_row *row)
 int vxc_transfer_each_replaced(struct vxc_import_input *input, void *data,
                                vxc_replaced_cb on_object)
 {
-    struct vxc_fetch_source source;
+    struct vxc_source source;
     int rv;
 
     if (!vxc_cli_has(input->cli, VXC_OPTION_REPLACE)) {

@@ -32,7 +32,7 @@ static const struct {
 
 /* One list or scan in progress. */
 struct walk {
-    struct vxc_fetch_source *source;
+    struct vxc_source *source;
     enum vxc_entry_kind kind;
     bool is_list;
     struct vxc_slice name;
@@ -44,7 +44,7 @@ struct walk {
 
 /* ---- opening ---- */
 
-static int fail_missing(const struct vxc_fetch_source *s, const char *what, struct vxc_slice name)
+static int fail_missing(const struct vxc_source *s, const char *what, struct vxc_slice name)
 {
     struct vxc_buffer shown = {0};
     int status;
@@ -60,7 +60,7 @@ static int fail_missing(const struct vxc_fetch_source *s, const char *what, stru
     return status;
 }
 
-static int query(struct vxc_fetch_source *s, struct vxc_command *command, struct vxc_result *result)
+static int query(struct vxc_source *s, struct vxc_command *command, struct vxc_result *result)
 {
     struct vxc_error err = {0};
 
@@ -72,7 +72,7 @@ static int query(struct vxc_fetch_source *s, struct vxc_command *command, struct
     return result->code != VXC_OK ? vxc_cli_fail_code(s->cli, result->code, result->text) : 0;
 }
 
-static int open_snapshot(struct vxc_fetch_source *s)
+static int open_snapshot(struct vxc_source *s)
 {
     const char *namespace_name = s->cli->value[VXC_OPTION_NAMESPACE];
     struct vxc_command find = {
@@ -96,20 +96,20 @@ static int open_snapshot(struct vxc_fetch_source *s)
     return rv == 0 && !result.found ? fail_missing(s, "namespace", find.name) : rv;
 }
 
-int vxc_source_open(struct vxc_cli *cli, struct vxc_fetch_source *s)
+int vxc_source_open(struct vxc_cli *cli, struct vxc_source *s)
 {
-    *s = (struct vxc_fetch_source){.cli = cli, .has_expiry = true};
+    *s = (struct vxc_source){.cli = cli, .has_expiry = true};
     return vxc_cli_has(cli, VXC_OPTION_SNAPSHOT) ? open_snapshot(s) : 0;
 }
 
-void vxc_source_close(struct vxc_fetch_source *s)
+void vxc_source_close(struct vxc_source *s)
 {
     vxc_fsm_free(s->fsm);
     vxc_table_free(s->table);
     vxc_snapshot_unpacked_close(&s->view);
 }
 
-int vxc_source_require(struct vxc_fetch_source *s, enum vxc_entry_kind kind, struct vxc_slice name)
+int vxc_source_require(struct vxc_source *s, enum vxc_entry_kind kind, struct vxc_slice name)
 {
     struct vxc_command size = {.op = kinds[kind].size_op, .name = name};
     struct vxc_result result;
@@ -151,7 +151,7 @@ bool vxc_source_next_prefix(const struct vxc_cli *cli, bool for_keys, unsigned *
  * cluster has a different clock. */
 static int emit_row(const struct walk *w, struct vxc_slice first, struct vxc_slice second)
 {
-    const struct vxc_fetch_source *s = w->source;
+    const struct vxc_source *s = w->source;
     struct vxc_source_row row = {.key = first, .value = second};
 
     if (!vxc_slice_has_prefix(first, vxc_buffer_slice(&w->prefix))) {
@@ -219,7 +219,7 @@ static int read_snapshot_page(struct walk *w)
 
 /* ---- pages of the cluster ---- */
 
-static int read_cluster_time(struct vxc_fetch_source *s)
+static int read_cluster_time(struct vxc_source *s)
 {
     const struct vxc_request request = vxc_request(VXC_CALL_STATUS);
     struct vxc_reply reply;
@@ -236,8 +236,7 @@ static int read_cluster_time(struct vxc_fetch_source *s)
 }
 
 /* Falls back to entries without expiry times if the server runs an older release. */
-static int request_page(struct vxc_fetch_source *s, struct vxc_request *request,
-                        struct vxc_reply *reply)
+static int request_page(struct vxc_source *s, struct vxc_request *request, struct vxc_reply *reply)
 {
     struct vxc_cli *cli = s->cli;
 
@@ -265,7 +264,7 @@ static int request_page(struct vxc_fetch_source *s, struct vxc_request *request,
 
 static int read_cluster_page(struct walk *w)
 {
-    struct vxc_fetch_source *s = w->source;
+    struct vxc_source *s = w->source;
     struct vxc_request request =
         vxc_request(w->is_list ? kinds[w->kind].list_call : kinds[w->kind].scan_call);
     struct vxc_bytes first, second;
@@ -311,15 +310,15 @@ static int walk(struct walk *w)
     return rv == VXC_SOURCE_STOP ? 0 : rv;
 }
 
-int vxc_source_list(struct vxc_fetch_source *source, enum vxc_entry_kind kind, void *data,
+int vxc_source_list(struct vxc_source *source, enum vxc_entry_kind kind, void *data,
                     vxc_source_row_cb on_row)
 {
     return walk(&(struct walk){
         .source = source, .kind = kind, .is_list = true, .data = data, .on_row = on_row});
 }
 
-int vxc_source_scan(struct vxc_fetch_source *source, enum vxc_entry_kind kind,
-                    struct vxc_slice name, void *data, vxc_source_row_cb on_row)
+int vxc_source_scan(struct vxc_source *source, enum vxc_entry_kind kind, struct vxc_slice name,
+                    void *data, vxc_source_row_cb on_row)
 {
     return walk(&(struct walk){
         .source = source, .kind = kind, .name = name, .data = data, .on_row = on_row});

@@ -8,7 +8,7 @@
 #include "tools/vxc/cli.h"
 #include "tools/vxc/text/entry_line.h"
 
-struct vxc_fetch_source {
+struct vxc_source {
     struct vxc_cli *cli;
     uint64_t cluster_ms; /* last sampled cluster time */
     uint64_t sampled_ms; /* local time of that sample; 0 = cluster time does not advance */
@@ -41,17 +41,16 @@ bool vxc_source_next_prefix(const struct vxc_cli *cli, bool for_keys, unsigned *
 /* These return 0, or an exit status after a message. */
 
 /* Opens the command's namespace. Close the source even after a failure. */
-int vxc_source_open(struct vxc_cli *cli, struct vxc_fetch_source *source);
-void vxc_source_close(struct vxc_fetch_source *source);
+int vxc_source_open(struct vxc_cli *cli, struct vxc_source *source);
+void vxc_source_close(struct vxc_source *source);
 /* Fails with exit status 1 if a snapshot lacks the map, set or multimap. */
-int vxc_source_require(struct vxc_fetch_source *source, enum vxc_entry_kind kind,
-                       struct vxc_slice name);
+int vxc_source_require(struct vxc_source *source, enum vxc_entry_kind kind, struct vxc_slice name);
 /* Lists the namespace's maps, sets, multimaps or counters. The callback may use the source. This
  * function and the next honor --prefix. */
-int vxc_source_list(struct vxc_fetch_source *source, enum vxc_entry_kind kind, void *data,
+int vxc_source_list(struct vxc_source *source, enum vxc_entry_kind kind, void *data,
                     vxc_source_row_cb on_row);
 /* Scans the unexpired entries of a map, set or multimap. */
-int vxc_source_scan(struct vxc_fetch_source *source, enum vxc_entry_kind kind,
-                    struct vxc_slice name, void *data, vxc_source_row_cb on_row);
+int vxc_source_scan(struct vxc_source *source, enum vxc_entry_kind kind, struct vxc_slice name,
+                    void *data, vxc_source_row_cb on_row);
 
 #endif

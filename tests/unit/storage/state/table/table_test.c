@@ -469,7 +469,7 @@ static void a_burst_of_puts_is_sorted_incrementally_in_runs(void **state)
     (void)state;
     driver_init(&d, 1, true);
     for (size_t k = 0; k < sizeof databases / sizeof databases[0]; k++) {
-        const struct vxc_view *view = &d.table->dirty->views[databases[k]];
+        const struct vxc_table_view *view = &d.table->dirty->views[databases[k]];
 
         for (uint64_t i = 0; i < BURST_ROWS; i++) {
             struct vxc_row_key key;
