@@ -36,7 +36,7 @@ counter_sum() { # of the counters bench/…
     exits 5 vxc -n nofill bench --op map-get --no-fill --count 50 --keys 10 -o json
     says '50 of 50 operations failed: not found'
     jq -e '.operations == 50 and .errors == 50 and .errors_by_kind == {"not found": 50}
-        and .ops_per_second == 0' <<<"$output"
+        and .ops_per_second == 0 and .stall_us > 0' <<<"$output"
     exits 0 vxc -n nofill bench --op map-put --no-fill --count 50 --keys 1000000 -o json
     exits 0 vxc -n nofill map size bench
     [ "$output" -gt 40 ] && [ "$output" -le 50 ]

@@ -1,5 +1,7 @@
 #include "tools/vxc/load/internal.h"
 
+#include "base/minmax.h"
+
 #include <stdlib.h>
 #include <sys/epoll.h>
 #include <sys/resource.h>
@@ -85,9 +87,8 @@ static int update_time_stats(struct load *l, uint64_t successes_before)
     if (l->phase != PHASE_MEASURE) {
         return VXC_OK;
     }
+    l->report->stall_ns = vxc_max_u64(l->report->stall_ns, l->now_ns - l->last_success_ns);
     if (l->second_successes > successes_before) {
-        const uint64_t stall = l->now_ns - l->last_success_ns;
-        l->report->stall_ns = stall > l->report->stall_ns ? stall : l->report->stall_ns;
         l->last_success_ns = l->now_ns;
     }
     while (rv == VXC_OK && l->now_ns >= l->second_end_ns) {

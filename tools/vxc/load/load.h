@@ -72,7 +72,7 @@ struct vxc_load_report {
         error_kinds[VXC_LOAD_ERROR_KINDS_MAX]; /* in order of first occurrence */
     unsigned error_kinds_count;
     double seconds;
-    uint64_t stall_ns;    /* longest wait for the next successful operation */
+    uint64_t stall_ns;    /* longest interval without a success */
     uint64_t *per_second; /* successes of each whole second; owned */
     size_t per_second_count;
     struct vxc_histogram latency_ns;
