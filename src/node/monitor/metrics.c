@@ -253,7 +253,7 @@ static void put_latency(struct vxc_buffer *out, struct vxc_slice latency, const 
 static void put_latencies(struct vxc_buffer *out, struct vxc_slice latency)
 {
     put_latency(out, latency, "write", "write_duration_seconds",
-                "Write latency, from request to response.");
+                "Latency of successful writes, from proposal to result.");
     put_latency(out, latency, "flush", "flush_duration_seconds",
                 "Latency of Raft log writes, including fsync.");
     put_latency(out, latency, "commit", "commit_duration_seconds",
