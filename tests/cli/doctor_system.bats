@@ -50,3 +50,15 @@ load doctor
     cli_wait_until rmdir "$group"
     finds memory 'may use 1.0 GiB, but only 256 MiB is available' critical
 }
+
+@test "plain fuse is not mistaken for a container's writable layer" {
+    unshare --map-root-user --mount true 2>/dev/null || skip "mount namespaces are not available"
+    mkdir -p disk proc/self
+    python3 -I -S -c 'import os
+device = os.stat("disk").st_dev
+print(f"1 1 {os.major(device)}:{os.minor(device)} / / rw - fuse none rw")' >proc/self/mountinfo
+    unshare --map-root-user --mount sh -c 'mount --bind proc /proc && vxc -o json doctor --data disk >one' ||
+        [ $? -eq 1 ]
+    report=$(cat one)
+    finds 'file system' 'is on fuse, which may lose data' warning
+}

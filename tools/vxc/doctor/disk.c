@@ -131,9 +131,9 @@ static void inspect_volume(void *data, FILE *out)
 
 /* ---- file system ---- */
 
-static bool is_type(const struct volume_info *s, const char *names)
+static bool is_type(const struct volume_info *s, const char *name)
 {
-    return s->type[0] != '\0' && strstr(names, s->type) != NULL;
+    return strcmp(s->type, name) == 0;
 }
 
 static void advise_to_move(struct vxc_doctor *d)
@@ -157,11 +157,11 @@ static void check_file_system(struct vxc_doctor *d, const struct volume_info *s)
             d, VXC_CRITICAL, "file system",
             "%s is on a network file system (%s), which lacks the guarantees that a node needs",
             d->data_dir, s->type);
-    } else if (is_type(s, "tmpfs ramfs")) {
+    } else if (is_type(s, "tmpfs") || is_type(s, "ramfs")) {
         vxc_doctor_add_finding(d, VXC_CRITICAL, "file system",
                                "%s is in memory (%s): the data is lost when the host restarts",
                                d->data_dir, s->type);
-    } else if (is_type(s, "overlay aufs fuse.fuse-overlayfs")) {
+    } else if (is_type(s, "overlay") || is_type(s, "aufs") || is_type(s, "fuse.fuse-overlayfs")) {
         vxc_doctor_add_finding(
             d, VXC_CRITICAL, "file system",
             "%s is in a container's writable layer (%s): the data is deleted with the "
