@@ -62,3 +62,12 @@ print(f"1 1 {os.major(device)}:{os.minor(device)} / / rw - fuse none rw")' >proc
     report=$(cat one)
     finds 'file system' 'is on fuse, which may lose data' warning
 }
+
+@test "low space does not hide a shortage of inodes" {
+    unshare --map-root-user --mount true 2>/dev/null || skip "mount namespaces are not available"
+    mkdir small
+    unshare --map-root-user --mount sh -c 'mount -t tmpfs -o size=900m,nr_inodes=50 none small &&
+        vxc -o json doctor --data small >one' || [ $? -eq 1 ]
+    report=$(cat one)
+    finds room 'only [0-9]+ free inodes' critical
+}

@@ -228,13 +228,13 @@ static void check_free_space(struct vxc_doctor *d, const struct volume_info *s)
         vxc_doctor_add_finding(d, VXC_CRITICAL, "room",
                                "%s free for %s: the node has little or no space for new data%s",
                                free_space.text, d->data_dir, forecast);
-    } else if (s->free_bytes < FREE_BYTES_LOW || (days >= 0 && days < DAYS_UNTIL_FULL_MIN)) {
-        vxc_doctor_add_finding(d, VXC_WARNING, "room", "only %s free for %s%s", free_space.text,
-                               d->data_dir, forecast);
     } else if (s->files > 0 && s->free_files < INODES_MIN) {
         vxc_doctor_add_finding(d, VXC_CRITICAL, "room",
                                "the volume of %s has only %llu free inodes", d->data_dir,
                                (unsigned long long)s->free_files);
+    } else if (s->free_bytes < FREE_BYTES_LOW || (days >= 0 && days < DAYS_UNTIL_FULL_MIN)) {
+        vxc_doctor_add_finding(d, VXC_WARNING, "room", "only %s free for %s%s", free_space.text,
+                               d->data_dir, forecast);
     } else {
         vxc_doctor_add_passed(d, "room", "%s free%s", free_space.text, forecast);
         return;
