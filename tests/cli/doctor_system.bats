@@ -71,3 +71,28 @@ print(f"1 1 {os.major(device)}:{os.minor(device)} / / rw - fuse none rw")' >proc
     report=$(cat one)
     finds room 'only [0-9]+ free inodes' critical
 }
+
+# examine_while_locked MOUNTS FILE: runs the commands MOUNTS in a mount namespace, and examines the
+# directory "data" while a process that is limited to 700 open files holds a lock on FILE.
+examine_while_locked() {
+    unshare --map-root-user --mount true 2>/dev/null || skip "mount namespaces are not available"
+    # shellcheck disable=SC2016 # the shell inside expands it
+    unshare --map-root-user --mount bash -c 'eval "$1" && ulimit -Sn 700 &&
+        flock -o "$2" prlimit --nofile=900 vxc -o json doctor --data data >one' - "$@" || [ $? -eq 1 ]
+    report=$(cat one)
+}
+
+@test "a lock on the same inode number of another device does not identify the node" {
+    mkdir data other
+    examine_while_locked 'mount -t tmpfs none data && mount -t tmpfs none other && touch data/lock other/lock &&
+        stat -c %i data/lock other/lock >inodes' other/lock
+    [ "$(uniq inodes | wc -l)" -eq 1 ] || skip "tmpfs shares its inode numbers before Linux 5.9"
+    finds 'open files' 'only 900'
+}
+
+@test "the lock holder is found if stat and /proc/locks report different devices" {
+    mkdir data lower upper
+    examine_while_locked 'mount -t tmpfs none upper && mkdir upper/files upper/work &&
+        mount -t overlay -o lowerdir=lower,upperdir=upper/files,workdir=upper/work,xino=off none data' data/lock
+    finds 'open files' 'only 700'
+}

@@ -7,8 +7,10 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 /* vxcd's own default, then that of the packages. */
@@ -49,6 +51,32 @@ static bool is_data_directory(const char *path)
     return access(lock, F_OK) == 0 || (errno == EACCES && stat(path, &st) == 0 && st.st_nlink != 2);
 }
 
+/* False only if the process's descriptors can be inspected and none of them refers to the file. */
+static bool may_have_open(int pid, const struct stat *file)
+{
+    char path[64];
+    const struct dirent *entry;
+    bool possible = false;
+    DIR *descriptors;
+
+    (void)snprintf(path, sizeof path, "/proc/%d/fd", pid);
+    descriptors = opendir(path);
+    if (descriptors == NULL) {
+        return true;
+    }
+    while (!possible && (entry = readdir(descriptors)) != NULL) {
+        struct statx st;
+
+        /* Cached attributes suffice, and a dead file server cannot delay them. */
+        possible = statx(dirfd(descriptors), entry->d_name, AT_STATX_DONT_SYNC, STATX_INO, &st) == 0
+                       ? st.stx_ino == file->st_ino &&
+                             makedev(st.stx_dev_major, st.stx_dev_minor) == file->st_dev
+                       : errno == EACCES;
+    }
+    (void)closedir(descriptors); /* opened for reading */
+    return possible;
+}
+
 /* Returns the pid that holds the directory's lock, as seen in this pid namespace, or 0. */
 static int find_lock_holder(const char *data)
 {
@@ -59,14 +87,21 @@ static int find_lock_holder(const char *data)
 
     (void)snprintf(path, sizeof path, "%s/lock", data);
     locks = stat(path, &st) == 0 ? fopen("/proc/locks", "re") : NULL;
-    while (locks != NULL && holder == 0 && fgets(line, sizeof line, locks) != NULL) {
+    while (locks != NULL && fgets(line, sizeof line, locks) != NULL) {
+        unsigned device_major, device_minor;
         unsigned long long inode;
         int pid;
 
         /* "3: FLOCK  ADVISORY  WRITE 4711 08:02:131 0 EOF" */
         /* NOLINTNEXTLINE(cert-err34-c): the kernel's numbers cannot overflow */
-        if (sscanf(line, "%*d: FLOCK %*s WRITE %d %*x:%*x:%llu", &pid, &inode) == 2 &&
-            inode == st.st_ino && pid > 0) {
+        if (sscanf(line, "%*d: FLOCK %*s WRITE %d %x:%x:%llu", &pid, &device_major, &device_minor,
+                   &inode) != 4 ||
+            inode != st.st_ino || pid <= 0) {
+            continue;
+        }
+        /* On btrfs and overlayfs, stat() can report a different device than /proc/locks. */
+        if (makedev(device_major, device_minor) == st.st_dev ||
+            (holder == 0 && may_have_open(pid, &st))) {
             holder = pid;
         }
     }
