@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include "base/memory.h"
@@ -263,15 +264,22 @@ int vxc_lmdb_lock_find_process(const char *path, int pid)
 
     (void)snprintf(file, sizeof file, "%s/lock.mdb", path);
     locks = stat(file, &st) == 0 ? fopen("/proc/locks", "re") : NULL;
-    while (locks != NULL && found == 0 && fgets(line, sizeof line, locks) != NULL) {
+    while (locks != NULL && fgets(line, sizeof line, locks) != NULL) {
+        unsigned device_major;
+        unsigned device_minor;
         uintmax_t inode;
         long byte;
         int holder;
 
         /* "3: POSIX  ADVISORY  WRITE 4711 08:02:131 17 17" */
         /* NOLINTNEXTLINE(cert-err34-c): the kernel's numbers cannot overflow */
-        if (sscanf(line, "%*d: POSIX %*s %*s %d %*x:%*x:%ju %ld", &holder, &inode, &byte) == 3 &&
-            inode == st.st_ino && byte == pid) {
+        if (sscanf(line, "%*d: POSIX %*s %*s %d %x:%x:%ju %ld", &holder, &device_major,
+                   &device_minor, &inode, &byte) != 5 ||
+            inode != st.st_ino || byte != pid) {
+            continue;
+        }
+        /* The device only breaks ties: on btrfs and overlayfs, stat() can report another one. */
+        if (found == 0 || makedev(device_major, device_minor) == st.st_dev) {
             found = holder;
         }
     }

@@ -6,6 +6,7 @@
 #include <signal.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
+#include <sys/sysmacros.h>
 #include <sys/wait.h>
 
 #include "storage/state/compact_copy.h"
@@ -30,6 +31,7 @@ static struct {
     struct vxc_store *store;
     struct vxc_error err;
     pid_t exiting_tool; /* killed at the store's next pause; 0 = none */
+    char locks[256];    /* replaces /proc/locks unless it is empty */
 } f;
 
 static void kill_tool(pid_t pid)
@@ -48,6 +50,20 @@ int __wrap_poll(struct pollfd *fds, nfds_t count, int timeout_ms)
         f.exiting_tool = 0;
     }
     return count == 0 ? usleep(100) : __real_poll(fds, count, timeout_ms);
+}
+
+__typeof__(fopen) __wrap_fopen, __wrap_fopen64, __real_fopen;
+
+FILE *__wrap_fopen(const char *path, const char *mode)
+{
+    return f.locks[0] != '\0' && strcmp(path, "/proc/locks") == 0
+               ? fmemopen(f.locks, strlen(f.locks), "r")
+               : __real_fopen(path, mode);
+}
+
+FILE *__wrap_fopen64(const char *path, const char *mode)
+{
+    return __wrap_fopen(path, mode);
 }
 
 /* ---- the other program ---- */
@@ -323,6 +339,31 @@ static void a_held_reader_mutex_fails_copies_but_not_commits_or_reads(void **sta
     vxc_compact_copy_end(&copy);
 }
 
+static void add_reader_lock(int holder, dev_t device, ino_t inode)
+{
+    const size_t used = strlen(f.locks);
+
+    (void)snprintf(f.locks + used, sizeof f.locks - used,
+                   "1: POSIX  ADVISORY  WRITE %d %02x:%02x:%ju 17 17\n", holder, major(device),
+                   minor(device), (uintmax_t)inode);
+}
+
+static void a_reader_lock_on_the_same_device_is_preferred(void **state)
+{
+    struct stat st;
+
+    (void)state;
+    assert_int_equal(try_open(false), 0);
+    join_path(f.lock, f.path, "lock.mdb");
+    assert_int_equal(stat(f.lock, &st), 0);
+    add_reader_lock(100, st.st_dev + 1, st.st_ino);
+    assert_int_equal(vxc_store_reader_process(f.store, 17), 100); /* as on btrfs */
+    add_reader_lock(200, st.st_dev, st.st_ino);
+    add_reader_lock(300, st.st_dev + 2, st.st_ino);
+    assert_int_equal(vxc_store_reader_process(f.store, 17), 200);
+    f.locks[0] = '\0';
+}
+
 #define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(int argc, char **argv)
@@ -338,6 +379,7 @@ int main(int argc, char **argv)
         CASE(a_blocked_commit_does_not_prevent_a_sync),
         CASE(a_blocked_commit_does_not_prevent_closing),
         CASE(a_held_reader_mutex_fails_copies_but_not_commits_or_reads),
+        CASE(a_reader_lock_on_the_same_device_is_preferred),
     };
 
     return argc == 3 ? run_tool(argv[1], strtoul(argv[2], NULL, 10))
