@@ -14,6 +14,7 @@ target_compile_definitions(tools_metrics_test PRIVATE
 vxc_test(tools server LINK vxc_admin -Wl,--wrap=vxc_tls_external_create)
 vxc_test(tools page_text LINK vxc_page)
 vxc_test(tools shell_words SOAK LINK vxc_cli)
+vxc_test(tools history LINK vxc_cli -Wl,--wrap=flock)
 vxc_test(tools top_frame LINK vxc_cli)
 vxc_test(tools topology LINK vxc_cli)
 vxc_test(tools value LINK vxc_inspect)

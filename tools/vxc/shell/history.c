@@ -143,7 +143,9 @@ void vxc_history_add(int fd, const char *line)
     /* A single write, so that lines of concurrent shells do not interleave. */
     if (vxc_buffer_append(&text, line, strlen(line)) == VXC_OK &&
         vxc_buffer_put_u8(&text, '\n') == VXC_OK) {
+        (void)flock(fd, LOCK_EX);               /* another shell may be trimming the file */
         (void)!write(fd, text.data, text.size); /* a failure loses only this line */
+        (void)flock(fd, LOCK_UN);
     }
     vxc_buffer_free(&text);
 }
