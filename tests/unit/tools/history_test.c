@@ -102,12 +102,41 @@ static void a_line_added_while_another_shell_trims_is_kept(void **state)
     assert_int_equal(f.last, 7);
 }
 
+/* Writes numbered lines of `width` bytes, and checks them before and after the file is trimmed. */
+static void expect_newest_lines(unsigned count, int width, unsigned kept)
+{
+    for (unsigned i = 1; i <= count; i++) {
+        assert_int_equal(dprintf(f.fd, "%-*u\n", width - 1, i), width);
+    }
+    for (int i = 0; i < 2; i++) {
+        (void)close(open_history());
+        assert_int_equal(f.last, count);
+        assert_int_equal(f.first, count - kept + 1);
+        assert_int_equal(f.lines, kept);
+        assert_int_equal(lseek(f.fd, 0, SEEK_END), (off_t)kept * width);
+    }
+}
+
+static void a_file_above_8_mib_keeps_its_newest_lines(void **state)
+{
+    (void)state;
+    expect_newest_lines(9000, 1000, VXC_HISTORY_LINES_MAX);
+}
+
+static void a_line_that_the_size_limit_splits_is_dropped(void **state)
+{
+    (void)state;
+    expect_newest_lines(20, 1000000, 8);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_line_added_while_another_shell_trims_is_kept),
+        TEST(a_file_above_8_mib_keeps_its_newest_lines),
+        TEST(a_line_that_the_size_limit_splits_is_dropped),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

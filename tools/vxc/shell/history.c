@@ -66,7 +66,7 @@ static bool find_path(char path[PATH_SIZE])
     return size < PATH_SIZE;
 }
 
-static int read_all(int fd, struct vxc_buffer *text)
+static int read_from(int fd, off_t start, struct vxc_buffer *text)
 {
     ssize_t size = 1;
 
@@ -74,7 +74,7 @@ static int read_all(int fd, struct vxc_buffer *text)
         if (vxc_buffer_reserve(text, 65536) != VXC_OK) {
             return VXC_ENOMEM;
         }
-        size = pread(fd, text->data + text->size, 65536, (off_t)text->size);
+        size = pread(fd, text->data + text->size, 65536, start + (off_t)text->size);
         text->size += size > 0 ? (size_t)size : 0;
     }
     return vxc_buffer_put_u8(text, 0);
@@ -94,11 +94,11 @@ static char *last_lines(char *text)
 }
 
 /* Rewrites the file once most of it is old lines. The caller holds the file lock. */
-static void trim_file(int fd, const char *all, const char *kept)
+static void trim_file(int fd, off_t file_size, const char *kept)
 {
     const size_t size = strlen(kept);
 
-    if ((size_t)(kept - all) > size && ftruncate(fd, 0) == 0) {
+    if (file_size > 2 * (off_t)size && ftruncate(fd, 0) == 0) {
         (void)!write(fd, kept, size); /* a failure loses only history */
     }
 }
@@ -121,9 +121,16 @@ int vxc_history_open(void (*each)(void *data, const char *line), void *data, int
     }
     (void)fchmod(fd, 0600); /* the user may have created it */
     (void)flock(fd, LOCK_EX);
-    if (read_all(fd, &text) == VXC_OK) {
-        char *kept = last_lines((char *)text.data);
-        trim_file(fd, (const char *)text.data, kept);
+    const off_t file_size = lseek(fd, 0, SEEK_END);
+    const off_t start = file_size > FILE_SIZE_MAX ? file_size - FILE_SIZE_MAX : 0;
+    if (read_from(fd, start, &text) == VXC_OK) {
+        char *kept = (char *)text.data;
+        if (start > 0) { /* the first line may be incomplete */
+            kept += strcspn(kept, "\n");
+            kept += *kept == '\n';
+        }
+        kept = last_lines(kept);
+        trim_file(fd, file_size, kept);
         for (char *line = strtok(kept, "\n"); line != NULL; line = strtok(NULL, "\n")) {
             each(data, line);
         }
