@@ -81,6 +81,24 @@ load helper
     exits 1 vxc map destroy made --yes
 }
 
+@test "--value64 warns if it applies to no argument, and the input is stored unchanged" {
+    printf YQ== >encoded
+    exits 0 vxc map put undecoded stdin - --value64 <encoded
+    says 'warning: --value64 has no effect'
+    exits 0 vxc map put undecoded file --file encoded --value64
+    says 'warning: --value64 has no effect'
+    for key in stdin file; do
+        exits 0 vxc map get undecoded "$key"
+        prints YQ==
+    done
+    exits 0 vxc map put undecoded argument YQ== --value64
+    says_nothing
+    exits 0 vxc map replace-if undecoded argument YQ== - --value64 <encoded # applies to EXPECTED
+    says_nothing
+    exits 0 vxc map put --help
+    [[ $output == *'the VALUE argument is base64-encoded'* ]]
+}
+
 @test "map: values from stdin and files, bytes that are no text" {
     printf 'a\0b\xff\n' >bytes
     exits 0 vxc map put bin stdin - <bytes

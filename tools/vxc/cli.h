@@ -70,7 +70,7 @@ enum vxc_exit {
     X(OLD, "old", 0, NULL, false, "print the previous value")                                      \
     X(NAME64, "name64", 0, NULL, false, "the name of the object is base64-encoded")                \
     X(KEY64, "key64", 0, NULL, false, "KEY is base64-encoded")                                     \
-    X(VALUE64, "value64", 0, NULL, false, "VALUE is base64-encoded")                               \
+    X(VALUE64, "value64", 0, NULL, false, "the VALUE argument is base64-encoded")                  \
     X(LIMIT, "limit", 0, "N", false, "print at most N rows")                                       \
     X(ACKED, "acked", 0, "FILE", false, "append each key to FILE when its write is acknowledged")  \
     X(PIPELINE, "pipeline", 0, "N", false, "number of requests in flight")                         \

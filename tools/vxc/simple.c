@@ -57,6 +57,7 @@ static int fill_request(struct vxc_cli *cli, struct vxc_request *request)
 {
     const char *fields = cli->command->fields == NULL ? "" : cli->command->fields;
     bool value_given = strchr(fields, 'v') == NULL;
+    bool value64_applies = false;
     uint64_t ttl_ms;
     int rv = vxc_cli_time(cli, VXC_OPTION_TTL, 0, &ttl_ms);
 
@@ -68,6 +69,8 @@ static int fill_request(struct vxc_cli *cli, struct vxc_request *request)
     for (int i = 0; rv == 0 && i < cli->argc; i++) {
         rv = fill_field(cli, fields[i], cli->argv[i], request);
         value_given = value_given || fields[i] == 'v';
+        value64_applies = value64_applies || fields[i] == 'x' ||
+                          (fields[i] == 'v' && strcmp(cli->argv[i], "-") != 0);
     }
     if (rv == 0 && !value_given) {
         if (cli->value[VXC_OPTION_FILE] == NULL) {
@@ -79,6 +82,10 @@ static int fill_request(struct vxc_cli *cli, struct vxc_request *request)
     } else if (rv == 0 && strchr(fields, 'v') != NULL && vxc_cli_has(cli, VXC_OPTION_FILE)) {
         return vxc_cli_fail(cli, VXC_EXIT_USAGE,
                             "the value is specified twice: use either the argument or --file");
+    }
+    if (rv == 0 && vxc_cli_has(cli, VXC_OPTION_VALUE64) && !value64_applies) {
+        vxc_cli_warn("--value64 has no effect: it applies to arguments, not to standard input or "
+                     "--file; decode the input with base64 -d, or omit the option");
     }
     return rv;
 }

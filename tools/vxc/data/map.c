@@ -111,7 +111,8 @@ const struct vxc_cli_command vxc_map_commands[] = {
      .help = "atomically compare and set a value",
      .details = "Sets the value if it is EXPECTED. Otherwise exits 4 and changes nothing.",
      .example = "vxc map replace-if config color blue green",
-     .option_help = VXC_OPTION_HELP({VXC_OPTION_VALUE64, "EXPECTED and VALUE are base64-encoded"}),
+     .option_help = VXC_OPTION_HELP(
+         {VXC_OPTION_VALUE64, "the EXPECTED and VALUE arguments are base64-encoded"}),
      .args_min = 3,
      .args_max = 4,
      .options = NAME64 | BOTH64 | FILE_OPTION | TTL | KEEP_TTL | TYPE,
