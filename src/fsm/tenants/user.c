@@ -571,8 +571,9 @@ static void describe_lists(const struct vxc_user_lists *lists, struct vxc_json *
     uint32_t count = 0;
 
     describe_grants(lists->grants, json);
-    /* the count of a malformed list is arbitrary */
-    (void)vxc_list_read_head(lists->tokens, &count, &rest);
+    if (vxc_list_read_head(lists->tokens, &count, &rest) != 0) {
+        count = 0;
+    }
     vxc_json_u64(json, "tokens", count);
     vxc_json_array_open(json, "certificates");
     if (vxc_list_read_head(lists->certificates, &count, &rest) != 0) {

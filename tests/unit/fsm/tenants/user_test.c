@@ -296,6 +296,22 @@ static void a_restored_state_keeps_its_users(void **state)
     assert_int_equal(fixture_count(user(h, "shop").lists.tokens), 1);
 }
 
+static void a_malformed_token_list_is_described_as_empty(void **state)
+{
+    const struct vxc_user_lists lists = {.tokens = text("\xff\xff\xff\xff")};
+    struct vxc_command command = {.op = VXC_OP_USER_SET, .name = text("shop")};
+    struct vxc_buffer value = {0};
+    struct vxc_buffer line = {0};
+
+    (void)state;
+    assert_int_equal(vxc_user_lists_encode(&lists, &value), 0);
+    command.value = vxc_buffer_slice(&value);
+    assert_int_equal(vxc_command_describe(&command, &line), 0);
+    assert_true(has(vxc_buffer_slice(&line), "\"tokens\":0,"));
+    vxc_buffer_free(&value);
+    vxc_buffer_free(&line);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, harness_setup, harness_teardown)
 
 int main(void)
@@ -307,6 +323,7 @@ int main(void)
         TEST(invalid_user_definitions_are_rejected),
         TEST(the_number_of_users_is_limited),
         TEST(a_dump_shows_a_user_without_its_hashes),
+        TEST(a_malformed_token_list_is_described_as_empty),
         TEST(users_are_listed_in_pages_in_name_order),
         TEST(a_restored_state_keeps_its_users),
     };
