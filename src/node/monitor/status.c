@@ -80,7 +80,7 @@ static void put(struct writer *w, const char *format, ...)
     va_end(args);
     if (size > 0) {
         /* the status is truncated if memory runs out */
-        (void)vxc_buffer_append(w->out, text, (size_t)size);
+        (void)vxc_buffer_append(w->out, text, (size_t)vxc_min_u64((uint64_t)size, sizeof text - 1));
     }
 }
 
