@@ -15,12 +15,14 @@ enum { NONE = 0, FIRST = 2, SECOND = 3 }; /* ids of the followers; the first win
 /* The primary. */
 #define IMPAIRED(reason) .impairment = VXC_IMPAIRED_##reason, .impaired_ms = SLOW_MS / 2
 #define SLOW_LOG         IMPAIRED(LOG), .log_ms = SLOW_MS
-#define HUNG_LOG         IMPAIRED(LOG), .log_ms = HANG_MS, .log_hangs = true, .behind_ms = ELECTION_MS
-#define THROTTLED_LOG    .impairment = VXC_IMPAIRED_LOG, .impaired_ms = HANG_MS, .log_ms = 400
-#define SLOW_COMMITS     IMPAIRED(STATE), .commit_ms = SLOW_MS
-#define SLOW_APPLY       IMPAIRED(APPLY), .apply_ms = SLOW_MS
-#define SLOW_QUORUM      IMPAIRED(REPLICATION), .quorum_ms = SLOW_MS
-#define FAILED_AGO(ms)   .previous = {.is_in_this_term = true, .age_ms = (ms)}
+
+#define HUNG_LOG IMPAIRED(LOG), .log_ms = HANG_MS, .log_hangs = true, .behind_ms = ELECTION_MS
+
+#define THROTTLED_LOG  .impairment = VXC_IMPAIRED_LOG, .impaired_ms = HANG_MS, .log_ms = 400
+#define SLOW_COMMITS   IMPAIRED(STATE), .commit_ms = SLOW_MS
+#define SLOW_APPLY     IMPAIRED(APPLY), .apply_ms = SLOW_MS
+#define SLOW_QUORUM    IMPAIRED(REPLICATION), .quorum_ms = SLOW_MS
+#define FAILED_AGO(ms) .previous = {.is_in_this_term = true, .age_ms = (ms)}
 
 /* The followers. Fields that are omitted describe a healthy one. */
 #define EACH(...)        .followers = {{__VA_ARGS__}, {__VA_ARGS__}}

@@ -3,8 +3,8 @@ package io.bop.vxc.impl;
 import java.util.Random;
 
 /**
- * Exponential backoff for retry delays and timeouts, like {@code src/base/timing/backoff.h}. The caller keeps either the
- * number of failures or the previous delay. Durations must be positive.
+ * Exponential backoff for retry delays and timeouts, like {@code src/base/timing/backoff.h}. The caller keeps either
+ * the number of failures or the previous delay. Durations must be positive.
  */
 public final class ExponentialBackoff {
     private ExponentialBackoff() {

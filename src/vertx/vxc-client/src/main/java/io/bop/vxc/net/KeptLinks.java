@@ -10,7 +10,8 @@ import java.util.List;
 import java.util.function.ObjIntConsumer;
 
 /**
- * The connections that a client keeps while it searches for the primary, as in {@code src/client/connection/search_pool.c}.
+ * The connections that a client keeps while it searches for the primary, as in
+ * {@code src/client/connection/search_pool.c}.
  *
  * <p>The router asks the members in turn, so a partitioned or hung one cannot hold the client. The connection to each
  * stays open in between, and a search costs one TLS handshake per member however long it takes. A handshake that the
