@@ -26,7 +26,7 @@ static void print_stack(void *const *stack, int depth)
     ssize_t size;
 
     if (fd < 0) {
-        return; /* the location has been printed */
+        return; /* no stack trace, but the failed check's location has been printed */
     }
     backtrace_symbols_fd(stack, depth, fd);
     size = pread(fd, text, sizeof text, 0);

@@ -31,16 +31,20 @@
 #endif
 
 enum {
-    VXC_SCAN_PERIOD_MIN = 16, /* steps; even a scan of few items costs more than the other checks */
-    VXC_SCAN_ITEMS_PER_STEP = 2, /* on average, which is a few percent of a simulated turn */
-    VXC_SCAN_ITEMS_MAX = 32768,  /* a longer scan under a sanitizer would delay heartbeats */
+    /* fewest steps between two invariant scans; even a short scan costs more than the other
+     * checks */
+    VXC_SCAN_PERIOD_MIN = 16,
+    /* items that invariant checks scan per step on average: a few percent of a simulated turn */
+    VXC_SCAN_ITEMS_PER_STEP = 2,
+    VXC_SCAN_ITEMS_MAX = 32768, /* a longer scan under a sanitizer would delay heartbeats */
 };
 
 /* Whether an invariant function scans a structure of this size at this step. Larger ones are
  * scanned less often, so that the cost per step is constant. Tests pass step 0 to force a scan. */
 static inline bool vxc_scan_is_due(uint64_t step, uint64_t items)
 {
-    /* A power of two, so that a scan is not missed because the size changes. */
+    /* The scan period is a power of two, so that a scan is not missed when the item count
+     * changes. */
     const uint64_t steps = (items / VXC_SCAN_ITEMS_PER_STEP) | (VXC_SCAN_PERIOD_MIN - 1);
     const uint64_t mask = UINT64_MAX >> __builtin_clzll(steps);
 

@@ -32,7 +32,8 @@
 #define VXC_CONNECTION_PAGE_ROWS_MAX 1000u /* rows per page, each at most about 1 KiB */
 
 /* ---- the client ---- */
-/* Bytes from which a value is borrowed. Copying a smaller one costs less than its own iovec. */
+/* Smallest value, in bytes, that the client sends without copying it. Copying a smaller one costs
+ * less than its own iovec. */
 #define VXC_CLIENT_BORROW_SIZE_MIN (16u * VXC_KIB)
 /* member addresses that a client learns in addition to its endpoints: a whole cluster */
 #define VXC_CLIENT_LEARNED_MAX 16u
@@ -51,7 +52,8 @@
  * timeouts, and writes should resume within a second of a primary's failure. */
 #define VXC_CLIENT_SEARCH_MS_MIN 10u
 #define VXC_CLIENT_SEARCH_MS_MAX 100u
-/* After this many ms without a primary, the retry delay is multiplied by the factor. */
+/* After this many ms without a primary, the retry delay is multiplied by
+ * VXC_CLIENT_SEARCH_SLOWDOWN_FACTOR. */
 #define VXC_CLIENT_SEARCH_EAGER_MS        5000u
 #define VXC_CLIENT_SEARCH_SLOWDOWN_FACTOR 5u
 /* Connect timeout in ms: without another address to try, and with one. The latter doubles per
@@ -91,8 +93,9 @@
 /* Pings per session timeout. After an outage of half the timeout, more than a quarter remains for
  * reconnecting before the session is in doubt. */
 #define VXC_CLIENT_PINGS_PER_LEASE 8u
-/* ms between confirmation rounds that only the pings of idle sessions need. It is far below every
- * deadline for a pong. A session with a short timeout waits at most the given fraction of it. */
+/* Minimum ms between the primary's leadership checks when only pings of idle sessions wait for one;
+ * far below any ping timeout. A session with a short timeout waits at most
+ * 1/VXC_PING_ROUNDS_PER_LEASE_MIN of it. */
 #define VXC_PING_ROUND_SPACING_MS     20u
 #define VXC_PING_ROUNDS_PER_LEASE_MIN 256u
 /* ms that a step of a connection attempt may take however short the lease is: several WAN round
@@ -113,35 +116,39 @@
 #define VXC_CLIENT_PATH_CHECK_MS 500u
 /* ms without path checks after one has failed, so that a congested link costs few reconnections */
 #define VXC_CLIENT_PATH_CHECK_PAUSE_MS 30000u
-/* ms for which a request or a report shows whether clients can reach the primary. A client sends no
- * reports while it tries the primary, which takes 1,250 ms with a session of 10 s. */
+/* ms for which a client's request, or its report of an unreachable primary, counts as evidence of
+ * the primary's reachability. It exceeds the 1,250 ms for which a client with a 10 s session tries
+ * the primary and sends no reports. */
 #define VXC_REACH_WINDOW_MS 1500u
 /* ms by which a new primary postpones an expiry at most while other sessions are being resumed:
  * 15,000 TLS handshakes. The locks of a dead client are released that much later. */
 #define VXC_LEASE_POSTPONE_MS_MAX 30000u
-/* ms after a stall during which no grace period expires, for clients that close a silent
- * connection. It covers the interval between lease checks, their backoff and their reconnect. */
+/* ms after a connection has stalled during which its session's grace period does not expire,
+ * because the client may close the silent connection itself. It covers the interval between lease
+ * checks, and the client's backoff and reconnect. */
 #define VXC_LEASE_RECONNECT_MS 3000u
-/* Unrequested renewals per session timeout, and the range of ms between them. The first one takes
- * up to two intervals, which is half of the silence that a client tolerates. The minimum limits the
- * cost of sampling all connections. */
+/* Lease renewals that the primary sends unasked per session timeout, and the range of ms between
+ * them. The first may take two intervals, which is half of the silence that a client tolerates. The
+ * minimum limits the cost of sampling all connections. */
 #define VXC_RENEWALS_PER_LEASE 16u
 #define VXC_RENEWAL_MS_MIN     20u
 #define VXC_RENEWAL_MS_MAX     (VXC_CLIENT_SILENCE_MS / 4)
-/* bytes received in one renewal interval that suggest a send queue in the client */
+/* bytes received from a client in one renewal interval that suggest that its pings wait behind an
+ * upload */
 #define VXC_RENEWAL_UPLOAD_BYTES (16u * VXC_KIB)
-/* session timeouts for which TCP acknowledgments alone count as contact; a live client reconnects
- * after 10 */
+/* session timeouts for which TCP acknowledgments alone keep a session alive while no input is read;
+ * a live client reconnects after 10 */
 #define VXC_PAUSE_LEASES_MAX 12u
-/* send times that a client records per session timeout, to date the bytes that a renewal
- * acknowledges */
+/* send times that a client records per session timeout, to know when it sent the bytes that a
+ * renewal acknowledges */
 #define VXC_CLIENT_SEND_MARKS 32u
 /* bytes that a client may always have in flight, so that a light load is never delayed */
 #define VXC_CLIENT_WINDOW_BYTES_MIN (64u * VXC_KIB)
 /* bytes in flight until a latency has been measured: one second of the slowest supported link */
 #define VXC_CLIENT_WINDOW_BYTES_FIRST (1u * VXC_MIB)
-/* Reads that a client may have in flight before response sizes are known, and the growth of that
- * window per read that was in flight ahead of an answered one: 4,096 in four round trips. */
+/* Reads that a client may have in flight before it knows the response sizes. Each response adds
+ * GROWTH times the number of reads that were in flight ahead of its request, which allows 4,096
+ * after four round trips. */
 #define VXC_CLIENT_WINDOW_READS_MIN    16u
 #define VXC_CLIENT_WINDOW_READS_GROWTH 8u
 /* ms that a client's requests may queue behind each other once they are sent: enough to keep a
@@ -166,15 +173,16 @@
 #define VXC_CLIENT_MEMBERS_MS 30000u
 /* clusters whose highest epoch a client remembers; its cluster changes only with a restore */
 #define VXC_CLIENT_CLUSTERS_MAX 16u
-/* ms after the primary's connection ended during which other sites are tried only if a redirect
- * names them: a wrong guess costs two WAN round trips, and the nearby members know the successor
- * sooner. Well below an election timeout. */
+/* ms after losing the primary's connection during which a client tries other sites only when
+ * redirected there. A wrong guess costs two WAN round trips, and nearby members know the new
+ * primary sooner. Well below an election timeout. */
 #define VXC_CLIENT_NEARBY_MS 250u
-/* ms that a ping may be unanswered before probes look for a newer epoch: a WAN round trip */
+/* ms that a ping may be unanswered before the client opens extra connections (probes) to check
+ * other nodes for a site failover: a WAN round trip */
 #define VXC_CLIENT_PROBE_AFTER_MS 250u
-/* ms between a probe's hellos, and between polls of the probes' sockets. Both add to a site
- * failover, of which the server needs about 1,100 ms. The first doubles after
- * VXC_CLIENT_SEARCH_EAGER_MS. */
+/* ms between the hellos on a probe (a connection that checks for a site failover), and between
+ * polls of its socket. Both add to the server's failover time of about 1,100 ms. The hello interval
+ * doubles after VXC_CLIENT_SEARCH_EAGER_MS. */
 #define VXC_CLIENT_PROBE_HELLO_MS 100u
 #define VXC_CLIENT_PROBE_POLL_MS  20u
 /* ms for a probe's connect, and for its hello: five round trips to a distant site. It doubles per
@@ -209,8 +217,10 @@
 /* bytes proposed but not yet applied; further writes get "busy" */
 #define VXC_LOG_UNCOMMITTED_MAX (64u * VXC_MIB)
 /* bytes of compactable log that are retained for slow followers */
-#define VXC_LOG_TRAILING_SIZE  (64u * VXC_MIB)
-#define VXC_LOG_MARKER_IDLE_MS 100u /* ms of idleness until the log writes one marker unit */
+#define VXC_LOG_TRAILING_SIZE (64u * VXC_MIB)
+/* ms without a write until the Raft log appends an empty unit, which records that the earlier units
+ * are durable */
+#define VXC_LOG_MARKER_IDLE_MS 100u
 
 /* bytes of dropped segments that await recycling: the log of one largest commit */
 #define VXC_LOG_RECYCLE_BYTES_MAX (VXC_LOG_UNSYNCED_MAX / 8)
@@ -309,8 +319,9 @@
 /* The pause after trimming the heap, as a multiple of its duration, so that trimming takes at most
  * a fifth of the event loop's time. */
 #define VXC_TRIM_PAUSE_FACTOR 4u
-/* The pause after a checkpoint of reclaimed rows, as a multiple of its duration, so that the
- * slowest disk sets the pace. The maximum keeps one stalled commit from delaying reclamation. */
+/* The pause in deleting marked rows after their checkpoint, as a multiple of the time that the
+ * members took to commit it, so that the slowest disk sets the pace. The maximum keeps one stalled
+ * commit from delaying the deletion. */
 #define VXC_RECLAIM_PAUSE_FACTOR 1u
 #define VXC_RECLAIM_PAUSE_MS_MAX 1000u
 
@@ -359,17 +370,20 @@
 /* Items that one entry's commands delete directly, about 3 MiB of changed rows; the rest is marked
  * for later reclamation. The session of a large Vert.x node fits. Part of state format 7. */
 #define VXC_REMOVAL_ITEMS_PER_ENTRY 8192u
-/* ms between turns from which reads wait for pending expiry: twice the loop's longest sleep */
+/* ms between two turns above which the process counts as paused, and reads wait for the expiries
+ * that became due: twice the loop's longest sleep */
 #define VXC_PAUSE_MS_MIN 1000u
-/* ms of later stamps that a follower's time record covers; it is rewritten after half of that.
- * Below 1000, which a primary of an older release counts for a pause of any length. */
+/* A follower's saved cluster time also applies to later entries whose stamps are up to this many ms
+ * newer; it is saved again after half of that. Below 1000, the ms that a primary of an older
+ * release counts for any pause. */
 #define VXC_TIME_RECORD_SPAN_MS 900u
-/* ms by which an entry that a time record covers may arrive late; a crash can lose as much time */
+/* ms subtracted from the saved cluster time when it is applied to a later entry, which may have
+ * arrived late; a crash can lose as much cluster time */
 #define VXC_TIME_RECORD_SLACK_MS 100u
 /* ms between the empty entries of an idle primary while a deadline is pending. The maximum is the
  * running time that a reboot can forget; each entry costs a flush of the log. */
 #define VXC_TICK_MS_MAX 2000u
-#define VXC_TICK_MS_MIN 250u /* ms; the first interval of a term */
+#define VXC_TICK_MS_MIN 250u /* ms between those empty entries at the start of a term */
 
 /* ---- the cluster's members ---- */
 /* Rows of current members: twice VXC_CONFIGURATION_MEMBERS_MAX, because a row exists before its
@@ -403,7 +417,9 @@
 #define VXC_FAILOVER_APPLY_MS_MAX 60000u
 /* ms between lag requests from another site; adds to the lag */
 #define VXC_LAG_INTERVAL_MS 20u
-#define VXC_LAG_RESULTS_MAX 64u /* unapplied lag samples; then every other one is dropped */
+/* replication lag samples that wait for their log index to be applied; when full, every other one
+ * is dropped */
+#define VXC_LAG_RESULTS_MAX 64u
 /* ms of lag up to which a standby is promoted; as a voter it would delay commits that long */
 #define VXC_PROMOTION_LAG_MS_MAX 1000u
 /* A higher token means a corrupt state: the clock needs 140,000 years to get there. */
@@ -444,7 +460,8 @@
 #define VXC_CONN_READ_SIZE  (256u * VXC_KIB) /* bytes per socket read */
 #define VXC_CONN_HELLO_MS   10000u /* ms for the first complete frame; stops a slowloris */
 #define VXC_CONN_FRAME_MS   30000u /* ms to transfer a frame, or each slice of it */
-/* bytes of output between which a renewal can be sent; a batch of VXC_CONN_SEND_BYTES fits */
+/* bytes of output after which a lease renewal can be inserted; a batch of VXC_CONN_SEND_BYTES
+ * fits */
 #define VXC_CONN_SLICE_BYTES (320u * VXC_KIB)
 /* unsent bytes in the kernel ahead of a renewal; enough to supply a fast link between two turns */
 #define VXC_CONN_UNSENT_BYTES_MAX (256u * VXC_KIB)
@@ -473,12 +490,12 @@
 /* bytes of events after which a connection is throttled as a producer; occasional writers
  * continue */
 #define VXC_BACKLOG_PRODUCER_BYTES (64u * VXC_KIB)
-/* multiple of the budget at which the slowest watcher is disconnected; requests that were in flight
- * when throttling began fit below it */
+/* multiple of the memory budget for undelivered events at which the slowest watcher is
+ * disconnected; requests already in flight when throttling began fit below it */
 #define VXC_BACKLOG_HARD_FACTOR 4u
-/* Multiple of the budget up to which events keep old values. One small command can remove many
- * large entries; this stays below the hard limit so that only the watchers of old values are
- * affected. */
+/* Multiple of the memory budget for undelivered events up to which events keep old values. One
+ * small command can remove many large entries; this is below VXC_BACKLOG_HARD_FACTOR so that only
+ * the watchers of old values are affected. */
 #define VXC_BACKLOG_OLD_VALUE_FACTOR 2u
 /* ms that a watcher may throttle producers without reading anything: a long garbage collection */
 #define VXC_BACKLOG_STALL_MS 2000u
@@ -491,7 +508,8 @@
 #define VXC_BACKLOG_DRAIN_MS_MAX 10000u
 /* bytes of replies queued behind a connection's events from which its requests are not read */
 #define VXC_BACKLOG_REPLY_BYTES (1u * VXC_MIB)
-/* addresses whose lists one connection coalesces at a time; about 150 bytes each */
+/* event bus addresses per connection whose queued registration lists are merged into the latest;
+ * about 150 bytes each */
 #define VXC_COALESCED_ADDRESSES_MAX 1024u
 /* bytes of member lists for all watchers of a namespace together; older events are coalesced. It
  * covers 160 simultaneous changes among 200 applications and takes about 0.3 s to send */
@@ -569,11 +587,13 @@
 #define VXC_PEER_REDIAL_MS_MIN  20u    /* ms before the first redial of a member */
 #define VXC_PEER_REDIAL_MS_MAX  250u   /* ms; the redial delay doubles up to this */
 #define VXC_PEER_REFUSAL_LOG_MS 10000u /* ms between log lines for the same refusal */
-/* ms that a cluster conflict persists: longer than dialing all addresses of a peer */
+/* ms for which a peer from another cluster stays reported after its last contact: longer than
+ * dialing all addresses of a peer */
 #define VXC_PEER_CONFLICT_MS 10000u
 /* ms that a new single node with a secret waits for peers of an existing cluster */
 #define VXC_PROBATION_WAIT_MS 1000u
-/* age in seconds up to which a new single node exits if such a peer contacts it */
+/* age in seconds up to which a new single node exits if a peer of an existing cluster contacts
+ * it */
 #define VXC_PROBATION_S           3600u
 #define VXC_PEER_SECRET_SIZE_MIN  16u   /* bytes; a shorter secret can be guessed */
 #define VXC_PEER_SECRET_SIZE_MAX  4096u /* bytes */
@@ -591,15 +611,15 @@
 #define VXC_DISCOVERY_ROUND_MS     3000u
 #define VXC_DISCOVERY_PAUSE_MS_MIN 50u   /* ms between rounds while the responses change */
 #define VXC_DISCOVERY_PAUSE_MS_MAX 1000u /* ms between rounds while a node is waiting */
-/* ms between the rounds of a healthy voter. With a round it stays below VXC_PEER_CONFLICT_MS, so
- * that the report of a second cluster does not flap. */
+/* ms between the discovery rounds of a healthy voter. This plus one round is below
+ * VXC_PEER_CONFLICT_MS, so that the report of a second cluster does not flap. */
 #define VXC_DISCOVERY_IDLE_MS 5000u
 /* ms, times the number of members, between a member's rechecks of the addresses of connected
  * members. The whole cluster thus opens one such connection in this time. */
 #define VXC_DISCOVERY_RECHECK_MS 120000u
 /* An empty node with a secret founds no cluster for this many ms, so that the members of an
- * existing one can contact it: longer than their pause, and after a peer hello also than their
- * round. */
+ * existing one can contact it: longer than their pause between discovery rounds. A peer hello
+ * extends the wait by the duration of a round. */
 #define VXC_DISCOVERY_LISTEN_MS     (VXC_DISCOVERY_PAUSE_MS_MAX + 500u)
 #define VXC_DISCOVERY_LISTEN_MS_MAX (VXC_DISCOVERY_LISTEN_MS + VXC_DISCOVERY_ROUND_MS)
 #define VXC_DISCOVERY_LOG_MS        2000u  /* ms between log lines with different reasons to wait */
@@ -613,7 +633,8 @@
 #define VXC_SNAPSHOT_IDLE_MS       60000u /* ms without a request until a snapshot is discarded */
 /* Bytes buffered between the writer and the reader of a snapshot: twice the requests in flight. */
 #define VXC_SNAPSHOT_BUFFER_BYTES (8ull * VXC_MIB)
-/* Total ms for which a snapshot that only waits for its reader delays the next one. */
+/* Total ms for which a snapshot that is held up only by its slow reader blocks the start of another
+ * snapshot. */
 #define VXC_SNAPSHOT_EXCLUSIVE_MS 5000u
 /* Snapshots that are being read at once; each holds a thread, and a commit or a file. */
 #define VXC_SNAPSHOTS_MAX 4u
@@ -655,7 +676,8 @@
 /* ms that a member waits for connections within its site before it fetches over the WAN: several
  * attempts to dial */
 #define VXC_SITE_CONNECT_WAIT_MS 1000u
-/* ms without a response, and without progress, until another source of a snapshot is tried */
+/* ms without a response, and ms without progress, until a fetch from a member of the same site
+ * tries another member */
 #define VXC_SITE_SNAPSHOT_SILENCE_MS 10000u
 #define VXC_SITE_SNAPSHOT_STALL_MS   60000u
 
@@ -663,7 +685,8 @@
 /* ms by which a wait may overrun its timeout before the sockets are polled again. A second poll
  * costs little, so this only has to exceed scheduling delays. */
 #define VXC_LOOP_PAUSE_MS 100u
-/* ms between two sweeps of a listener, above which the second is skipped: twice their interval. */
+/* ms between two timeout checks of a listener's connections above which the process was paused and
+ * the check is skipped: twice their interval. */
 #define VXC_LISTENER_PAUSE_MS 2000u
 /* ms between two turns of the gateway, above which all leases are extended: a second more than its
  * longest sleep. */
@@ -677,7 +700,8 @@
  * quarter of that at worst, and clients wait no longer for a new primary. */
 #define VXC_DISK_TIMEOUT_FACTOR 2u
 #define VXC_DISK_TIMEOUT_MS_MIN 2000u
-/* ms counted per turn at most, so that a paused process does not blame the disk */
+/* ms that one turn adds at most to a disk write's measured wait, so that a paused process is not
+ * mistaken for a hung disk */
 #define VXC_DISK_WATCH_STEP_MS_MAX 1000u
 /* Minimum ms without progress after which a commit counts as hung. Longer than for the log, because
  * clients do not wait for commits. */
@@ -687,11 +711,11 @@
 /* Multiple of the disk timeout that must pass without a hang before a disk counts as recovered.
  * Detecting the next hung write takes one timeout. */
 #define VXC_DISK_RECOVERY_FACTOR 2u
-/* Divides the threshold for a slow log while writes are throttled, because admission then keeps the
- * measured delay short. */
+/* While writes are throttled, the delay at which a member's Raft log counts as slow is divided by
+ * this, because throttling keeps the measured delay short. */
 #define VXC_THROTTLED_LOG_DIVISOR 8u
-/* ms of fast entries after which a member discards its recorded peak delay: less than a primary
- * needs to find itself impaired. */
+/* ms for which a member's delay must stay low before it discards its recorded peak delay: less than
+ * a primary needs to find itself impaired. */
 #define VXC_DELAY_RECOVERY_MS 1000u
 /* Smallest peak in ms that VXC_DELAY_RECOVERY_MS discards; a lower one is ordinary, and delays no
  * handover. */
@@ -702,8 +726,8 @@
 #define VXC_DELAY_PEAK_MS 2500u
 /* Factor by which a follower must be faster to become primary; similar disks differ by less. */
 #define VXC_HANDOVER_SPEEDUP_MIN 4u
-/* Bytes of free space that a transferee needs if the primary has none: twice the largest write's
- * need. */
+/* Bytes of free space that a member needs to take over from a primary whose disk is full: twice
+ * what the largest write needs. */
 #define VXC_HANDOVER_HEADROOM_MIN (32ull * VXC_MIB)
 /* ms until a handover is repeated when the primary may not be at fault. The hold-off doubles,
  * unless there was no handover for VXC_HANDOVER_QUIET_FACTOR times as long. */

@@ -55,7 +55,7 @@ enum vxc_op_effect {
     VXC_EFFECT_CREATE = 1 << 3,
     VXC_EFFECT_CLEAR = 1 << 4,
     VXC_EFFECT_DESTROY = 1 << 5,
-    /* Writes of one item. MAYBE: depending on its value. */
+    /* Writes of one item. A MAYBE effect is conditional on the item's current value. */
     VXC_EFFECT_PUT = 1 << 6,
     VXC_EFFECT_PUT_IF_ABSENT = 1 << 7,
     VXC_EFFECT_MAYBE_PUT = 1 << 8,
@@ -85,7 +85,8 @@ enum vxc_write_class {
     VXC_WRITE_SESSION,
     /* Adds a bounded amount, and is needed in order to delete. It may use the state's reserve. */
     VXC_WRITE_HOUSEKEEPING,
-    /* Housekeeping whose result depends on a commit. */
+    /* Like VXC_WRITE_HOUSEKEEPING, but it needs an LMDB commit, so it is rejected while commits
+     * fail. */
     VXC_WRITE_CHECKPOINT,
     /* Removes or releases. It may also use the log's reserve. */
     VXC_WRITE_REMOVAL,
@@ -100,20 +101,20 @@ enum vxc_op_audit {
 
 enum vxc_op_nest {
     VXC_NEST_NO,
-    VXC_NEST_SYNC, /* allowed in a state sync */
-    VXC_NEST_ANY,  /* allowed in a transaction and, if a write, a state sync */
+    VXC_NEST_SYNC, /* may be nested in a state_sync request, which is a batch of writes */
+    VXC_NEST_ANY,  /* may be nested in a transaction and, if a write, in a state_sync request */
 };
 
 enum vxc_op_trait {
     VXC_TRAIT_LOCAL = 1 << 0,  /* a node in any role serves it */
     VXC_TRAIT_BLOCKS = 1 << 1, /* later requests of the connection wait for it */
-    VXC_TRAIT_GUEST = 1 << 2,  /* vxc may request it at the node's connection limit */
+    VXC_TRAIT_GUEST = 1 << 2, /* allowed on a guest connection, above the node's connection limit */
     /* Served even above the user's connection limit: a client needs it to find the primary, or an
      * operator to remove a limit on itself. */
     VXC_TRAIT_UNLIMITED = 1 << 3,
     VXC_TRAIT_REPEATABLE = 1 << 4, /* a write that a client may retry like a read */
-    /* Changes the members. It has no sequence number, and "busy" is final. Implies BLOCKS and
-     * GUEST. */
+    /* Changes the cluster's membership. It has no sequence number, and a client does not retry it
+     * after VXC_EBUSY. Implies BLOCKS and GUEST. */
     VXC_TRAIT_MEMBERSHIP = 1 << 5,
     VXC_TRAIT_INTERNAL = 1 << 6, /* it changes nothing that belongs to a client */
     VXC_TRAIT_STATEFUL = 1 << 7, /* it needs a session or connection that outlives the request */

@@ -52,7 +52,7 @@ static inline uint64_t vxc_epoch_first_term(uint64_t epoch, uint16_t tag)
     return (epoch - 1) << VXC_EPOCH_SHIFT | (uint64_t)tag << VXC_EPOCH_TAG_SHIFT;
 }
 
-/* Compares the tags too. */
+/* Whether two terms have the same epoch number and the same tag (the hash of its first voters). */
 static inline bool vxc_terms_share_epoch(uint64_t a, uint64_t b)
 {
     return (a | b) >> VXC_EPOCH_SHIFT == 0 || a >> VXC_EPOCH_TAG_SHIFT == b >> VXC_EPOCH_TAG_SHIFT;

@@ -368,7 +368,7 @@ void vxc_client_free(struct vxc_client *client)
     send_final_requests(client);
     lock(client);
     vxc_check(!client->driving);
-    client->driving = true; /* the cancellation callbacks below need a driver */
+    client->driving = true; /* only a driver thread may run the cancellation callbacks below */
     client->driver = pthread_self();
     vxc_core_free(client->core);
     client->core = NULL;
@@ -500,7 +500,7 @@ static void set_unreachable_error(struct vxc_client *client)
 }
 
 /* Records a failed reply in client->error. If no server was reached, reports that instead of a
- * timeout, except for a sequenced write, which may have reached one earlier. */
+ * timeout, except for a sequenced write, which an earlier connection may have delivered. */
 static void explain_failure(struct vxc_client *client, struct vxc_reply *reply)
 {
     if (reply->code == 0) {

@@ -49,7 +49,7 @@ struct vxc_keepalive {
 /* Parallel connections that search for the primary (connection/probe.c). */
 struct vxc_probes {
     bool active;
-    bool following; /* the current attempt goes to a node that a probe found */
+    bool following; /* the current connection attempt goes to a node that a probe found */
     uint64_t next_turn_ms;
     size_t count;
     struct vxc_client
@@ -58,7 +58,7 @@ struct vxc_probes {
     uint64_t reported_ms[VXC_ROUTER_ENDPOINTS_MAX];
 };
 
-/* Abandoned connections that stay open (parking.c). */
+/* Abandoned connections that stay open, so that the server starts no grace period (parking.c). */
 struct vxc_parking {
     size_t count;
     int fds[VXC_CLIENT_PARKED_MAX]; /* owned; oldest first */
@@ -86,11 +86,12 @@ struct vxc_search_pool {
 struct vxc_path_check {
     enum { VXC_PATH_IDLE, VXC_PATH_RESOLVING, VXC_PATH_CONNECTING } state;
     struct vxc_endpoint witness;
-    struct vxc_lookup lookup;   /* while RESOLVING: the witness's host name */
+    /* while RESOLVING: host name of the member that the primary is compared with */
+    struct vxc_lookup lookup;
     int primary_fd, witness_fd; /* while CONNECTING; owned; -1 = connect failed */
     uint64_t silent_since_ms;   /* start of the silence that was tested last */
     uint64_t due_ms;            /* time of the next step, or earliest start of the next test */
-    uint64_t tested_id;         /* the node that was tested last; a pause applies only to it */
+    uint64_t tested_id; /* id of the node tested last; the delay between tests applies only to it */
 };
 
 struct vxc_client {
@@ -144,7 +145,9 @@ struct vxc_client {
     struct vxc_error refusal;
     enum vxc_failure_cause refusal_cause;
     enum vxc_failure_cause disconnect_cause; /* of the last connection or attempt */
-    bool fails_on_refusals; /* until first ready: fail calls once all servers have refused */
+    /* until the first connection is ready: fail calls once all servers have rejected the
+     * configuration */
+    bool fails_on_refusals;
     char endpoint_text[VXC_ENDPOINT_TEXT_SIZE];
     uint8_t *read_buffer;
     struct vxc_probes probes;
@@ -316,7 +319,8 @@ void vxc_driver_after_callback(void *client);
 
 /* Whether the calling thread is inside a callback of this client. */
 bool vxc_driver_within_callback(const struct vxc_client *client);
-/* Waits until no callback runs. Required before changing anything but the request list. */
+/* Waits until no callback runs. Call it before changing any client state other than the request
+ * list. */
 void vxc_driver_await_callback_return(struct vxc_client *client);
 /* Wakes the driver if it is sleeping. */
 void vxc_driver_wake(struct vxc_client *client);

@@ -280,7 +280,7 @@ static void apply_spec(struct vxc_cluster *c, const struct vxc_cluster_spec *spe
     }
     c->spec = *spec;
     for (uint32_t i = 0; i < spec->count; i++) {
-        if (spec->members[i].id == 0) { /* --join: the challenge will supply the id */
+        if (spec->members[i].id == 0) { /* a --join address has no id until its node responds */
             struct peer *peer = vxc_peer_create(c, 0);
 
             vxc_check(peer != NULL); /* PEERS_MAX allows for every --join address */

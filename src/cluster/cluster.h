@@ -119,11 +119,12 @@ struct vxc_cluster_options {
     /* the start count in the upper 32 bits, a random number in the lower 32; "life" in messages */
     uint64_t run_id;
     uint32_t election_timeout_ms;
-    const char *address;   /* where this node can be reached; "" = not known; copied */
-    bool address_is_guess; /* the address that peers report takes precedence */
-    const char *site;      /* NULL or "" = the recorded one; copied */
-    uint32_t expect;       /* --expect, which the primary needs to know; 0 = none */
-    unsigned held_format;  /* the newest state format advertised to peers; 0 = no hold */
+    const char *address; /* where this node can be reached; "" = not known; copied */
+    /* `address` is a guess, so the address at which peers reach this node takes precedence */
+    bool address_is_guess;
+    const char *site;     /* NULL or "" = the recorded one; copied */
+    uint32_t expect;      /* --expect, which the primary needs to know; 0 = none */
+    unsigned held_format; /* upper limit on the state format advertised to peers; 0 = none */
     const struct vxc_cluster_spec *spec; /* NULL = none; copied */
     /* saved by on_addresses_changed in an earlier run; NULL = none; copied */
     const struct vxc_cluster_spec *cached_addresses;
@@ -176,8 +177,9 @@ void vxc_cluster_accept(struct vxc_cluster *cluster, struct vxc_conn *conn,
 /* Responds to a first frame with an error, on a connection that is about to be closed. */
 void vxc_peer_send_error(struct vxc_conn *conn, uint32_t request_id, int code, const char *text);
 
-/* Discovery has reached an authenticated node of that cluster at `address`. A member of this one is
- * dialed there if necessary; another cluster is a conflict. */
+/* Reports that discovery has reached an authenticated node at `address`. If it is a member of this
+ * cluster, the address is used for dialing it; if it has another cluster id, a conflict is
+ * reported. */
 void vxc_cluster_discovered(struct vxc_cluster *cluster, uint64_t node_id,
                             const uint8_t cluster_id[VXC_CLUSTER_ID_SIZE], const char *address);
 
@@ -189,7 +191,6 @@ uint64_t vxc_cluster_turn(struct vxc_cluster *cluster);
 /* Sends a snapshot transfer message. VXC_ECLOSED: no connection; VXC_EBUSY: its buffer is full. */
 int vxc_cluster_send(struct vxc_cluster *cluster, uint64_t peer, const struct vxc_message *message);
 
-/* Whether vxc_cluster_send() would return VXC_EBUSY. */
 bool vxc_cluster_is_full(struct vxc_cluster *cluster, uint64_t peer);
 
 /* A member's address; "" if unknown. Valid until the next turn. */
@@ -222,7 +223,7 @@ uint32_t vxc_cluster_members(const struct vxc_cluster *cluster,
                              struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX]);
 /* The id of the primary; 0 = not known. */
 uint64_t vxc_cluster_primary(const struct vxc_cluster *cluster);
-/* Lists the peers with an open outgoing connection; returns their number. */
+/* Only peers with an open outgoing connection count; returns their number. */
 uint32_t vxc_cluster_connected(const struct vxc_cluster *cluster,
                                uint64_t ids[VXC_CONFIGURATION_MEMBERS_MAX]);
 /* Counts the members of the newest configuration, and the peers with an open outgoing
@@ -248,9 +249,9 @@ struct vxc_fence {
     char site[VXC_SITE_TEXT_SIZE];
     uint64_t index, term; /* the last entry that the failover kept */
 };
-/* The failover that removed this node, or NULL. */
+/* NULL if no failover has removed this node. */
 const struct vxc_fence *vxc_cluster_fence(const struct vxc_cluster *cluster);
-/* Describes the fence in `err` and returns VXC_EFOREIGN. */
+/* Describes the removal in `err` and returns VXC_EFOREIGN. */
 int vxc_fence_explain(const struct vxc_fence *fence, struct vxc_error *err);
 
 /* Why the cluster has refused this node, or NULL if it has not. */

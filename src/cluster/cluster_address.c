@@ -214,8 +214,8 @@ void vxc_cluster_choose_own_address(struct vxc_cluster *c)
 
 /* ---- addresses saved for the next run ---- */
 
-/* If the member table has the peer's address, which may be a host name, saves the IP address
- * instead, for a start without DNS. */
+/* The address to save for the next run: the peer's last IP address, for a start without DNS,
+ * provided that the member table has its usual address. */
 static const char *address_to_cache(struct vxc_cluster *c, uint64_t id)
 {
     const struct peer *peer = vxc_cluster_peer(c, id);
@@ -313,7 +313,8 @@ void vxc_link_send_members(struct link *link)
     m.peer_members.members.raw = vxc_buffer_slice(&raw);
     m.peer_members.cluster_id = vxc_cluster_id(c);
     if (rv == 0 && m.peer_members.members.count > 0) {
-        (void)vxc_link_send(link, &m, VXC_FRAME_EVENT); /* the log also carries the addresses */
+        /* a failure is harmless: addresses are also replicated through the Raft log */
+        (void)vxc_link_send(link, &m, VXC_FRAME_EVENT);
     }
     link->sent_address_version = c->address_version;
     vxc_buffer_free(&raw);

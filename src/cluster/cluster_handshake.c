@@ -115,7 +115,7 @@ static void on_refused(struct link *link, const struct vxc_msg_error_reply *m)
         vxc_cluster_on_founding_refusal(c, &link->other, code, text);
     } else if (code == VXC_EFOREIGN && link->state == LINK_HELLO && link->peer->id != 0 &&
                vxc_cluster_id(c).size != 0 && !vxc_cluster_has_secret(c)) {
-        /* older releases refuse another cluster at its hello, before they prove a secret */
+        /* older releases send VXC_EFOREIGN before authenticating, so only report the conflict */
         vxc_cluster_report_conflict(c, link->peer->id, text);
     }
     vxc_link_close(link, code, text, false);
@@ -226,8 +226,8 @@ static int read_hello(struct link *link, const struct vxc_msg_peer_hello *m, str
     }
     link->expects_us = m->target_id == c->node_id && m->cluster_id.size != 0 &&
                        !vxc_slice_equal(m->cluster_id, vxc_cluster_id(c));
-    /* Another cluster that expects this node here is a conflict, but only once its proof confirms
-     * it. */
+    /* Continue even if the dialer expects this node in another cluster; that conflict is reported
+     * only after it has authenticated. */
     return link->expects_us || same_cluster(c, m->cluster_id)
                ? 0
                : vxc_cluster_check_id(c, identity, err);
@@ -343,7 +343,7 @@ static int send_proof(struct link *link)
 }
 
 /* Rejects the expected node because it has a different data directory. Our proof is still sent, so
- * that it learns that a cluster expects it (refuse_empty_start). */
+ * that it learns that a cluster expects it (stop_node_started_without_data). */
 static void reject_wiped_peer(struct link *link, const char *text)
 {
     vxc_cluster_log_refusal(link->cluster, link->peer, VXC_LOGGED_PEER_CONNECTION_ENDED,
@@ -352,9 +352,9 @@ static void reject_wiped_peer(struct link *link, const char *text)
     vxc_link_close(link, VXC_EFOREIGN, text, true);
 }
 
-/* The acceptor has proved the secret, and belongs to another cluster. If both have an id, our proof
- * lets it report the conflict too. proof_accepted stays false, so its refusal cannot stop this
- * node. */
+/* Handles an acceptor that knows the secret but belongs to another cluster. If this node has a
+ * cluster id, it still sends its proof, so that both report the conflict. proof_accepted stays
+ * false, so the peer cannot stop this node. */
 static void on_other_cluster(struct link *link, const char *text)
 {
     vxc_cluster_report_conflict(link->cluster, link->other.id, text);
@@ -380,7 +380,7 @@ static void on_challenge(struct link *link, const struct vxc_frame *frame)
         return;
     }
     if (rv == VXC_ESECRET && vxc_cluster_check_id(c, &link->other, &err) != 0) {
-        rv = VXC_EFOREIGN; /* sharing the secret with it would not help */
+        rv = VXC_EFOREIGN; /* report the different cluster rather than the different secret */
     } else if (rv == VXC_ESECRET) {
         (void)vxc_error_set(
             &err, rv, "node %llu has a different cluster secret than this node (--secret-file)",
@@ -440,7 +440,7 @@ static void refuse_empty_start(struct link *link)
     vxc_link_close(link, VXC_EBUSY, "this node is shutting down", false);
 }
 
-/* Checks the cluster id, history, membership and founders of an authenticated dialer. */
+/* Checks the cluster id, data directory, membership and founders of an authenticated dialer. */
 static int check_dialer(struct link *link, struct vxc_slice founders, struct vxc_error *err)
 {
     struct vxc_cluster *c = link->cluster;
@@ -448,7 +448,8 @@ static int check_dialer(struct link *link, struct vxc_slice founders, struct vxc
 
     if (vxc_cluster_check_id(c, &link->other, err) != 0) {
         vxc_cluster_report_dialer_conflict(c, &link->other, err->text);
-        /* If our challenge had no cluster id, VXC_EFOREIGN would stop the dialer. */
+        /* VXC_EFOREIGN would stop a dialer that has not seen our cluster id, so send a milder error
+         * then. */
         return link->sent_id ? VXC_EFOREIGN : VXC_EADDRESS;
     }
     rv = vxc_cluster_check_history(c, &link->other, err);

@@ -28,7 +28,7 @@ static void record_conflict(struct vxc_cluster *c, uint64_t peer, bool blocks_el
         conflict++;
     }
     if (conflict == c->conflicts + VXC_CONFIGURATION_MEMBERS_MAX) {
-        return; /* full, so the alert is already raised */
+        return; /* the table is full, and its conflicts already raise the alert */
     }
     if (conflict == c->conflicts + c->conflict_count) {
         c->conflict_count++;
@@ -174,7 +174,8 @@ void vxc_cluster_share_id(struct vxc_cluster *c)
         return;
     }
     c->id_shared = true;
-    c->address_version++; /* peer_members carries the id */
+    /* resend the member addresses, whose message also carries the cluster id */
+    c->address_version++;
     for (struct link *link = c->links; link != NULL; link = link->next) {
         if (link->state == LINK_OPEN && link->other.has_cluster_id) {
             vxc_link_on_cluster_id(link, vxc_slice(link->other.cluster_id, VXC_CLUSTER_ID_SIZE));
@@ -201,7 +202,8 @@ int vxc_cluster_check_history(struct vxc_cluster *c, const struct peer_identity 
     return VXC_ECONFLICT;
 }
 
-/* A node that a majority has recorded may hold acknowledged writes, so one peer cannot stop it. */
+/* This node stops only if its own member table lacks its data directory. Otherwise a majority has
+ * accepted it, and it may hold acknowledged writes. */
 void vxc_cluster_on_history_refusal(struct vxc_cluster *c, const struct peer_identity *identity,
                                     const char *text)
 {
@@ -293,8 +295,9 @@ int vxc_cluster_check_founders(struct vxc_cluster *c, const struct peer_identity
     }
     peer_is_founding =
         !identity->has_cluster_id && vxc_configuration_find(&theirs, identity->id) >= 0;
-    /* Without entry 1 this node can only send a snapshot, which replaces the peer's log. A member
-     * is therefore safe with any list, but any other founder is about to start a second cluster. */
+    /* This node no longer has entry 1, so compare with its current members instead. A peer that is
+     * a member needs no check, since a snapshot will replace its log; any other founder is about to
+     * start a second cluster. */
     if (ours.count == 0 && peer_is_founding && vxc_cluster_knows_members(c) &&
         !vxc_cluster_has_member(c, identity->id)) {
         for (; ours.count < c->member_count; ours.count++) {
@@ -307,7 +310,7 @@ int vxc_cluster_check_founders(struct vxc_cluster *c, const struct peer_identity
     }
     describe_mismatch(c, identity, &theirs, &ours, err);
     if (identity->is_anonymous) {
-        /* if it is one of our founders, its response to our own dial decides */
+        /* an anonymous dialer cannot stop this node; a real founder is checked when we dial it */
         vxc_cluster_report_dialer_conflict(c, identity, err->text);
     } else {
         on_founding_conflict(c, identity, err->text);
@@ -323,7 +326,9 @@ void vxc_cluster_on_founding_refusal(struct vxc_cluster *c, const struct peer_id
 
     if (code == VXC_EINVAL) {
         on_founding_conflict(c, identity, text);
-    } else if (code == VXC_ENOTFOUND && is_founding(c)) { /* older releases do not compare lists */
+    } else if (code == VXC_ENOTFOUND &&
+               is_founding(
+                   c)) { /* older releases report a different founder list as an unknown member */
         vxc_member_ids_text(&c->founders, ids);
         (void)vxc_error_set(&err, VXC_EINVAL,
                             "--initial-cluster differs: node %" PRIu64
@@ -340,8 +345,8 @@ void vxc_cluster_on_founding_refusal(struct vxc_cluster *c, const struct peer_id
 bool vxc_link_blocks_election(const struct link *link, uint16_t kind)
 {
     const struct vxc_cluster *c = link->cluster;
-    /* Wait briefly after the start: the founders may be the wiped first site of a cluster that is
-     * about to dial them. */
+    /* Do not vote just after the start: these founders may be a wiped site of an existing cluster,
+     * whose other members are about to connect. */
     const bool is_listening =
         vxc_cluster_has_secret(c) && vxc_cluster_now_ms(c) < c->created_ms + VXC_PROBATION_WAIT_MS;
     const bool must_not_found = c->is_pinned || is_listening || has_blocking_conflict(c);

@@ -74,7 +74,7 @@ struct link {
     struct vxc_conn *conn;
     struct vxc_conn_hooks hooks; /* their `data` is this link */
     bool outgoing;
-    bool proof_accepted; /* the other side has proved the secret */
+    bool proof_accepted; /* the other side has proved that it knows the secret */
     bool is_remote;      /* outgoing, to another site: appends are compressed */
     /* remote, and one end is a standby, so no write or election waits for it */
     bool is_asynchronous;
@@ -82,17 +82,18 @@ struct link {
     struct peer_identity other; /* from its hello if incoming, else its challenge */
     struct vxc_transcript transcript;
     enum vxc_secret_slot secret; /* which of our secrets both sides know */
-    /* incoming: the hello has our node id as its target, but a cluster id that is not ours */
+    /* incoming: the dialer expects our node id, but in a cluster that is not ours */
     bool expects_us;
-    bool sent_id;                  /* our hello or challenge had a cluster id */
-    uint64_t deadline_ms;          /* handshake deadline */
-    uint64_t opened_ms;            /* when the handshake completed */
-    uint64_t progress_check_ms;    /* when progress is checked next */
-    uint64_t acked_bytes;          /* bytes acknowledged, at the last check */
-    uint64_t progress_ms;          /* when acked_bytes last grew or nothing was queued */
-    uint64_t received_ms;          /* incoming: when data last arrived */
-    uint64_t sent_address_version; /* outgoing: address_version at the last peer_members */
-    struct link *next;             /* in the cluster's `links` */
+    bool sent_id;               /* our hello or challenge had a cluster id */
+    uint64_t deadline_ms;       /* handshake deadline */
+    uint64_t opened_ms;         /* when the handshake completed */
+    uint64_t progress_check_ms; /* when progress is checked next */
+    uint64_t acked_bytes;       /* bytes acknowledged, at the last check */
+    uint64_t progress_ms;       /* when acked_bytes last grew or nothing was queued */
+    uint64_t received_ms;       /* incoming: when data last arrived */
+    /* outgoing: address_version when member addresses were last sent */
+    uint64_t sent_address_version;
+    struct link *next; /* in the cluster's `links` */
 };
 
 /* The sources of a peer's address, in order of preference (see cluster_address.c). */
@@ -144,7 +145,7 @@ struct peer {
 struct conflict {
     uint64_t peer;
     uint64_t seen_ms;
-    bool blocks_election; /* false: only an anonymous dialer claims it */
+    bool blocks_election; /* false if it comes only from an unauthenticated incoming connection */
     char text[VXC_ERROR_TEXT_MAX];
 };
 
@@ -159,7 +160,7 @@ struct vxc_cluster {
         [VXC_MEMBER_ADDRESSES_TEXT_MAX]; /* as last passed to on_addresses_changed */
     struct vxc_secrets secrets;
     bool refuses_anonymous;
-    unsigned held_format;    /* the newest state format advertised; 0 = no hold */
+    unsigned held_format;    /* upper limit on the state format advertised to peers; 0 = none */
     uint64_t secrets_due_ms; /* when the secret files are checked next */
     struct vxc_listener *listener;
     const struct vxc_clock *clock;
@@ -188,9 +189,10 @@ struct vxc_cluster {
     uint64_t refresh_due_ms; /* when the configuration and the member table are read next */
     struct peer peers[PEERS_MAX];
     uint64_t created_ms;
-    uint64_t alone_until_ms;  /* see vxc_cluster_set_alone() */
-    struct peer self;         /* this node's own address and identity */
-    uint64_t address_version; /* incremented when peer_members must be sent again */
+    uint64_t alone_until_ms; /* see vxc_cluster_set_alone() */
+    struct peer self;        /* this node's own address and identity */
+    /* incremented when the member addresses must be sent to the peers again */
+    uint64_t address_version;
     struct link *links;
     struct vxc_engine_entry entries[VXC_PEER_ENTRIES_MAX]; /* entries of the frame being decoded */
     struct vxc_buffer compressed, decompressed;            /* scratch space for appends */
@@ -251,14 +253,13 @@ void vxc_cluster_refresh_addresses(struct vxc_cluster *c);
 void vxc_peer_dial(struct vxc_cluster *c, struct peer *peer);
 /* Closes the link and detaches it from its peer. With `flush`, buffered data is sent first. */
 void vxc_link_close(struct link *link, int code, const char *reason, bool flush);
-/* Completes a successful handshake. */
 void vxc_link_opened(struct link *link);
 
 /* ---- link_traffic.c ---- */
 
 void vxc_link_on_frame(void *data, struct vxc_conn *conn, const struct vxc_frame *frame);
 void vxc_link_on_partial_frame(void *data, struct vxc_conn *conn);
-/* Sends the replica's urgent message on an open incoming link, whose reverse direction has no
+/* Sends a probe or TimeoutNow backward on an open incoming link, bypassing the outgoing link's
  * backlog. */
 void vxc_link_send_urgent(struct link *link);
 /* Appends a message to the connection. */
@@ -341,7 +342,8 @@ int vxc_cluster_check_membership(struct vxc_cluster *c, const struct peer_identi
 bool vxc_cluster_record_members(struct vxc_cluster *c, uint64_t now_ms);
 /* Whether the member table records a different data directory for this node id. */
 bool vxc_cluster_has_lost_disk(struct vxc_cluster *c, const struct peer_identity *identity);
-/* Whether this node is a new single-node cluster, which an existing cluster may still stop. */
+/* Whether this node has just started empty and alone, so that a cluster that lists it as a member
+ * may still stop it. */
 bool vxc_cluster_is_alone(const struct vxc_cluster *c);
 /* Records that this node may not participate, which stops it. The first reason is kept. */
 void vxc_cluster_set_refused(struct vxc_cluster *c, int code, const char *by, const char *text);
@@ -367,7 +369,8 @@ void vxc_cluster_share_id(struct vxc_cluster *c);
  * directory that the cluster has recorded for it. */
 int vxc_cluster_check_history(struct vxc_cluster *c, const struct peer_identity *identity,
                               struct vxc_error *err);
-/* Handles an authenticated peer's VXC_ECONFLICT refusal, from vxc_cluster_check_history(). */
+/* Handles a peer's VXC_ECONFLICT refusal, which means that the two nodes come from different
+ * restores of one cluster. */
 void vxc_cluster_on_history_refusal(struct vxc_cluster *c, const struct peer_identity *identity,
                                     const char *text);
 
@@ -386,9 +389,11 @@ bool vxc_link_blocks_election(const struct link *link, uint16_t kind);
  * would not learn of a refusal. */
 bool vxc_cluster_founds_without(struct vxc_cluster *c, uint64_t peer);
 
-/* Begins a conflict with the peer, or extends it for VXC_PEER_CONFLICT_MS. */
+/* Records that the peer has another cluster id or founder list. The record lasts
+ * VXC_PEER_CONFLICT_MS. */
 void vxc_cluster_report_conflict(struct vxc_cluster *c, uint64_t peer, const char *text);
-/* Reports a conflict with a peer that dialed this node. An anonymous one blocks no election. */
+/* Like vxc_cluster_report_conflict(), for a peer that dialed this node. An anonymous one does not
+ * block elections. */
 void vxc_cluster_report_dialer_conflict(struct vxc_cluster *c, const struct peer_identity *identity,
                                         const char *text);
 /* Clears expired conflicts, and any conflict with `accepted_peer` (0 = none). */
@@ -398,8 +403,7 @@ void vxc_cluster_clear_conflicts(struct vxc_cluster *c, uint64_t accepted_peer);
 
 /* On the primary, proposes the sites that members claim. Returns true if it proposed any. */
 bool vxc_cluster_record_sites(struct vxc_cluster *c, uint64_t now_ms);
-/* If a failover has removed the authenticated dialer, sends peer_fence, closes the link and returns
- * true. */
+/* If a failover has removed the dialer, sends peer_fence, closes the link and returns true. */
 bool vxc_link_fence_dialer(struct link *link);
 void vxc_link_on_fence(struct link *link, struct vxc_slice payload);
 /* Handles the epoch errors of vxc_replica_receive() and returns 0. Returns other codes

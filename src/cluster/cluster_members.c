@@ -33,7 +33,6 @@ static int check_run_id(const struct peer_identity *identity, uint64_t known_run
         identity->id, start_count(identity->run_id), start_count(known_run_id));
 }
 
-/* Checks the peer against the replicated member table. */
 static int check_member_table(struct vxc_cluster *c, const struct peer_identity *identity,
                               struct vxc_error *err)
 {
@@ -126,7 +125,8 @@ int vxc_cluster_check_membership(struct vxc_cluster *c, const struct peer_identi
         return vxc_error_set(err, VXC_EBUSY, "node %" PRIu64 " is still starting", c->node_id);
     }
     if (!incoming) {
-        checked.last_index = UINT64_MAX; /* a challenge has no last index */
+        /* skip the log check: a peer that we dialed does not report its last index */
+        checked.last_index = UINT64_MAX;
     }
     rv = check_member_table(c, &checked, err);
     rv = rv != 0 ? rv : check_local_knowledge(c, &checked, err);
@@ -213,7 +213,6 @@ static const char *address_to_store(const struct vxc_cluster *c, const struct pe
                : peer->address;
 }
 
-/* Whether the node's row in the member table is missing or outdated. */
 static bool needs_update(struct vxc_cluster *c, const struct peer_identity *identity,
                          const char *address)
 {

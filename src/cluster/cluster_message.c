@@ -229,7 +229,8 @@ int vxc_peer_message_decode(uint16_t kind, struct vxc_slice payload, uint64_t pe
                             struct vxc_engine_entry *entries, struct vxc_peer_message *out)
 {
     const uint16_t layout =
-        kind == VXC_KIND_PEER_LOG ? VXC_KIND_PEER_APPEND : kind; /* same fields */
+        /* peer_log has the same fields as peer_append */
+        kind == VXC_KIND_PEER_LOG ? VXC_KIND_PEER_APPEND : kind;
     struct vxc_engine_message *engine = &out->engine;
     struct vxc_message m;
 

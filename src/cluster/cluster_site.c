@@ -21,8 +21,8 @@ static const struct peer *find_peer(const struct vxc_cluster *c, uint64_t id)
     return id == c->node_id ? &c->self : NULL;
 }
 
-/* A peer's claimed site counts only while it is connected, since it may have moved, and only while
- * a primary can record it, since a failover uses the recorded sites. */
+/* The site from a peer's handshake overrides the recorded one only while the peer is connected (it
+ * may have moved since) and a primary can record it (a failover uses the recorded sites). */
 const char *vxc_cluster_site(const struct vxc_cluster *c, uint64_t id)
 {
     const struct peer *peer = find_peer(c, id);
@@ -78,7 +78,7 @@ bool vxc_link_fence_dialer(struct link *link)
     uint8_t ids[VXC_MEMBERS_MAX * 4];
     char text[VXC_ERROR_TEXT_MAX];
 
-    /* An empty node with that id needs no fence; the membership check refuses it. */
+    /* An empty node that reuses a removed id is refused by the membership check instead. */
     if (f == NULL || !link->other.cluster_id_matches ||
         link->other.version < VXC_PEER_VERSION_SITES) {
         return false;

@@ -76,8 +76,8 @@ static void *on_open(void *data, struct vxc_conn *conn)
     return link;
 }
 
-/* Logs an unreachable peer. With no open link, no member can supply its address, so the operator
- * must. */
+/* Logs an unreachable peer. If no link is open, no other member can relay the peer's new address,
+ * so the message asks the operator for it. */
 static void log_unreachable(struct vxc_cluster *c, struct peer *peer, int code, const char *reason)
 {
     char text[VXC_ERROR_TEXT_MAX];
@@ -227,7 +227,7 @@ static void on_peer_reached(struct link *link, struct peer *peer)
     vxc_conn_dialed_address(link->conn, ip_address);
     if (!vxc_address_is_same(peer->address, peer->addresses[ADDRESS_CACHED].address) ||
         vxc_address_is_same(peer->address, peer->addresses[ADDRESS_STORED].address)) {
-        /* unless that would overwrite the only copy of a host name */
+        /* cache the IP address, unless that would overwrite the only copy of a host name */
         vxc_peer_set_address(peer, ADDRESS_CACHED, ip_address);
     }
     vxc_peer_record_dial_result(peer, 0, 0);
@@ -253,7 +253,9 @@ void vxc_link_opened(struct link *link)
         link->received_ms = vxc_cluster_now_ms(c);
         vxc_conn_exempt_from_limit(link->conn);
         vxc_peer_redial_if_stalled(
-            peer, VXC_ECANCELED); /* it may have just started, so its address has not failed */
+            /* VXC_ECANCELED keeps the address from counting as failed: the peer may have just
+             * started */
+            peer, VXC_ECANCELED);
     }
     link->state = LINK_OPEN;
     link->opened_ms = vxc_cluster_now_ms(link->cluster);

@@ -7,7 +7,7 @@
 
 enum {
     PROGRESS_CHECK_MS = 100, /* between checks of a link's progress, which cost a system call */
-    /* From this protocol version, a node reads urgent messages on the link that it dialed. */
+    /* From this protocol version, a node accepts probes and TimeoutNow on its outgoing link. */
     URGENT_VERSION = 7,
 };
 
@@ -93,7 +93,6 @@ static void record_activity(struct link *link)
     }
 }
 
-/* Frees a scratch buffer that a large entry has inflated. */
 static void shrink(struct vxc_buffer *scratch)
 {
     if (scratch->capacity > 4 * VXC_ENTRY_SIZE_TARGET) {
@@ -220,7 +219,7 @@ static int send_peer_message(struct link *link, const struct vxc_peer_message *m
         compress_append(link->cluster, out, at);
     }
     if (rv == 0) {
-        vxc_conn_mark_dirty(link->conn); /* may send and clear what was appended */
+        vxc_conn_mark_dirty(link->conn); /* may flush and clear `out`, so it comes last */
     }
     return rv;
 }
@@ -240,7 +239,7 @@ void vxc_link_pump(struct link *link)
             return;
         }
         rv = send_peer_message(link, &message);
-        if (rv != 0) { /* later messages would leave a gap */
+        if (rv != 0) { /* close the link, because later messages must not follow a dropped one */
             vxc_link_close(link, rv, vxc_strerror(rv), false);
         }
     }

@@ -11,7 +11,6 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Whether the file is in a setgid directory and has its group. */
 static bool is_in_group_directory(const char *path, const struct stat *file)
 {
     const char *slash = strrchr(path, '/');
@@ -158,7 +157,7 @@ int vxc_secrets_reload(struct vxc_secrets *secrets, enum vxc_secret_slot which, 
     }
     size = snprintf(path, sizeof path, "%s%s", secrets->path,
                     which == VXC_SECRET_OTHER ? ".other" : "");
-    if (size >= (int)sizeof path) { /* no such file can exist */
+    if (size >= (int)sizeof path) { /* the path is too long for such a file to exist */
         return 0;
     }
     if (stat(path, &current) != 0 && which == VXC_SECRET_OTHER && errno == ENOENT) {

@@ -3,7 +3,7 @@
 #include "fsm/format.h"
 
 enum {
-    COMMAND_HEAD_SIZE = 2 + 2, /* op, present */
+    COMMAND_HEAD_SIZE = 2 + 2, /* `op` and `present` */
     U64_FIELD_COUNT = VXC_FIELD_NAME,
     FIELD_COUNT = VXC_FIELD_EXPECT + 1, /* excludes the fence and the ordered flag */
     ITEM_HEAD_SIZE = 4,
@@ -34,7 +34,6 @@ const char *vxc_op_format_error(uint16_t op)
     }
 }
 
-/* Whether the operation's byte fields contain lists of encoded commands. */
 static bool has_nested_lists(uint16_t op)
 {
     return op == VXC_OP_TRANSACTION || op == VXC_OP_REGISTRATION_RESYNC || op == VXC_OP_STATE_SYNC;

@@ -24,9 +24,10 @@
 
 /* State formats (docs/reference/format.md). VXC_OP_UPGRADE migrates a state to the latest one. */
 enum {
-    VXC_FORMAT_LISTS = 1,        /* one row per address; events contain full lists */
-    VXC_FORMAT_DELTAS = 2,       /* one row per registration; events contain changes */
-    VXC_FORMAT_ACCESS = 3,       /* monitor grants, wildcard names, refused keys, tenant limits */
+    VXC_FORMAT_LISTS = 1,  /* one row per address; events contain full lists */
+    VXC_FORMAT_DELTAS = 2, /* one row per registration; events contain changes */
+    /* monitor grants, wildcard certificate names, revoked keys, tenant limits */
+    VXC_FORMAT_ACCESS = 3,
     VXC_FORMAT_SITES = 4,        /* sites of members, failovers */
     VXC_FORMAT_EPHEMERAL = 5,    /* NODE_JOIN can destroy ephemeral objects */
     VXC_FORMAT_TOPOLOGY = 5,     /* the intended topology */
@@ -34,10 +35,11 @@ enum {
     VXC_FORMAT_SHARED_LOCKS = 6, /* locks can share a session with registrations and writes */
     VXC_FORMAT_FENCES = 6,       /* writes can be conditional on a lock */
     VXC_FORMAT_ORDER = 7,        /* a session can require that its writes take effect in order */
-    VXC_FORMAT_MARKS = 7,        /* large removals are deferred (mark.h), and expiry lags per map */
-    VXC_FORMAT_TRANSIENT = 7,    /* objects can be destroyed automatically when empty */
-    VXC_FORMAT_PROCESSES = 7,    /* a session records the process that opened it */
-    VXC_FORMAT_KEEP_TTL = 7,     /* a write can keep the expiry time of an entry */
+    /* large removals are deferred (mark.h), and each map can lag in expiry separately */
+    VXC_FORMAT_MARKS = 7,
+    VXC_FORMAT_TRANSIENT = 7, /* objects can be destroyed automatically when empty */
+    VXC_FORMAT_PROCESSES = 7, /* a session records the process that opened it */
+    VXC_FORMAT_KEEP_TTL = 7,  /* a write can keep the expiry time of an entry */
     VXC_FORMAT_LATEST = VXC_FORMAT_ORDER,
     VXC_FORMAT_LATEST_PEER_VERSION = 8, /* peer protocol of members with the latest format */
 };
@@ -131,16 +133,17 @@ enum { VXC_ENTRY_HEAD_SIZE = 1 + 1 + 8 + 4, VXC_ENTRY_FORMAT = 1 };
 
 /* Entry flags of state format 6 (expiry.h). */
 enum {
-    VXC_ENTRY_DEFERS_EXPIRY = 1, /* the entry does not start by removing expired map entries */
-    VXC_ENTRY_SLOWS_EXPIRY = 2,  /* examine fewer deadlines and send fewer expiry events */
-    VXC_ENTRY_HOLDS_EXPIRY = 4,  /* examine no deadlines */
+    /* skip the removal of expired map entries that normally starts a log entry */
+    VXC_ENTRY_DEFERS_EXPIRY = 1,
+    VXC_ENTRY_SLOWS_EXPIRY = 2, /* examine fewer deadlines and send fewer expiry events */
+    VXC_ENTRY_HOLDS_EXPIRY = 4, /* examine no deadlines */
     VXC_ENTRY_FLAGS = VXC_ENTRY_DEFERS_EXPIRY | VXC_ENTRY_SLOWS_EXPIRY | VXC_ENTRY_HOLDS_EXPIRY,
 };
 
 struct vxc_entry_head {
     uint8_t flags;
     uint64_t stamp_ms; /* cluster time; never decreases */
-    uint32_t count;    /* commands that follow; 0 = a tick or a new primary's no-op */
+    uint32_t count;    /* commands that follow; 0 = only advances time or starts a term */
 };
 
 /* Starts an entry in `out`; vxc_entry_finish() sets its stamp and count. */

@@ -158,7 +158,8 @@ static void apply_to_cluster(struct vxc_fsm *fsm, const struct vxc_command *comm
     if (command->op == VXC_OP_BOOTSTRAP) {
         bootstrap(fsm, command, result);
     } else if (command->op == VXC_OP_CHECKPOINT) {
-        fsm->checkpoint_index = fsm->index; /* no state change; members freeze the table here */
+        /* no state change; members write their state and compare digests here */
+        fsm->checkpoint_index = fsm->index;
     } else if (command->op == VXC_OP_EXPIRE) {
         vxc_deadlines_apply(fsm, command, result);
     } else if (command->op == VXC_OP_RECLAIM) {
@@ -394,7 +395,8 @@ static bool is_entry_finished(const struct vxc_fsm *fsm)
     return fsm->applied_index == fsm->index;
 }
 
-/* Does one step of the reads that a command cannot pause for. True if it can run now. */
+/* Preloads part of what the command needs but cannot pause to read: its rows, and the count of
+ * expired entries. Returns true when the command can run. */
 static bool prepare_command(struct vxc_fsm *fsm, const struct vxc_command *command)
 {
     const bool has_many_rows = command->op == VXC_OP_TRANSACTION ||
@@ -548,8 +550,8 @@ bool vxc_fsm_is_long_command(struct vxc_fsm *fsm, const struct vxc_command *comm
         command->op == VXC_OP_SESSION_EXPIRE ? (uint64_t)command->a : command->session;
     uint64_t items = command->value.size / BYTES_PER_ITEM;
 
-    /* A batch of removals starts its own entry, because the disk reserve covers one batch per
-     * entry. */
+    /* A batch of removals starts its own log entry, because the reserved disk space allows for only
+     * one batch per entry. */
     if (command->op == VXC_OP_EXPIRE || command->op == VXC_OP_RECLAIM) {
         return command->value.size != 0;
     }
@@ -592,7 +594,7 @@ void vxc_fsm_prefetch_memory(struct vxc_fsm *fsm, const struct vxc_command *comm
     }
 }
 
-/* The other lists are short, and clients rely on getting all application nodes at once. */
+/* Lists not named here are short, or clients need them whole (the application nodes). */
 static bool may_have_many_pages(uint16_t op)
 {
     return vxc_op_is_on_data(op) || op == VXC_OP_LOCK_LIST || op == VXC_OP_REGISTRATION_LIST ||

@@ -117,15 +117,16 @@ int vxc_fsm_apply(struct vxc_fsm *fsm, uint64_t index, uint64_t term, struct vxc
 void vxc_fsm_limit_work(struct vxc_fsm *fsm, uint64_t work);
 /* Units of work done so far. */
 uint64_t vxc_fsm_work(const struct vxc_fsm *fsm);
-/* Total bytes of rows dirtied by removing what sessions owned. */
+/* Running total of the row bytes dirtied by removing sessions' locks, registrations and other
+ * items. */
 uint64_t vxc_fsm_released_bytes(const struct vxc_fsm *fsm);
 /* Whether an entry is only partly applied. Until it is finished, the state must not be flushed, and
  * queries must check vxc_fsm_can_read(). */
 bool vxc_fsm_is_paused(const struct vxc_fsm *fsm);
 /* Resumes the paused entry. Errors as for vxc_fsm_apply(). */
 int vxc_fsm_continue(struct vxc_fsm *fsm, struct vxc_error *err);
-/* Whether a client's read may run now. During a pause, only `data` (maps, sets, multimaps,
- * counters) is readable, and only if the entry is in its first, unacknowledged command and that
+/* Whether a client's read may run now. While an entry is paused, only `data` (maps, sets,
+ * multimaps, counters) is readable, and only if the entry is in its first command and that command
  * changes no data. */
 bool vxc_fsm_can_read(const struct vxc_fsm *fsm, bool data);
 /* True when the command will probably pause, and should therefore be the first of its entry. */
@@ -147,7 +148,8 @@ void vxc_fsm_flush(struct vxc_fsm *fsm, struct vxc_store_meta *meta);
 
 unsigned vxc_fsm_format(const struct vxc_fsm *fsm);
 uint64_t vxc_fsm_applied_index(const struct vxc_fsm *fsm);
-uint64_t vxc_fsm_time_ms(const struct vxc_fsm *fsm); /* effective cluster time */
+/* cluster time, held back while due deadlines are unprocessed */
+uint64_t vxc_fsm_time_ms(const struct vxc_fsm *fsm);
 /* Stamp of the last entry; a new primary continues from it. */
 uint64_t vxc_fsm_stamp_ms(const struct vxc_fsm *fsm);
 /* Index of the last checkpoint that this process has applied; 0 = none. */
@@ -155,8 +157,8 @@ uint64_t vxc_fsm_checkpoint_index(const struct vxc_fsm *fsm);
 /* When the next TTL or lock wait is due, so that an idle primary can tick; UINT64_MAX if none. May
  * be too early if that deadline was removed, which is harmless. */
 uint64_t vxc_fsm_next_deadline_ms(struct vxc_fsm *fsm);
-/* Whether anything due by `time_ms` is still visible. From format 7 on, this ignores map entries
- * that only await their expiry events (vxc_fsm_query_is_late). */
+/* Whether any deadline due by `time_ms` is still unprocessed. From format 7 on, this ignores map
+ * entries that only await their expiry events (vxc_fsm_query_is_late). */
 bool vxc_fsm_is_overdue(struct vxc_fsm *fsm, uint64_t time_ms);
 /* Whether the state has a cluster id. A restored state has one before its log is bootstrapped. */
 bool vxc_fsm_bootstrapped(const struct vxc_fsm *fsm);

@@ -8,9 +8,11 @@
 #include "fsm/prefetch_step.h"
 
 enum {
-    /* One row in this many is sampled. A prime, because workloads are periodic. */
+    /* While reads do not stall, only one row in this many is prefetched, as a sample. A prime,
+     * because workloads are periodic. */
     SAMPLE_INTERVAL = 31,
-    /* Rows read without sampling after a stall; enough to outlast a burst of cached rows. */
+    /* After a disk stall, this many rows are all prefetched; enough to outlast a burst of cached
+     * rows. */
     COLD_ROWS = 16384,
     /* Smaller ranges usually span only a few pages. */
     RANGE_ROWS_MIN = 256,

@@ -26,8 +26,8 @@ struct vxc_prefetch {
 /* Does one step; true if it was the last. For a multimap query, it reads all pages. */
 bool vxc_fsm_prefetch(struct vxc_fsm *fsm, const struct vxc_command *command,
                       struct vxc_prefetch *progress);
-/* True if the next single-row command is not sampled. It then counts as prefetched, so the caller
- * need not build it. */
+/* Returns true if sampling skips the prefetch of the next single-row command, and counts that row.
+ * The caller then need not build the command for vxc_fsm_prefetch(). */
 bool vxc_fsm_skip_prefetch(struct vxc_fsm *fsm);
 /* Does one prefetch step for the rows that expire when `entry` starts; true if done. */
 bool vxc_fsm_prefetch_entry(struct vxc_fsm *fsm, struct vxc_slice entry);
@@ -38,7 +38,6 @@ bool vxc_fsm_search_must_wait(struct vxc_fsm *fsm, const struct vxc_command *que
 
 uint64_t vxc_fsm_stalls(const struct vxc_fsm *fsm);
 uint64_t vxc_fsm_stalled_us(const struct vxc_fsm *fsm);
-/* Whether a read has stalled recently. */
 bool vxc_fsm_is_cold(const struct vxc_fsm *fsm);
 
 #endif

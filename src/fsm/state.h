@@ -92,8 +92,8 @@ struct vxc_entry_progress {
 
 struct vxc_prefetch_sampling {
     uint64_t rows;       /* rows considered so far */
-    uint64_t cold_until; /* all rows are read until `rows` reaches this */
-    uint64_t stalled_us; /* the table's stall time at the last row */
+    uint64_t cold_until; /* after a disk stall, every row is prefetched until `rows` reaches this */
+    uint64_t stalled_us; /* the table's total disk stall time when the last row was considered */
 };
 
 struct vxc_fsm {
@@ -106,9 +106,9 @@ struct vxc_fsm {
     uint32_t applied_position; /* commands applied of entry applied_index + 1; 0 between entries */
     uint64_t stamp_ms;         /* stamp of the last entry */
     uint64_t checkpoint_index; /* last checkpoint applied by this process; not stored */
-    uint64_t time_ms;          /* effective cluster time, <= stamp_ms */
-    uint64_t next_id;          /* objects, sessions, namespaces, locks, watches: never reused */
-    uint64_t next_token;       /* next fencing token; strictly increasing */
+    uint64_t time_ms;    /* cluster time; behind stamp_ms while due deadlines are unprocessed */
+    uint64_t next_id;    /* objects, sessions, namespaces, locks, watches: never reused */
+    uint64_t next_token; /* next fencing token; strictly increasing */
     uint64_t quota_bytes;
     uint64_t quota_bytes_used;
     uint8_t cluster_id[16];
@@ -122,7 +122,8 @@ struct vxc_fsm {
     uint64_t version_min;   /* version of the newest mark; see vxc_fsm_version() */
     uint64_t removed_items; /* items removed by the current entry; 0 between entries */
     uint64_t namespaces_removed;
-    uint64_t first_flagged_id; /* objects from this id on have flags; UINT64_MAX before format 7 */
+    /* objects from this id on maintain enum vxc_object_flags; UINT64_MAX before format 7 */
+    uint64_t first_flagged_id;
 
     /* Log position of the command being applied. */
     uint64_t index;
@@ -141,12 +142,13 @@ struct vxc_fsm {
     uint64_t released_bytes; /* see vxc_fsm_released_bytes() */
     uint64_t next_due_ms;    /* lower bound on the next deadline; from format 6, lock waits only */
     uint64_t next_expiry_ms; /* format 6: lower bound on the next visible map entry's expiry */
-    /* format 6: lower bound on the deadlines that `expired` has not counted yet */
+    /* format 6: the count of expired entries (`expired`) includes all deadlines before this time */
     uint64_t uncounted_ms;
     /* key of the first deadline that is due but not expired, or empty */
     struct vxc_row_key horizon;
-    struct vxc_buffer lanes;    /* format 7: per-map horizons (horizon.c) */
-    bool is_counted_to_horizon; /* format 6: `expired` is complete up to the horizon */
+    struct vxc_buffer lanes; /* format 7: per-map horizons (horizon.c) */
+    /* format 6: the count of expired entries has reached expiry_horizon */
+    bool is_counted_to_horizon;
     struct vxc_reclaim_stats reclaim;
     uint64_t removal_items_max; /* VXC_REMOVAL_ITEMS_PER_ENTRY, except in tests */
     struct vxc_prefetch_sampling sampling;
@@ -171,7 +173,7 @@ struct vxc_fsm {
     struct vxc_limits *limits;
     struct vxc_expired_backlog *expired;
     struct vxc_marks *marks;
-    struct vxc_skips *skips;     /* NULL until a scan meets a backlog of absent rows */
+    struct vxc_skips *skips;     /* NULL until a scan meets many expired or marked rows */
     struct vxc_skips *searches;  /* NULL until a multimap is searched for a value */
     uint64_t current_namespace;  /* caches the last namespace id found to exist */
     uint32_t limited_namespaces; /* namespaces with a byte limit; if 0, usage.h does nothing */
@@ -216,7 +218,8 @@ struct vxc_session;
 
 /* How far back the events of a topic or session are retained (history.c). Not replicated. */
 struct vxc_history_watermarks {
-    uint64_t kept_index;    /* the events of this index are kept despite their age */
+    /* the events of this old log index are kept, so that an idle client can resume from it */
+    uint64_t kept_index;
     uint64_t expired_index; /* events up to this index may be missing */
 };
 
@@ -406,8 +409,8 @@ void vxc_map_entry_notify_expiry(struct vxc_fsm *fsm, struct vxc_slice row_key);
 bool vxc_map_entry_remove_expired(struct vxc_fsm *fsm, struct vxc_slice row_key, uint64_t due_ms);
 /* Times out a waiter whose deadline is already removed. */
 void vxc_lock_wait_time_out(struct vxc_fsm *fsm, struct vxc_slice row_key, uint64_t due_ms);
-/* Call before timing out a waiter. Releases its lock if the holder is marked, which may grant it to
- * this waiter instead. */
+/* Call before timing out a waiter. If the lock's holder is a marked (ended) session, releases the
+ * lock, which may grant it to this waiter instead. */
 void vxc_lock_release_marked_holder(struct vxc_fsm *fsm, struct vxc_slice row_key);
 
 /* ---- watches and events (events/) ---- */
@@ -471,8 +474,8 @@ VXC_FSM_MODULE(map)
 VXC_FSM_MODULE(set)
 VXC_FSM_MODULE(multimap)
 VXC_FSM_MODULE(counter)
-/* Looks up a nested operation's target. *before gets `found` and the value, or the operation's
- * error. */
+/* Looks up what a nested operation would act on. *before gets `found` and the current value, or the
+ * operation's error. */
 void vxc_operation_probe(struct vxc_fsm *fsm, const struct vxc_command *command,
                          struct vxc_result *before);
 /* Sets the row prefix for MULTIMAP_REMOVE_KEY, _GET or _SCAN. Returns an upper bound on the row
@@ -513,7 +516,7 @@ VXC_FSM_MODULE(user)
 /* Called for each item of an ending session, in the order of enum vxc_owned_kind. The module
  * removes the item, emits its events and calls vxc_session_disown(). */
 void vxc_registration_disown(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice key);
-/* called after the last registration is disowned */
+/* call after the last vxc_registration_disown(); sends the pending event */
 void vxc_registration_disown_finish(struct vxc_fsm *fsm);
 void vxc_lock_disown(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice key);
 void vxc_lock_wait_disown(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice key);
@@ -559,11 +562,11 @@ struct vxc_page {
 void vxc_page_begin(struct vxc_fsm *fsm, struct vxc_page *page, uint64_t limits);
 /* Whether a row of `size` bytes fits. If not, the caller ends the page. */
 bool vxc_page_has_space(const struct vxc_page *page, size_t size);
-/* Skips an absent row. True if the page should end here; never while it is empty. */
+/* Passes over an expired or marked row. True if the page should end here, which an empty page never
+ * does. */
 bool vxc_page_skip_absent(struct vxc_page *page, struct vxc_slice tail);
 /* Skips a filtered row. True if the page should end here, even if empty. */
 bool vxc_page_skip_filtered(struct vxc_page *page, struct vxc_slice tail);
-/* Whether the page has stalled on disk reads for too long to take another row. */
 bool vxc_page_is_stalled(const struct vxc_page *page);
 /* Adds one item (second == NULL) or a pair. `tail` is the row key after the scan's prefix (at most
  * 512 bytes); the next page starts after it. */
@@ -581,8 +584,8 @@ void vxc_page_encode_cursor(struct vxc_buffer *cursor, struct vxc_slice tail);
 bool vxc_page_start_key(const struct vxc_row_key *prefix, struct vxc_slice cursor,
                         struct vxc_row_key *from);
 /* Opens a scan of the rows that start with `prefix` followed by the client's prefix `match`. It
- * starts after the cursor, if any, and after known absent rows (objects/skip.h). If the cursor is
- * invalid, returns NULL and fails *result. */
+ * starts after the cursor, if any, and after rows known to be expired or marked (objects/skip.h).
+ * If the cursor is invalid, returns NULL and fails *result. */
 struct vxc_table_scan *vxc_page_open_scan(struct vxc_fsm *fsm, enum vxc_database db,
                                           const struct vxc_row_key *prefix, struct vxc_slice match,
                                           struct vxc_slice cursor, struct vxc_result *result);

@@ -229,7 +229,7 @@ static void on_write(struct vxc_caller *caller, const struct vxc_frame *frame,
         rv = text != NULL ? VXC_EUNSUPPORTED : 0;
     }
     if (rv == 0 && m->kind == VXC_KIND_LIMIT_SET && g->options.client_name != NULL) {
-        /* The generic client user exists implicitly. */
+        /* The generic client certificate counts as an existing user. */
         command.key = vxc_slice_of_string(g->options.client_name);
     }
     if (rv == 0 && m->kind == VXC_KIND_NODE_START) {
@@ -240,7 +240,8 @@ static void on_write(struct vxc_caller *caller, const struct vxc_frame *frame,
     }
     if (rv == 0 && m->kind == VXC_KIND_SESSION_EXPIRE) {
         struct vxc_session_view view;
-        /* An unknown session may exist, in any namespace, by the time the command is applied. */
+        /* Expire nothing if the session is hidden or unknown: an unknown id may exist, in any
+         * namespace, once this is applied. */
         if (vxc_fsm_session(g->options.fsm, m->session_expire.session, &view) != 0 ||
             !vxc_permissions_may_see_session(caller, view.namespace_id)) {
             command.a = 0; /* matches no session */
@@ -406,7 +407,8 @@ static int check_may_write(struct vxc_caller *caller, uint16_t kind)
         (kind == VXC_KIND_USE_NAMESPACE && rv == VXC_ENOTPRIMARY)) {
         return 0; /* the handler checks the role itself */
     }
-    /* A hello answered by a follower that lacked the namespace must be repeated. */
+    /* If this node lacked the namespace when it answered the hello as a follower, the client must
+     * repeat it. */
     return rv == 0 && vxc_caller_namespace(caller) == VXC_NAMESPACE_NONE ? VXC_ENOTPRIMARY : rv;
 }
 
@@ -574,7 +576,8 @@ void vxc_gateway_on_result(void *data, struct vxc_proposal *proposal,
         vxc_free(r);
         return;
     }
-    if (result->index != g->result_index) { /* applying earlier entries may have taken long */
+    if (result->index != g->result_index) {
+        /* reread the clock: applying earlier entries may have been slow */
         g->result_index = result->index;
         g->turn_us = 0;
     }
@@ -643,7 +646,7 @@ void vxc_gateway_set_replica(struct vxc_gateway *g, struct vxc_replica *replica,
     g->access.applied_changes = UINT64_MAX; /* the new state may have other users */
     stop_leading(g, VXC_EBUSY);
     vxc_membership_on_role(g); /* completes a transfer in progress */
-    /* The replica also starts rounds that no read has requested. */
+    /* Number the new replica's rounds after all earlier ones, even unrequested ones. */
     g->rounds.base =
         vxc_max_u64(g->rounds.requested, vxc_max_u64(g->rounds.confirmed, g->rounds.refused));
     vxc_gateway_on_role(g);

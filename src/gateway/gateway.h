@@ -59,13 +59,14 @@ struct vxc_gateway_options {
     const struct vxc_clock *clock;
     const struct vxc_logger *logger;
     uint64_t node_id;
-    const char *address;             /* this node's, for hello and redirects; borrowed */
-    uint32_t timeout_ms;             /* VERTX_CLUSTER_TIMEOUT: default session timeout */
-    uint32_t ping_interval_ms;       /* added to the timeout of legacy nodes */
-    uint32_t election_timeout_ms;    /* limits a primary transfer */
-    uint64_t slow_request_ms;        /* requests that take this long are logged; 0 = none */
-    uint32_t delivery_work;          /* per turn; 0 = VXC_DELIVERY_WORK_PER_TURN */
-    uint32_t read_work;              /* per turn; 0 = VXC_READ_WORK_PER_TURN */
+    const char *address;          /* this node's, for hello and redirects; borrowed */
+    uint32_t timeout_ms;          /* VERTX_CLUSTER_TIMEOUT: default session timeout */
+    uint32_t ping_interval_ms;    /* added to the timeout of legacy nodes */
+    uint32_t election_timeout_ms; /* limits a primary transfer */
+    uint64_t slow_request_ms;     /* requests that take this long are logged; 0 = none */
+    /* work units per turn for delivering events; 0 = VXC_DELIVERY_WORK_PER_TURN */
+    uint32_t delivery_work;
+    uint32_t read_work;              /* work units per turn for reads; 0 = VXC_READ_WORK_PER_TURN */
     const struct vxc_budget *budget; /* borrowed; NULL = vxc_budget_default */
     void *data;
     struct vxc_snapshot_jobs *snapshots; /* borrowed */
@@ -81,12 +82,13 @@ struct vxc_gateway_options {
     bool (*certificate_of)(void *data, struct vxc_conn *conn,
                            struct vxc_client_certificate *certificate);
     const char *admin_name; /* certificate name with all permissions; NULL = none; borrowed */
-    /* certificate name that may write everywhere until such a user exists; NULL = none */
+    /* the generic client certificate, which may write everywhere until such a user exists; NULL =
+     * none */
     const char *client_name;
     /* certificate name of nodes, which may read the status and members; NULL = none */
     const char *node_name;
     bool refuses_anonymous;    /* otherwise clients without credentials have all permissions */
-    bool require_auth;         /* client_name needs explicit grants */
+    bool require_auth;         /* `client_name` has no implicit write access */
     const char *peers_refusal; /* why members cannot be added; NULL = they can */
     /* Whether all members support this peer protocol version. NULL = true only for a single
      * node. */

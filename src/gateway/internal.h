@@ -29,9 +29,11 @@ enum {
     VXC_FEATURE_DELTAS = 1,
     VXC_FEATURE_RESUME_LIMIT = 2, /* the client keeps its session if a resume fails with ELIMIT */
     VXC_FEATURE_MEMBERS = 4,      /* changes of the member list are sent as events */
-    VXC_FEATURE_PARKING = 8,   /* the client keeps an abandoned connection open until it resumes */
-    VXC_FEATURE_PROBE = 16,    /* this anonymous hello only checks the cluster id */
-    VXC_FEATURE_RENEWALS = 64, /* the client accepts unrequested renewals and fragments */
+    /* the client keeps abandoned connections open until its session resumes */
+    VXC_FEATURE_PARKING = 8,
+    VXC_FEATURE_PROBE = 16, /* this anonymous hello only checks the cluster id */
+    /* the client accepts unrequested lease renewals and frame fragments */
+    VXC_FEATURE_RENEWALS = 64,
     VXC_FEATURE_CLUSTER_ID = 128,    /* the hello reply is repeated once the cluster has an id */
     VXC_FEATURE_SESSION = 256,       /* a session request follows, so the primary must be ready */
     VXC_FEATURE_RESUME = 512,        /* a session resume follows */
@@ -46,7 +48,6 @@ enum {
                    VXC_FEATURE_PROBE,
 };
 
-/* Returns a zeroed message of this kind. */
 static inline struct vxc_message vxc_message_of(uint16_t kind)
 {
     struct vxc_message message;
@@ -62,10 +63,10 @@ struct vxc_caller;
 struct vxc_grace {
     uint32_t expire_ms;   /* the grace period; 0 = none */
     uint32_t withdraw_ms; /* delay until its registrations are removed; 0 = never */
-    bool spares_holder;   /* the grace period does not expire a session that holds a lock */
-    uint32_t mark_ms;     /* delay until a mark is appended to its node's info; 0 = never */
+    bool spares_holder;   /* a session that holds a lock outlives the grace period */
+    uint32_t mark_ms;     /* delay until its application node's info shows the close; 0 = never */
     bool is_outlasted;    /* a lock has kept the session alive past the grace period */
-    char mark;            /* last mark appended to the node's info; 0 = none */
+    char mark;            /* last close marker in the application node's info; 0 = none */
 };
 
 /* The primary's liveness record for a session. Only legacy sessions can have several callers. */
@@ -74,21 +75,21 @@ struct vxc_lease {
     uint64_t namespace_id;
     uint64_t added_ms;      /* loop clock: when this primary first saw the session */
     uint64_t last_frame_ms; /* loop clock; reset by a new primary */
-    uint64_t contact_ms;    /* loop clock: the last contact other than a frame (renewal.c) */
+    uint64_t contact_ms;    /* loop clock: last sign of life besides frames (renewal.c) */
     uint64_t closed_ms;     /* when the client closed the connection; 0 = not closed */
-    uint64_t stalled_ms;    /* when its client last had a reason to reconnect; 0 = never */
-    uint64_t serial_min;    /* connections with a lower serial number are superseded */
+    uint64_t stalled_ms;    /* when a delay last gave its client reason to reconnect; 0 = never */
+    uint64_t serial_min;    /* connections with lower serial numbers cannot resume the session */
     uint32_t timeout_ms;
     struct vxc_grace grace; /* each period is cleared once its command has been applied */
     bool legacy;
     bool skips_replay; /* the next resume gets a resync (backlog.c) */
     bool is_inherited; /* opened under an earlier primary, and not resumed since */
-    bool expiring;     /* an expiry, withdrawal or mark is in flight */
+    bool expiring;     /* an expiry, registration removal or close marker is in flight */
     /* Cached permission check of all that the session owns, so that repeated resumes are cheap. */
     struct {
         char *user; /* owned; NULL = no cached result */
         uint64_t user_index;
-        /* the forbidden item, or NULL; if set, only a successful resume renews the lease */
+        /* what the user may not own, or NULL; if set, only a successful resume renews the lease */
         const char *forbidden;
     } permission_check;
     /* Writes from the session's earlier connections that are still in flight. */
@@ -103,7 +104,7 @@ struct vxc_lease {
 };
 
 enum vxc_pending_state {
-    VXC_PENDING_WAITING,  /* queued with its payload; a read also awaits its round */
+    VXC_PENDING_WAITING,  /* queued with its payload; a read also awaits its ReadIndex round */
     VXC_PENDING_BEGUN,    /* a session_resume that awaits its read round */
     VXC_PENDING_PROPOSED, /* awaits its result from the replica */
     VXC_PENDING_HELD,     /* awaits a role change or a failover */
@@ -116,7 +117,8 @@ enum { VXC_PENDING_SMALL_SIZE = 64 };
 
 struct vxc_pending {
     struct vxc_proposal proposal; /* must be first: cast back to the request */
-    struct vxc_caller *caller;    /* NULL = an expiry, withdrawal or mark of `session` */
+    /* NULL = an expiry, registration removal or close marker for `session` */
+    struct vxc_caller *caller;
     struct vxc_pending *next;
     uint64_t session;  /* session whose lease awaits the result; 0 = none */
     uint64_t sequence; /* the frame's sequence number */
@@ -146,7 +148,7 @@ struct vxc_outbound {
     struct vxc_buffer replies;         /* queued behind events; see delivery.c */
     size_t replies_sent;               /* bytes of `replies` already sent */
     size_t last_group;                 /* offset of the last group in `replies` */
-    bool last_group_merges;            /* the last group may wait for later events */
+    bool last_group_merges;            /* the last reply group may wait for later events */
     bool reply_merges;                 /* the reply being encoded may wait for later events */
     bool is_disconnected;              /* events were dropped: nothing more may be sent */
     bool awaits_writable;              /* the socket is full */
@@ -154,8 +156,8 @@ struct vxc_outbound {
     uint64_t progress_bytes;           /* output accepted by the client, as last sampled */
     uint64_t progress_ms;              /* when `progress_bytes` last changed */
     uint64_t slowest_ms; /* time spent as the slowest watcher since it last caught up */
-    bool has_new_call;   /* a call has arrived since the last sample */
-    /* A call whose response waits behind events. */
+    bool has_new_call;   /* a request arrived since the last sample, with the socket full */
+    /* A request whose response is queued behind events. */
     struct {
         uint64_t since_ms; /* 0 = no such call */
         uint64_t sequence; /* feed sequence of the last event before the response */
@@ -167,7 +169,7 @@ struct vxc_outbound {
 /* The last sample of a connection (renewal.c). */
 struct vxc_contact {
     bool is_tracked;
-    bool is_prepared; /* `renewal` awaits its read round */
+    bool is_prepared; /* `renewal` awaits its ReadIndex round */
     uint64_t sampled_ms;
     uint64_t received_bytes;
     uint64_t received_ms; /* time by which `received_bytes` had arrived */
@@ -175,7 +177,6 @@ struct vxc_contact {
     struct vxc_msg_event_renewal renewal;
 };
 
-/* The data needed to build a node_join reply. */
 struct vxc_join_reply {
     uint64_t namespace_id;
     uint64_t index;
@@ -187,7 +188,7 @@ struct vxc_join_reply {
 struct vxc_event_frame {
     uint64_t index;
     uint32_t ordinal;
-    uint8_t form;     /* see form_of() in push.c */
+    uint8_t form;     /* the event's encoding_variant() */
     uint64_t version; /* registrations version that the frame was built from */
     struct vxc_buffer bytes;
 };
@@ -223,9 +224,9 @@ struct vxc_caller {
     uint64_t pruned_namespace_id; /* namespace of the last audited prune, or VXC_NAMESPACE_NONE */
     LIST_ENTRY(vxc_caller) gateway_link; /* valid while conn != NULL */
     struct vxc_levels levels;            /* permissions in the selected namespace */
-    struct vxc_levels legacy_levels;     /* permissions in the default namespace, for kinds 1-74 */
-    char *user;                          /* NULL = the local operator or the administrator */
-    const char *refusal;                 /* why authentication failed; NULL = it succeeded */
+    struct vxc_levels legacy_levels; /* permissions in the default namespace, for legacy requests */
+    char *user;                      /* NULL = the local operator or the administrator */
+    const char *refusal;             /* why authentication failed; NULL = it succeeded */
     /* index of the user's last change when it authenticated; 0 = no such user */
     uint64_t user_index;
     struct vxc_caller_certificate *certificate; /* owned; NULL = none presented */
@@ -239,7 +240,7 @@ struct vxc_caller {
     struct vxc_pending *head, *tail;
     uint32_t requests;
     uint32_t proposed; /* requests that await a result from the replica */
-    uint32_t scans;    /* scans queued since the last proposal */
+    uint32_t scans;    /* scan requests queued since the connection's last proposed write */
     uint64_t bytes;
     struct vxc_buffer
         *early_reply; /* receives a reply built out of order; NULL = write to `conn` */
@@ -251,28 +252,30 @@ struct vxc_caller {
     struct vxc_outbound outbound;
     LIST_ENTRY(vxc_caller) subscribers_link; /* valid while outbound.subscriber != NULL */
     uint64_t features;                       /* negotiated by hello */
-    uint64_t withheld_features;              /* features that the state format did not allow yet */
-    uint64_t epoch;                          /* sent in the last hello reply; 0 = no hello */
-    uint32_t max_staleness_ms;               /* limit for stale reads; 0 = none */
-    LIST_ENTRY(vxc_caller) topology_link;    /* valid while follows_members */
-    uint64_t produced_bytes; /* event bytes caused while the backlog was over budget */
+    uint64_t withheld_features; /* requested features that the state format does not allow yet */
+    uint64_t epoch;             /* sent in the last hello reply; 0 = no hello */
+    uint32_t max_staleness_ms;  /* limit for stale reads; 0 = none */
+    LIST_ENTRY(vxc_caller) topology_link; /* valid while follows_members */
+    uint64_t produced_bytes;              /* event bytes caused while the backlog was over budget */
     LIST_ENTRY(vxc_caller) producers_link; /* valid while produced_bytes > 0 */
     uint64_t deferred_bytes;               /* bytes of reads that wait for output space */
     unsigned pause_reasons;                /* a set of enum vxc_pause_reason */
     bool has_received_frame;
     bool has_announced_resume;
     bool is_serial_final;
-    bool lacks_cluster_id;    /* the last hello reply had no cluster id */
-    bool awaits_restart;      /* a sequenced write was refused (order.c) */
-    bool claims_operator;     /* a guest whose hello named the `vxc` tool */
-    uint8_t round_spacing_ms; /* nonzero if the last frame was an idle session's ping */
-    bool awaits_round;        /* a request awaits a read round, a log entry or the next turn */
-    bool waives_grace;        /* the client was promised that the close starts no grace period */
-    bool is_admin;            /* has the administrator's certificate */
-    bool has_token;           /* authenticates with the token of its hello */
+    bool lacks_cluster_id; /* the last hello reply had no cluster id */
+    bool awaits_restart;   /* a sequenced write was refused (order.c) */
+    bool claims_operator;  /* a guest whose hello named the `vxc` tool */
+    /* allowed delay of the read round for an idle session's ping; otherwise 0 */
+    uint8_t round_spacing_ms;
+    bool awaits_round; /* a request awaits a read round, a log entry or the next turn */
+    /* the client was notified that closing this connection starts no grace period */
+    bool waives_grace;
+    bool is_admin;  /* has the administrator's certificate */
+    bool has_token; /* authenticates with the token of its hello */
     bool is_certificate_revoked;
     bool in_access_list;      /* open, with a user or a certificate */
-    bool is_outdated;         /* its identity has changed (revocation.c) */
+    bool is_outdated;         /* its user or certificate has changed (revocation.c) */
     bool follows_members;     /* subscribed to member list events */
     bool may_be_probe;        /* its anonymous hello was denied, but is not audited yet */
     bool has_dumped;          /* a dump has been audited */
@@ -280,7 +283,7 @@ struct vxc_caller {
     int leave_code;           /* close code, with VXC_PAUSE_LEAVING */
     const char *leave_reason; /* static close reason, with VXC_PAUSE_LEAVING */
     bool is_detached;         /* no longer receives its session's events */
-    uint64_t detached_index;  /* applied index at the detach */
+    uint64_t detached_index;  /* applied index when it was detached from its session */
     uint64_t withheld_index;  /* session events up to this index are hidden from it */
     LIST_ENTRY(vxc_caller) renewals_link; /* valid while contact.is_tracked */
     struct vxc_contact contact;
@@ -300,7 +303,7 @@ struct vxc_gateway {
     uint64_t last_request_ms;     /* time of the last turn that had a request */
     uint64_t last_requests_total; /* stats.requests_total at `last_request_ms` */
 
-    /* ReadIndex rounds. Each new replica numbers them from the start, so `base` is added. */
+    /* ReadIndex rounds. A new replica restarts their numbering, so `base` is added. */
     struct {
         TAILQ_HEAD(, vxc_caller) callers; /* those with awaits_round set */
         uint64_t base;
@@ -320,9 +323,9 @@ struct vxc_gateway {
     struct vxc_pending *failover; /* the failover in progress, if any */
     uint64_t epoch;               /* vxc_replica_epoch(), as of the last turn or role change */
     struct vxc_pending *free_requests;
-    uint64_t leases_due_ms;      /* time of the next lease check */
-    uint64_t resumed_ms;         /* when an inherited session was last resumed */
-    uint64_t announcements_left; /* see vxc_leases_on_announcement() */
+    uint64_t leases_due_ms;
+    uint64_t resumed_ms;         /* when a session from an earlier primary was last resumed */
+    uint64_t announcements_left; /* resume announcements that may still postpone expiries */
     uint64_t last_turn_ms;
     uint64_t turn_us;      /* cache of vxc_gateway_turn_us(); 0 = unset */
     uint64_t result_index; /* index of the entry whose results are being delivered */
@@ -351,20 +354,20 @@ struct vxc_gateway {
     } delivery;
     struct {
         LIST_HEAD(, vxc_caller) producers;
-        uint64_t queued_total; /* the feed's queued_total at the last result */
+        uint64_t queued_total; /* bytes ever queued in the event feed, at the last result */
         uint64_t checked_ms;   /* last check for slow watchers; 0 while within budget */
     } backlog;
     struct {
         LIST_HEAD(, vxc_caller) callers;
         uint32_t checksum;      /* checksum of the member list last sent */
-        bool owes_cluster_id;   /* a caller may still lack the cluster id */
-        uint64_t owed_features; /* features that a caller may still lack */
-        uint64_t due_ms;        /* time of the next check */
+        bool owes_cluster_id;   /* some client may not have been sent the cluster id yet */
+        uint64_t owed_features; /* requested features that some client has not been granted yet */
+        uint64_t due_ms;
     } topology;
     struct {
         LIST_HEAD(, vxc_caller) callers;
-        uint64_t due_ms; /* time of the next sample */
-        uint64_t round;  /* read round that the prepared renewals await; 0 = none */
+        uint64_t due_ms;
+        uint64_t round; /* ReadIndex round that the lease renewals await; 0 = none */
     } renewals;
     uint64_t upgrade_due_ms; /* earliest retry of a state format upgrade */
     struct vxc_buffer scratch;
@@ -389,7 +392,6 @@ struct vxc_pending *vxc_pending_add(struct vxc_caller *caller, const struct vxc_
 /* Like vxc_pending_add(), but copies the payload. */
 struct vxc_pending *vxc_pending_add_waiting(struct vxc_caller *caller,
                                             const struct vxc_frame *frame, uint16_t kind);
-/* Replaces the request's payload with a copy of `bytes`. */
 int vxc_pending_save_payload(struct vxc_pending *request, struct vxc_slice bytes);
 /* Marks the request as refused; vxc_caller_drain() sends the error in order. `text` is static. */
 void vxc_pending_refuse(struct vxc_pending *request, int code, const char *text);
@@ -430,8 +432,8 @@ bool vxc_caller_admit_write(struct vxc_caller *caller, const struct vxc_message 
 void vxc_caller_close_on_step_down(struct vxc_caller *caller);
 /* Stops reading the connection, and closes it once all replies are sent. `reason` is static. */
 void vxc_caller_close_when_idle(struct vxc_caller *caller, int code, const char *reason);
-/* Caps a response's index at the point where the server detached the session. Clients resume their
- * events after that index, so a later one would skip events. */
+/* Caps a response's log index at the index where the session was detached. Clients resume events
+ * after their last response's index, so a higher one would skip events. */
 uint64_t vxc_caller_cap_index(const struct vxc_caller *caller, uint64_t index);
 /* Frees a closed connection's requests, except the proposed ones. */
 void vxc_caller_on_close(struct vxc_caller *caller);
@@ -495,8 +497,8 @@ struct vxc_slice vxc_identity_token_user(struct vxc_slice token);
 bool vxc_identity_depends_on(const struct vxc_caller *caller, struct vxc_slice name);
 /* Returns a static reason if the state now gives the caller another identity, otherwise NULL. */
 const char *vxc_identity_change_reason(const struct vxc_caller *caller);
-/* True when a user_set or user_remove would restore the implicit access of the generic client
- * certificate, which is possible only before state format 3. */
+/* True if this user_set or user_remove would restore the generic client certificate's implicit
+ * write access, which is possible only before state format 3. */
 bool vxc_identity_change_widens_access(const struct vxc_gateway *gateway,
                                        const struct vxc_message *message);
 /* Called on close. Keeps the user name for auditing requests that are still in flight. */
@@ -522,13 +524,14 @@ void vxc_user_change_propose(struct vxc_pending *request, const struct vxc_messa
                              const struct vxc_command *command);
 /* Call it with the change's result, before anything later is applied. */
 void vxc_user_change_on_result(const struct vxc_pending *request);
-/* True while a user change in flight forbids the caller to propose. `hello` is its request if that
- * is a hello, else NULL. rounds.callers is resumed when the result may change. */
+/* True while a change that may affect the caller's user is in flight, so it must not propose but
+ * wait in rounds.callers. `hello` is its request if that is a hello, else NULL. */
 bool vxc_user_change_blocks(const struct vxc_caller *caller, const struct vxc_message *hello);
-/* True while vxc_identity_change_widens_access() could miss a change in flight. */
+/* True if a user change must wait for earlier ones, which vxc_identity_change_widens_access()
+ * cannot see until they are applied. */
 bool vxc_user_change_must_wait(const struct vxc_gateway *gateway);
-/* Marks callers whose identity has changed as outdated. Must run between an apply and any
- * response. */
+/* Begins closing connections whose user or certificate has changed. Must run between an apply and
+ * any response. */
 void vxc_user_changes_enforce(struct vxc_gateway *gateway);
 void vxc_user_changes_free(struct vxc_gateway *gateway);
 
@@ -586,8 +589,8 @@ bool vxc_order_admits(struct vxc_caller *caller, const struct vxc_frame *frame);
 
 /* ---- read.c ---- */
 
-/* False while a paused entry or this turn's work limit delays this read or resume. The caller must
- * then wait in rounds.callers. */
+/* False while a partly applied entry or this turn's work limit delays this read or session resume.
+ * The caller must then wait in rounds.callers. */
 bool vxc_read_may_execute(struct vxc_caller *caller, uint16_t kind, struct vxc_slice payload);
 /* Answers or queues a read. Returns false if the request is not a read. */
 bool vxc_read_dispatch(struct vxc_caller *caller, const struct vxc_frame *frame,
@@ -607,7 +610,8 @@ void vxc_rounds_on_frame(struct vxc_caller *caller, const struct vxc_frame *fram
                          uint64_t idle_ms);
 /* Refuses all reads that wait for this round or an earlier one. */
 void vxc_rounds_refuse(struct vxc_gateway *gateway, uint64_t round, int code);
-/* True while earlier writes must be stored first, or the primary role is about to move away. */
+/* True while earlier writes must be stored first, or the primary role is about to be
+ * transferred. */
 bool vxc_write_must_wait(const struct vxc_gateway *g, enum vxc_write_class write_class,
                          uint64_t size);
 /* Schedules the waiting connections to resume after the next log entry is applied. */
@@ -629,8 +633,8 @@ void vxc_reply_error(struct vxc_caller *caller, uint16_t kind, uint32_t request_
 int vxc_state_read_pairs(struct vxc_slice encoded, struct vxc_list *pairs);
 /* Encodes one address's registrations into `out` as pairs of node id and registration_info. */
 int vxc_reply_registrations(struct vxc_slice view, struct vxc_buffer *out, struct vxc_list *pairs);
-/* Builds a members_reply. `list` comes from a format 1 result; without it, one is built that is
- * valid until the next delivery. */
+/* Builds a members_reply. In state format 1, the join's result supplies `list`; otherwise it is
+ * built, and valid until the next event delivery. */
 int vxc_reply_members(struct vxc_gateway *g, const struct vxc_join_reply *join,
                       struct vxc_slice list, struct vxc_message *m);
 /* Sends the reply that message.def specifies. */
@@ -647,7 +651,7 @@ int vxc_record_put(struct vxc_message *record, struct vxc_buffer *out);
 
 int vxc_push_encode(struct vxc_gateway *gateway, const struct vxc_delivery *delivery,
                     struct vxc_buffer *out);
-/* Free the event frame cache: always, or only if it is too large for an idle node. */
+/* Free the cache of event frames: _free always, _trim only if it is too large for an idle node. */
 void vxc_push_clear(struct vxc_gateway *gateway);
 void vxc_push_trim(struct vxc_gateway *gateway);
 
@@ -656,7 +660,7 @@ void vxc_push_trim(struct vxc_gateway *gateway);
 /* Start and stop delivering a session's events to the caller. */
 void vxc_delivery_start(struct vxc_caller *caller, uint64_t session);
 void vxc_delivery_stop(struct vxc_caller *caller);
-/* After an identity change, queued events must no longer read the current state. */
+/* Keeps events that were queued under the previous identity from reading the current state. */
 void vxc_delivery_on_identity_change(struct vxc_caller *caller);
 /* Drops all queued events and replies of a connection that is closing. */
 void vxc_delivery_free(struct vxc_caller *caller);
@@ -682,7 +686,8 @@ bool vxc_delivery_is_full(const struct vxc_caller *caller);
 /* Charges the events of the command just applied to its sender. */
 void vxc_backlog_charge(struct vxc_caller *caller);
 void vxc_backlog_forget(struct vxc_caller *caller);
-/* Disconnects a watcher whose calls would time out behind its events. Called periodically. */
+/* Disconnects a watcher whose responses would time out behind its unread events. Called
+ * periodically. */
 void vxc_backlog_check_calls(struct vxc_caller *caller, uint64_t now_ms);
 /* Resumes all throttled producers. */
 void vxc_backlog_release(struct vxc_gateway *gateway);
@@ -730,7 +735,7 @@ bool vxc_session_on_result(struct vxc_pending *request, const struct vxc_result 
 /* Whether `secret` is the session's. Compares in constant time. */
 bool vxc_session_has_secret(const struct vxc_session_view *view, struct vxc_slice secret);
 
-/* Records in the caller's lease which events it has been permitted so far. */
+/* Saves in the lease which events the caller's user may have replayed. */
 void vxc_session_record_permitted(const struct vxc_caller *caller);
 
 /* Starts the lease of a new session, even if its connection has closed. */
@@ -788,8 +793,8 @@ int vxc_sync_route(struct vxc_gateway *gateway, const struct vxc_msg_state_sync 
 /* Starts sampling the connection if necessary. Call it when its features or lease change. */
 void vxc_renewal_track(struct vxc_caller *caller);
 void vxc_renewal_untrack(struct vxc_caller *caller);
-/* Promises the client that the close of this connection starts no grace period. It must precede a
- * redirect, after which the client no longer reads. Does nothing if no session can be affected. */
+/* Notifies the client that closing this connection starts no grace period. Call it before sending a
+ * redirect, after which the client stops reading. Does nothing if no session can be affected. */
 void vxc_caller_announce_close(struct vxc_caller *caller);
 /* Samples the connections if that is due. Returns the ms until the next sample. */
 uint64_t vxc_renewals_turn(struct vxc_gateway *gateway, uint64_t now_ms);

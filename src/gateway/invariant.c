@@ -9,7 +9,6 @@
 /* Up to this many connections, requests and leases, every call does a full scan. */
 enum { ALWAYS_SCANNED_ITEMS_MAX = 64 };
 
-/* Sums over the open connections. */
 struct totals {
     uint64_t connections, sockets, busy_callers, attached;
     uint64_t requests, proposed, bytes, deferred_bytes;
@@ -32,7 +31,7 @@ static void check_requests(const struct vxc_caller *c)
         /* A blocking request runs alone. */
         vxc_check(!is_begun || r == c->head);
         vxc_check(!is_begun || vxc_caller_is_paused(c, VXC_PAUSE_BLOCKED));
-        /* Only these two pointers can complete a held request. */
+        /* Only the current membership change or failover may be held. */
         vxc_check(r->state != VXC_PENDING_HELD || r == g->change || r == g->failover);
         requests++;
         proposed += r->state == VXC_PENDING_PROPOSED;
@@ -170,7 +169,7 @@ static void check_lists(const struct vxc_gateway *g)
     CHECK_LIST(TAILQ_FOREACH, g->fairness.paused, share.paused_link, c->share.waiting_size != 0);
     vxc_check(length == g->fairness.paused_count);
 
-    /* Only the first deadline is polled. */
+    /* Must be sorted: only the first deadline is polled. */
     TAILQ_FOREACH(c, &g->access.denied, denied_link)
     {
         vxc_check(due_ms <= c->close_due_ms);

@@ -281,8 +281,8 @@ static int offer_to_owner(struct vxc_conn *conn)
     return 0;
 }
 
-/* libuv accepts a socket before it can be marked, so the first one after a fork may have been
- * inherited. */
+/* Makes forked children close this socket. libuv accepts it before that can be arranged, so a child
+ * may have inherited the first socket accepted after a fork. */
 static void close_on_fork(struct vxc_conn *conn)
 {
     const unsigned forks_before = conn->listener->forks;
@@ -351,7 +351,8 @@ int vxc_conn_start_local(struct vxc_listener *l, const struct vxc_conn_peer *pee
     return rv;
 }
 
-/* Each slice restarts the timeout of its direction, so a large frame can cross a slow link. */
+/* Every VXC_CONN_SLICE_BYTES restart the timeout of their direction, so a large frame can cross a
+ * slow link. */
 static void note_progress(struct vxc_conn *conn, uint64_t now_ms)
 {
     const uint64_t in = vxc_conn_received_bytes(conn), out = vxc_conn_sent_bytes(conn);

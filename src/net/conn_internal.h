@@ -88,7 +88,7 @@ struct vxc_conn {
     uint64_t held_bytes;             /* buffer capacity, as counted in the listener's total */
     uint64_t written_bytes;          /* total, including the write in flight */
     uint64_t handled_bytes;          /* total size of the delivered frames */
-    uint64_t swept_in, swept_out;    /* bytes transferred, when the sweep last saw progress */
+    uint64_t swept_in, swept_out; /* bytes transferred when the timeout check last saw progress */
     struct vxc_conn_slices slices;
 
     struct vxc_conn *next, *previous; /* the listener's list of all connections */
@@ -114,7 +114,7 @@ struct vxc_listener {
     TAILQ_HEAD(, vxc_conn) guests; /* oldest first; excludes closing ones */
     uint32_t next_id;
     uint64_t refused_total;
-    uint64_t silent_total; /* connections that the sweep has timed out */
+    uint64_t silent_total; /* connections closed by a timeout */
     uint64_t held_bytes;   /* unfinished frames and unread replies of all connections */
     uint64_t held_bytes_max;
     uint64_t swept_ms;

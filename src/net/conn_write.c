@@ -12,8 +12,10 @@
 
 enum {
     OUTPUT_SPACE = 2 * VXC_CONN_SEND_BYTES, /* lets flush_if_large() keep a fast reader busy */
-    OUTPUT_SPACE_LOW = 1024, /* lets the maximum number of connections fit the smallest budget */
-    BBR_RESTART_MS = 6000,   /* leaves 4 s to find a moment without a backlog */
+    /* bytes; small enough for the maximum number of connections in the smallest memory budget */
+    OUTPUT_SPACE_LOW = 1024,
+    /* 4 s before BBR's periodic pause, to find a moment without unsent data */
+    BBR_RESTART_MS = 6000,
 };
 
 struct vxc_buffer *vxc_conn_out(struct vxc_conn *conn)

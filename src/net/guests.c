@@ -22,7 +22,7 @@ bool vxc_conn_take_slot(struct vxc_conn *conn)
 
     vxc_check(conn->slot == SLOT_GUEST && conn->state != CONN_CLOSING);
     if (vxc_listener_count(l) >= l->connections_max) {
-        l->refused_total++; /* even if the caller still admits the guest */
+        l->refused_total++; /* counts as refused, even if the owner still serves the guest */
         return false;
     }
     vxc_guests_remove(conn);
@@ -45,9 +45,9 @@ void vxc_conn_exempt_from_limit(struct vxc_conn *conn)
     conn->slot = SLOT_EXEMPT;
 }
 
-/* Closes the oldest guest that has sent no frame. If the others take more than half of the guest
- * slots, or there is no such guest, closes the oldest of the others: a member needs time for its
- * first frame. */
+/* Closes the oldest guest that has sent no frame. But if there is none, or guests that have sent a
+ * frame take more than half of the guest slots, closes the oldest of those, so that a member has
+ * time for its first frame. */
 static void evict_guest(struct vxc_listener *l)
 {
     struct vxc_conn *oldest[2] = {NULL, NULL}; /* indexed by has_first_frame */

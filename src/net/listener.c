@@ -288,7 +288,8 @@ void vxc_listener_stop(struct vxc_listener *l)
 {
     if (!l->stopped) {
         l->stopped = true;
-        vxc_tcp_shut_down(&l->tcp); /* frees the port even if a new child has not run yet */
+        /* frees the port even if a just-forked child still has the socket */
+        vxc_tcp_shut_down(&l->tcp);
         uv_close((uv_handle_t *)&l->tcp, on_handle_closed);
     }
 }

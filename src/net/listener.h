@@ -54,7 +54,7 @@ uint16_t vxc_listener_port(const struct vxc_listener *listener);
 uint32_t vxc_listener_count(const struct vxc_listener *listener);
 /* Connections refused for lack of a slot or of memory. */
 uint64_t vxc_listener_refused_total(const struct vxc_listener *listener);
-/* timed out by the sweep */
+/* connections closed by a timeout */
 uint64_t vxc_listener_silent_total(const struct vxc_listener *listener);
 /* Memory for undelivered input and unsent output; limited by held_bytes_max. */
 uint64_t vxc_listener_held_bytes(const struct vxc_listener *listener);

@@ -372,7 +372,8 @@ static void read_founders(void *data, struct vxc_configuration *founders)
     uint64_t index;
 
     if (vxc_log_last_index(n->log) > 0) {
-        (void)vxc_stored_members(n->log, 1, founders, &index, NULL); /* each handshake retries */
+        /* on failure, the next peer handshake reads them again */
+        (void)vxc_stored_members(n->log, 1, founders, &index, NULL);
     }
 }
 

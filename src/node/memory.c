@@ -28,9 +28,12 @@ enum {
 };
 
 enum {
-    SPARSE_DIVISOR = 4, /* above 3, because overwrites keep up to three versions of a row */
+    /* rows below 1/N of their peak bytes count as shrunk; above 3, because overwrites keep up to
+     * three versions of a row */
+    SPARSE_DIVISOR = 4,
     SPARSE_PEAK_BYTES_MIN = 16 * VXC_MIB, /* a smaller heap has only a few huge pages */
-    SETTLE_MS = 1, /* between turns that free committed rows; an idle loop would take minutes */
+    /* ms between turns while committed rows remain to be freed; an idle loop would take minutes */
+    SETTLE_MS = 1,
 };
 
 static void log_limit(const struct vxc_node *n)
@@ -38,7 +41,7 @@ static void log_limit(const struct vxc_node *n)
     const struct vxc_memory_limit limit = vxc_memory_limit_get();
 
     if (limit.bytes == UINT64_MAX) {
-        return; /* the portable node */
+        return; /* no limit is known, as in the portable build */
     }
     vxc_logger_event(&n->logger, VXC_LOGGED_MEMORY_LIMIT,
                      "limit_mib=%" PRIu64 " limited_by=\"%s\" may_be_hidden=%s memory_mib=%" PRIu64,
@@ -103,8 +106,8 @@ static void adjust_huge_pages(struct vxc_node *n, uint64_t bytes)
     n->memory.is_sparse = is_sparse;
 }
 
-/* The store trims after large commits, but deleted rows are freed later than that. The delay keeps
- * the memory for a load whose rows are freed after every commit. */
+/* The store trims the heap after large commits, but deleted rows are freed later, so it is trimmed
+ * again here. Waiting first avoids returning memory that the next commit would need again. */
 static void release_freed_rows(struct vxc_node *n, uint64_t now_ms)
 {
     struct vxc_table_stats stats;
@@ -171,7 +174,8 @@ static uint64_t expire_history(struct vxc_node *n)
     if (vxc_history_expire(n->fsm, now_ms, status.primary_id == 0 ? 0 : status.term)) {
         return 0;
     }
-    /* A steady load frees half of the history in each period and reuses that memory. */
+    /* Trim only below a quarter of the peak: a steady load frees half of the event history at a
+     * time and then reuses that memory. */
     if (n->memory.history_peak >= HISTORY_TRIM_BYTES &&
         vxc_history_bytes(n->fsm) < n->memory.history_peak / 4) {
         n->memory.history_peak = 0;

@@ -49,10 +49,11 @@ struct vxc_stop {
 
 /* Valid while the node starts; see lifecycle/start.c. */
 struct vxc_start {
-    struct vxc_error *err; /* the caller's */
+    struct vxc_error *err; /* the error output of vxc_node_start() */
     int code;
-    uint64_t deadline_ms;  /* when the current state times out */
-    const char *missing;   /* the option whose address was last logged as missing */
+    uint64_t deadline_ms; /* when the current state times out */
+    /* the option ("host" or "admin") last logged as naming an address that this machine lacks */
+    const char *missing;
     uint64_t work;         /* vxc_fsm_work() when the replay last progressed */
     unsigned locked_turns; /* consecutive turns of the replay in which lock.mdb was held */
     struct vxc_founding_plan plan;
@@ -98,14 +99,18 @@ struct vxc_node {
         bool is_evicting;     /* the cache has yet to shrink to cache_bytes */
         uint64_t cache_bytes; /* current cache limit, at most budget.clean */
         uint64_t checked_ms;
-        uint64_t trim_ms;        /* earliest time of the next trim */
-        uint64_t history_due_ms; /* time of the next history expiry check */
-        uint64_t history_peak;   /* peak bytes of history since its last trim */
-        uint64_t rows_peak;      /* peak bytes of rows in memory since startup */
-        bool is_sparse;          /* the rows use far less than rows_peak */
+        uint64_t trim_ms; /* earliest time of the next trim */
+        /* when to check next for expired events in the history kept for resuming sessions */
+        uint64_t history_due_ms;
+        /* peak bytes of the event history since the heap was last trimmed for it */
+        uint64_t history_peak;
+        uint64_t rows_peak; /* peak bytes of rows in memory since startup */
+        bool is_sparse;     /* the rows in memory use far less than rows_peak */
         bool paused_huge_pages;
-        uint64_t untrimmed_peak; /* peak bytes of rows since their last trim */
-        uint64_t dense_ms;       /* when the rows were last not far below untrimmed_peak */
+        /* peak bytes of rows in memory since the heap was last trimmed for them */
+        uint64_t untrimmed_peak;
+        /* when the rows in memory last used a substantial part of untrimmed_peak */
+        uint64_t dense_ms;
     } memory;
     struct {
         bool enabled;
@@ -138,8 +143,10 @@ struct vxc_node {
     uint64_t ready_ms;   /* how long startup took */
     uint64_t recovered_index;
     uint64_t verified_rows;
-    unsigned logged_format;     /* the state format last seen; see data/state_format.c */
-    bool awaits_first_format;   /* the next format change is not a migration */
+    unsigned logged_format; /* the state format last seen; see data/state_format.c */
+    /* the next change of the state format sets the initial one, so it is not logged as a
+     * migration */
+    bool awaits_first_format;
     uint64_t compact_logged_ms; /* when compaction progress was last logged */
     /* idle connections and expired sessions already counted by vxc_node_process_timeouts() */
     uint64_t timeouts_reported;
@@ -147,7 +154,7 @@ struct vxc_node {
         uint64_t term, primary_id, epoch;
     } logged;        /* as of the last role and failover log lines */
     pid_t pid;       /* the process that started the node; 0 before that */
-    bool vote_bound; /* the vote file is bound to the cluster id */
+    bool vote_bound; /* the vote file contains the cluster id */
     struct vxc_stop stop;
     bool is_displaced; /* the data directory was moved or deleted */
     /* why the node could not continue; code 0 = running, or stopped on request */
@@ -176,8 +183,8 @@ static inline bool vxc_node_has_replica(const struct vxc_node *node)
 
 /* The id of the node's cluster; NULL = it has none yet. */
 const uint8_t *vxc_node_cluster_id(const struct vxc_node *node);
-/* Binds the vote to the cluster of the state, if that has an id yet. VXC_EFOREIGN: the vote or
- * --cluster-id names another cluster. */
+/* Stores the state's cluster id, if it has one yet, in the vote file. VXC_EFOREIGN: the vote file
+ * or --cluster-id names another cluster. */
 int vxc_node_bind_vote(struct vxc_node *node, struct vxc_error *err);
 
 /* Whether clients and peers must authenticate. */
@@ -190,7 +197,7 @@ int vxc_node_create_gateway(struct vxc_node *node, struct vxc_error *err);
 int vxc_node_start_replica(struct vxc_node *node, struct vxc_error *err);
 /* Passes the replica to the cluster, the snapshot sender and the snapshot jobs. */
 void vxc_node_attach_replica(struct vxc_node *node);
-/* The caller then detaches the gateway. */
+/* Stops the replica. The caller must then detach it from the gateway. */
 void vxc_node_stop_replica(struct vxc_node *node);
 
 /* Opens node->listener and finds the node's addresses. */
@@ -230,7 +237,7 @@ uint64_t vxc_node_turn_memory(struct vxc_node *node);
 /* Opens state, log, vote, table and state machine, and reads node->founding.stored. `verify`: reads
  * all rows of the state first. */
 int vxc_node_open_storage(struct vxc_node *node, bool verify, struct vxc_error *err);
-/* Closes whichever of them are open. */
+/* Closes those parts of the storage that are open. */
 void vxc_node_close_storage(struct vxc_node *node);
 /* Opens the log and the vote, unless they are open. */
 int vxc_node_open_log(struct vxc_node *node, struct vxc_error *err);
@@ -263,7 +270,8 @@ int vxc_node_quarantine_state(struct vxc_node *node, struct vxc_error *err);
 
 /* ---- lifecycle/ ---- */
 
-/* Makes a transition, which the table in state.c must allow. Driver thread only. */
+/* Changes the life cycle state; the table in state.c must allow the transition. Driver thread
+ * only. */
 void vxc_node_enter(struct vxc_node *node, enum vxc_state state);
 /* Aborts unless the node, its replica and its gateway are consistent. Call it between turns. */
 void vxc_node_invariant(const struct vxc_node *node);

@@ -14,7 +14,8 @@ static void check_parts(const struct vxc_node *n, enum vxc_state state)
     vxc_check((n->store != NULL) == (n->fsm != NULL));
     vxc_check((n->table != NULL) == (n->fsm != NULL));
     vxc_check((n->gateway != NULL) == is_member);
-    /* A replaying node listens only if it has awaited peers. */
+    /* During replay, the network is open only if the node has first listened for peers of an
+     * existing cluster. */
     vxc_check((n->cluster != NULL) ==
               (state == VXC_STATE_REPLAYING ? n->start.plan.awaits_peers : is_member));
     vxc_check((n->listener != NULL) == (n->cluster != NULL || n->candidate != NULL));
@@ -26,7 +27,7 @@ void vxc_node_invariant(const struct vxc_node *n)
     const enum vxc_state state = n->state;
 
     if (state == VXC_STATE_START_FAILED) {
-        return; /* anything may be open */
+        return; /* in this state, any component may be open or closed */
     }
     check_parts(n, state);
     vxc_check(state == VXC_STATE_STOPPED ||

@@ -163,7 +163,8 @@ bool vxc_node_reload(struct vxc_node *n)
 {
     if (vxc_node_is_secure(n)) {
         atomic_store(&n->tls.reload_requested,
-                     true); /* the periodic connection sweep wakes the loop */
+                     /* no timer is needed: the listener's periodic timeout check wakes the loop */
+                     true);
     }
     return vxc_node_is_secure(n);
 }

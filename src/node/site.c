@@ -97,7 +97,8 @@ void vxc_node_record_fence(const struct vxc_node *n)
         (void)snprintf(line, sizeof line,
                        "epoch=%" PRIu64 " site=%s index=%" PRIu64 " term=%" PRIu64 "\n",
                        fence->epoch, fence->site, fence->index, fence->term);
-        /* if the disk is full, the next contact with a peer fences the node again */
+        /* if the disk is full, the node learns of its removal again at the next contact with a
+         * peer */
         (void)vxc_identity_write_file(&n->identity, FENCE_FILE, vxc_slice_of_string(line), NULL);
     }
 }

@@ -349,7 +349,8 @@ static int certify_old_key(const struct authority *ca, const char *subdir, const
     return rv == VXC_ENOTFOUND ? 0 : rv;
 }
 
-/* Saves the old certificate. It is needed to refuse the old key, even again after a restore. */
+/* Keeps a copy of the certificate whose key is being replaced. The operator needs it to make the
+ * cluster refuse that key, and again after restoring an older snapshot. */
 static int save_replaced_certificate(const char *subdir, struct vxc_tls_issue *request,
                                      struct vxc_error *err)
 {
@@ -394,8 +395,8 @@ static int stage_authorities(struct staged_file *file, const struct authority *c
 }
 
 /* All files are staged before the first rename, so a failure such as a full disk changes nothing.
- * The key and certificate mismatch only between two renames, when a reload keeps its current
- * pair. */
+ * Between two renames, the key does not match the certificate; a reload at that moment fails and
+ * keeps the files that it has loaded. */
 static int issue(const struct authority *ca, const char *subdir, const char *name,
                  struct vxc_tls_issue *request, struct vxc_error *err)
 {

@@ -73,7 +73,8 @@ struct vxc_tls_certificate {
     int64_t from_s;                          /* Unix time */
     int64_t until_s;
     bool is_authority; /* it may sign certificates, and has no DNS or URI name of its own */
-    bool limits_chain; /* an issuer of the first certificate, and the first of them to expire */
+    /* this CA certificate expires before the rest of the leaf certificate's chain */
+    bool limits_chain;
 };
 
 /* Calls on_certificate for each certificate in a file, or in a directory's tls.crt and ca.crt.

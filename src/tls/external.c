@@ -65,7 +65,7 @@ bool vxc_tls_external_verify(const struct vxc_tls_context *context, const struct
 
 void vxc_tls_external_shutdown(struct ssl_st *ssl)
 {
-    if (SSL_is_init_finished(ssl)) { /* false again after a fatal error */
+    if (SSL_is_init_finished(ssl)) { /* SSL_is_init_finished() is also false after a fatal error */
         (void)SSL_shutdown(ssl);     /* the client's reply is not awaited */
     }
     ERR_clear_error();

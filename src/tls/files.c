@@ -34,9 +34,9 @@ static bool is_blank(uint8_t byte)
     return byte == ' ' || byte == '\t';
 }
 
-/* Editors add byte order marks and CRLF, `cat` moves the marks into the middle, and YAML adds
- * indentation. OpenSSL would skip such a block without an error. A mark begins a file, so it ends
- * the line before it. The buffer needs capacity for two more bytes. */
+/* Editors add byte order marks (BOMs) and CRLF, `cat` moves BOMs into the middle, and YAML adds
+ * indentation. OpenSSL would silently skip such a PEM block. A BOM counts as a line break, because
+ * a concatenated file begins there. The buffer needs capacity for two more bytes. */
 static void normalize(struct vxc_buffer *text)
 {
     static const uint8_t mark[] = {0xef, 0xbb, 0xbf};
@@ -97,7 +97,7 @@ int vxc_tls_read_file(const char *dir, const char *name, struct vxc_buffer *text
         return vxc_error_set(err, failure == ENOMEM ? VXC_ENOMEM : VXC_EINVAL, "%s: %s", path,
                              strerror(failure));
     }
-    normalize(text); /* the final, empty read left its reserved space */
+    normalize(text); /* the last read, at EOF, left the spare capacity that this needs */
     return 0;
 }
 
@@ -177,7 +177,8 @@ int vxc_tls_read_key(const char *dir, const char *name, struct vxc_slice text, E
                      struct vxc_error *err)
 {
     BIO *bio = BIO_new_mem_buf(text.data, (int)text.size);
-    /* OpenSSL misses the encryption header, because normalize() drops the empty line after it. */
+    /* OpenSSL misses the encryption header, because normalize_pem_text() drops the empty line after
+     * it. */
     bool is_encrypted = memmem(text.data, text.size, "4,ENCRYPTED", strlen("4,ENCRYPTED")) != NULL;
 
     ERR_clear_error();

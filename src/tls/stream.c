@@ -184,7 +184,7 @@ int vxc_tls_verify_peer(X509_STORE_CTX *check, void *data)
 
     (void)data;
     if (stream == NULL) {
-        return 1; /* verified later: external.h */
+        return 1; /* the owner of this SSL object verifies the peer later; see external.h */
     }
     is_valid = X509_verify_cert(check) == 1;
     if (is_valid && stream->verifies_peer &&
@@ -200,7 +200,8 @@ int vxc_tls_verify_peer(X509_STORE_CTX *check, void *data)
     stream->problem = vxc_strdup(text);
     if (stream->problem == NULL) {
         stream->no_memory = true;
-        return 0; /* fail, or the certificate would appear valid */
+        /* the defect cannot be recorded, so abort, or the certificate would appear valid */
+        return 0;
     }
     return stream->is_server || !stream->verifies_peer;
 }

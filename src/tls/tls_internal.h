@@ -59,8 +59,9 @@ struct vxc_tls_context {
     STACK_OF(X509) * own; /* all of tls.crt; NULL = none */
     struct vxc_tls_chain chain;
     struct vxc_tls_expiry expiry;
-    int64_t due_s;  /* Unix time at which a rejected replacement becomes valid; 0 = none */
-    bool is_denied; /* see vxc_tls_context_mark_denied() */
+    /* Unix time at which a certificate that a reload rejected becomes valid; 0 = none */
+    int64_t due_s;
+    bool is_denied; /* a server has denied this client, so a reload accepts any issuer */
 };
 
 /* The name of the file that one of the context's certificates comes from. */

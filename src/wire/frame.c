@@ -136,7 +136,7 @@ size_t vxc_frame_begin(struct vxc_buffer *out, uint8_t flags, uint16_t kind, uin
 
     vxc_check((flags & VXC_FRAME_SEQUENCED) == 0);
     write_header(header, flags, kind, request_id);
-    (void)vxc_buffer_append(out, header, sizeof header); /* finish detects a failure */
+    (void)vxc_buffer_append(out, header, sizeof header); /* vxc_frame_finish() detects a failure */
     return offset;
 }
 
@@ -149,7 +149,7 @@ size_t vxc_frame_begin_sequenced(struct vxc_buffer *out, uint8_t flags, uint16_t
     write_header(header, (uint8_t)(flags | VXC_FRAME_SEQUENCED), kind, request_id);
     vxc_store_u64(header + VXC_FRAME_HEADER_SIZE, sequence);
     vxc_store_u64(header + VXC_FRAME_HEADER_SIZE + 8, floor);
-    (void)vxc_buffer_append(out, header, sizeof header); /* finish detects a failure */
+    (void)vxc_buffer_append(out, header, sizeof header); /* vxc_frame_finish() detects a failure */
     return offset;
 }
 

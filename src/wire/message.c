@@ -47,7 +47,7 @@ enum {
 #define ROLE_PERMISSION_EVENT(NAME)  0
 #define ROLE_PERMISSION_RECORD(NAME) 0
 
-/* Every field of a regular request has an argument. */
+/* Asserts that VXC_REQUEST_MAP maps every field of a C() or R() request to an argument. */
 #define F(owner, TYPE, name) 0,
 #define A(field, argument)   0,
 #define S(NAME, OP)

@@ -26,8 +26,8 @@ static bool is_cached(uintptr_t at, size_t size, size_t page_size)
     return all != 0;
 }
 
-/* The kernel truncates the advice to a size that depends on the device. If the first call covers
- * the range, the others read nothing. */
+/* The kernel reads only a device-dependent amount per MADV_WILLNEED, so the advice is repeated at
+ * increasing offsets. Calls for pages that are already requested read nothing. */
 static void advise_will_need(uintptr_t at, size_t size)
 {
     for (size_t done = 0; done < size; done += ADVICE_BYTES_MIN) {
@@ -37,7 +37,8 @@ static void advise_will_need(uintptr_t at, size_t size)
 
 void vxc_cache_advice_will_need(int fd, uint64_t offset, uint64_t size)
 {
-    for (uint64_t done = 0; done < size; done += ADVICE_BYTES_MIN) { /* as in advise_will_need() */
+    for (uint64_t done = 0; done < size; done += ADVICE_BYTES_MIN) {
+        /* repeated, because the kernel reads only a limited amount per call */
         (void)posix_fadvise(fd, (off_t)(offset + done), (off_t)(size - done), POSIX_FADV_WILLNEED);
     }
 }

@@ -383,7 +383,7 @@ int vxc_disk_open_directory(const char *path, bool create, int *directory)
     if (created) {
         rv = sync_parent(path);
     } else if (create && errno != EEXIST && errno != EROFS) {
-        /* after EROFS it may exist, so the open below decides */
+        /* after EROFS the directory may still exist, so open() is tried below */
         return vxc_error_from_errno(errno);
     }
     if (rv == 0) {

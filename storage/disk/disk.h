@@ -46,7 +46,7 @@ struct vxc_disk_trickle vxc_disk_trickle_temporary(void);
 /* Starts writeback of the new part of a file that has grown to `size`. May wait for the previous
  * step. The caller must handle an error, because a later flush will not report it again. */
 int vxc_disk_trickle(struct vxc_disk_trickle *trickle, int fd, uint64_t size);
-/* Writes back all of an existing file, in steps like vxc_disk_trickle(). */
+/* Writes back all modified pages of an existing file, in small steps. */
 int vxc_disk_write_out(int fd);
 /* Writes the modified pages of a range and waits for them. `size` must not be 0. */
 int vxc_disk_write_out_range(int fd, uint64_t offset, uint64_t size);

@@ -18,8 +18,8 @@ enum {
     CALL_PAGES_MAX = 1024,          /* per system call, which can block mmap() in other threads */
 };
 
-/* The state of a page. Values from FIRST_STEP on encode the step in which the pass last used the
- * page, modulo STEP_TAGS. */
+/* The state of a page. Values from FIRST_STEP on encode when the page was last used: the number of
+ * the step (a quarter of the window's size), modulo STEP_TAGS. */
 enum { OUTSIDE_WINDOW, NOT_YET_USED, FIRST_STEP, STEP_TAGS = 256 - FIRST_STEP };
 
 struct pages {
@@ -164,7 +164,7 @@ static uint8_t step_tag(uint64_t step)
     return (uint8_t)(FIRST_STEP + step % STEP_TAGS);
 }
 
-/* Drops the steps that ended at or before `used_bytes`. */
+/* Drops the pages whose last use was in a step that ended at or before `used_bytes`. */
 static void drop_until(struct vxc_cache_window *w, uint64_t used_bytes)
 {
     for (; w->dropped_steps < step_at(w, used_bytes); w->dropped_steps++) {
@@ -182,7 +182,7 @@ void vxc_cache_window_close(struct vxc_cache_window *w)
     *w = (struct vxc_cache_window){0};
 }
 
-/* ---- the pass ---- */
+/* ---- adding and using pages ---- */
 
 static uint8_t current_step_tag(const struct vxc_cache_window *w)
 {

@@ -32,10 +32,11 @@ struct vxc_mapped_file {
 /* Drops the whole pages of a range, except those outside the map. */
 void vxc_page_cache_drop(struct vxc_mapped_file file, uint64_t offset, uint64_t size);
 
-/* All zeros is a closed window, which only prefetches. */
+/* The pages that one pass has read into the cache. If all zeros, it only prefetches. */
 struct vxc_cache_window {
-    bool fits;           /* the whole file can stay cached */
-    uint64_t size_bytes; /* bytes that the pass uses before a used page is dropped; 0 = never */
+    bool fits; /* the whole file can stay cached */
+    /* a used page is dropped after this many more bytes have been used; 0 = never */
+    uint64_t size_bytes;
     /* private */
     struct vxc_mapped_file file;
     uint64_t page_size;
@@ -52,7 +53,7 @@ void vxc_cache_window_open(struct vxc_cache_window *window, struct vxc_mapped_fi
 void vxc_cache_window_close(struct vxc_cache_window *window);
 
 enum vxc_cache_need {
-    VXC_CACHE_MAY_USE,  /* the pages are dropped in time even if they are never used */
+    VXC_CACHE_MAY_USE,  /* the pages are eventually dropped even if they are never used */
     VXC_CACHE_WILL_USE, /* the pages stay cached until they have been used */
     VXC_CACHE_USE_ONCE, /* like WILL_USE, but dropped even if there is spare memory */
 };
@@ -60,17 +61,17 @@ enum vxc_cache_need {
 /* Like vxc_cache_advice_will_need_mapped(), and adds the uncached pages to the window. */
 void vxc_cache_window_prefetch(struct vxc_cache_window *window, const void *address, size_t size,
                                enum vxc_cache_need need);
-/* Prefetches a range with gaps, using VXC_CACHE_WILL_USE. A gap between cached pages would cost a
- * separate request, so `is_needed` is called in order with the file offsets of each run of uncached
- * pages, and decides whether to read it. Returns true if no run was skipped. */
+/* Prefetches the needed parts of a range, using VXC_CACHE_WILL_USE. `is_needed` is called in order
+ * with the file offsets of each run of uncached pages, and decides whether to read it: an unneeded
+ * run between cached pages would cost a separate request. Returns true if no run was skipped. */
 bool vxc_cache_window_prefetch_needed(struct vxc_cache_window *window, const void *address,
                                       size_t size,
                                       bool (*is_needed)(void *data, uint64_t from, uint64_t to),
                                       void *data);
 /* Adds to the window a range that a page fault has read. */
 void vxc_cache_window_add(struct vxc_cache_window *window, const void *address, size_t size);
-/* Records that the pass uses a range, which advances the window. Only later calls drop parts of
- * this range. */
+/* Records that the caller uses a range, after dropping the pages that were last used more than
+ * size_bytes ago. */
 void vxc_cache_window_use(struct vxc_cache_window *window, const void *address, size_t size);
 
 #endif

@@ -13,7 +13,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* One copy as read from disk. */
 struct copy {
     uint8_t *bytes;    /* NULL when the file is missing */
     int rv;            /* 0 = valid; VXC_ENOTFOUND = missing; otherwise the validation error */

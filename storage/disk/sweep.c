@@ -7,7 +7,8 @@
 
 enum {
     CREDIT_DIVISOR = 4,
-    /* 1/6 of the memory suffices for a state ten times its size, if keys are short */
+    /* a queue may use 1/6 of the memory: enough for a state ten times the memory size, if keys are
+     * short */
     MEMORY_DIVISOR = 6,
     QUEUED_BYTES_MAX = 1 << 30, /* the offset of a note has 32 bits */
     SORTED_RANGES_MAX = 16384,  /* if this many arrive in order, queuing more gains nothing */

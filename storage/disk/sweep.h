@@ -1,9 +1,9 @@
-/* Visiting scattered pages of a mapped file in file order.
+/* A queue for visiting scattered pages of a mapped file in file order.
  *
  * The caller queues ranges of pages in any order, each with a note (opaque bytes for its visitor).
- * A run sorts them and reads them in large requests, a few ahead of the visits. A request includes
- * short gaps between ranges while there is credit for them; each visited page earns a quarter of a
- * page.
+ * vxc_page_queue_visit_sorted() sorts them and reads them in large requests, a few ahead of the
+ * visits. A request also reads short gaps between ranges, within a budget (the credit) that grows
+ * by a quarter of a page for each queued page that is read.
  */
 #ifndef VXC_STORAGE_DISK_SWEEP_H
 #define VXC_STORAGE_DISK_SWEEP_H
@@ -19,11 +19,11 @@ enum {
     VXC_SWEEP_GAP_BYTES_MAX = 128 * 1024, /* reading this costs about as much as a request */
 };
 
-/* Shared by the sweeps of one pass. */
+/* The mapped file and the read budget, shared by all queues of one walk over the file. */
 struct vxc_sweep_file {
     const uint8_t *map;
     uint64_t page_size;    /* bytes */
-    uint64_t memory_bytes; /* the memory limit of the process */
+    uint64_t memory_bytes; /* memory available to the process; limits the size of a queue */
     uint64_t credit_bytes;
     struct vxc_cache_window window; /* all reads go through it */
 };
@@ -31,23 +31,24 @@ struct vxc_sweep_file {
 /* Initialize by setting `file` and zeroing the rest. */
 struct vxc_sweep {
     struct vxc_sweep_file *file;
-    struct vxc_buffer notes; /* the caller appends to it; a run clears it */
+    /* data for the visitor; appended by the caller, and cleared after the visits */
+    struct vxc_buffer notes;
     /* private */
     struct vxc_buffer ranges;
     bool unsorted;
     uint64_t first, end; /* pages of the request that is being visited */
 };
 
-/* A nonzero result stops the run. */
+/* A nonzero result stops the visits. */
 typedef int (*vxc_sweep_visit_cb)(void *data, uint64_t page, const uint8_t *note);
 
 /* Queues `count` pages. `note_at` is an offset in `notes`. VXC_ENOMEM. */
 int vxc_sweep_add(struct vxc_sweep *sweep, uint64_t page, uint64_t count, size_t note_at);
-/* Whether the caller should run the sweep before adding more, to limit its memory. */
+/* Whether the caller should visit the queued pages before adding more, to limit memory use. */
 bool vxc_sweep_is_due(const struct vxc_sweep *sweep);
 int vxc_sweep_run(struct vxc_sweep *sweep, void *data, vxc_sweep_visit_cb on_visit);
-/* Whether these pages have just been read as a gap. If so, the caller uses them now, and their
- * credit is refunded. */
+/* Whether the current request has read these pages as a gap between queued ranges. If so, the
+ * caller uses them now, and their cost is refunded. */
 bool vxc_sweep_claim_gap(struct vxc_sweep *sweep, uint64_t page, uint64_t count);
 void vxc_sweep_deinit(struct vxc_sweep *sweep);
 

@@ -539,7 +539,8 @@ void vxc_log_stats(const struct vxc_log *log, struct vxc_log_stats *stats)
     if (log->spare.state == SPARE_READY) {
         stats->bytes_on_disk += log->spare.size;
     } else if (log->spare.state == SPARE_PREPARING && !log->spare_failed) {
-        /* Count the job's allocation, unless it will probably fail like the last one. */
+        /* Include the spare that is being allocated, unless enlarging it has just failed and will
+         * probably fail again. */
         stats->bytes_on_disk +=
             log->growth_retry_us == 0 ? log->prepare.size : log->prepare.size_before;
     }
@@ -603,8 +604,8 @@ int vxc_log_reset(struct vxc_log *log, const struct vxc_log_base *base, struct v
     log_unit_discard_unissued(log);
     log_await_io(log);
     (void)pthread_mutex_lock(&log->base_mutex);
-    /* This one record retires all existing segments and requires no new one. A crash after it
-     * leaves only lower-numbered files, which open removes. */
+    /* Storing this base record removes all existing segments from the log at once, without needing
+     * a new one. After a crash, the next open deletes their files. */
     record = log->record;
     record.first_segment = log->next_segment;
     record.head_segment = log->next_segment - 1;

@@ -127,8 +127,8 @@ void vxc_log_sync(struct vxc_log *log);
  * UINT64_MAX. */
 uint64_t vxc_log_idle(struct vxc_log *log, uint64_t now_ms);
 
-/* Declares that the silent loss of this entry would be harmless. If only that entry lacks a record
- * of its durability, vxc_log_idle() writes no marker for it. */
+/* Declares that losing this entry undetected would be harmless. If it is the only entry whose
+ * durability is not yet recorded on disk, vxc_log_on_idle() writes no marker unit for it. */
 void vxc_log_omit_marker(struct vxc_log *log, uint64_t index);
 
 /* Gets an entry from memory, or once released, from disk with a CRC check. VXC_ENOTFOUND outside
@@ -162,11 +162,11 @@ bool vxc_log_is_compacting(const struct vxc_log *log);
  * the completion. VXC_ENOSPC and VXC_ENOMEM abort the compaction and leave the log unchanged. */
 int vxc_log_finish_compaction(struct vxc_log *log, bool wait, struct vxc_error *err);
 
-/* The trailing_bytes needed to retain the entries from `from_index` on, with the base at
- * `base_index`. */
+/* Bytes of segments below `base_index` that a compaction must retain (its trailing_bytes) to keep
+ * the entries from `from_index` on. */
 uint64_t vxc_log_trailing_bytes(const struct vxc_log *log, uint64_t from_index,
                                 uint64_t base_index);
-/* Whether compacting to the current base with these trailing_bytes would drop a segment. */
+/* Whether the droppable segments below the current base exceed `trailing_bytes`. */
 bool vxc_log_exceeds_trailing(const struct vxc_log *log, uint64_t trailing_bytes);
 
 /* Dropped segments wait to be recycled. This removes those that exceed bytes_max or have waited for
@@ -193,7 +193,8 @@ struct vxc_log_space {
     bool can_recycle;   /* only a spare is missing, and an older segment can become one */
     /* Size of the largest entry that is certain to fit on a full disk; 0 = no limit. */
     uint64_t entry_max;
-    bool can_grow; /* entry_max may still rise: no attempt to grow has just failed */
+    /* entry_max may still rise, because no attempt to enlarge the segments has recently failed */
+    bool can_grow;
 };
 struct vxc_log_space vxc_log_space(const struct vxc_log *log);
 

@@ -75,8 +75,8 @@ static uint64_t durable_end(const struct vxc_log *log, const struct log_segment 
     return segment->offset;
 }
 
-/* Extends the window from the location of `index` to a later location, or to the end of the
- * segment. */
+/* Sets the range to read: from the indexed unit at or before `index` to one about WINDOW_SIZE
+ * later, or to the end of the segment. */
 static void plan_window(const struct vxc_log *log, uint64_t index, struct window *w)
 {
     const struct vxc_log_location *from = vxc_log_index_find(&log->index, index);

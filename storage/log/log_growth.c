@@ -1,8 +1,8 @@
 /* Chooses the size of the next segment.
  *
- * On a full disk the log works by recycling two files, so the smaller of them (pair_size) limits
- * the entries that it is guaranteed to store. vxc_log_grow() therefore replaces both the spare and
- * the current segment. A quickly filled segment enlarges only the following ones.
+ * On a full disk the log works by recycling two files, so the smaller of them (recycled_size_min)
+ * limits the entries that it is guaranteed to store. vxc_log_grow() therefore replaces both the
+ * spare and the current segment. A quickly filled segment enlarges only the following ones.
  */
 #include "storage/log/log_internal.h"
 

@@ -32,7 +32,9 @@ struct vxc_log_index {
     size_t run_count, run_capacity;
     struct vxc_log_location *locations;
     size_t location_count, location_capacity;
-    bool needs_location; /* record the next unit's location regardless of the stride */
+    /* record the next unit's location even if the previous one is less than VXC_LOG_INDEX_STRIDE
+     * away */
+    bool needs_location;
 };
 
 void vxc_log_index_deinit(struct vxc_log_index *ix);

@@ -56,12 +56,13 @@ struct log_segment {
     uint64_t entry_bytes; /* size of its records, including truncated ones */
     int fd;               /* open for writing; -1 once it is full and durable */
     bool active;          /* its name is durable: units may be written to it */
-    bool activating;      /* the activation job is running */
-    bool is_renamed;      /* the activation job has renamed the file */
+    /* a job is writing its header, renaming it and recording it in the base record */
+    bool activating;
+    bool is_renamed; /* the activation job has renamed the file */
     char name[VXC_LOG_SEGMENT_NAME_SIZE];
     struct vxc_log *log;
     struct vxc_log_segment_header header; /* to be written by the activation job */
-    struct vxc_log_job job;               /* the activation, and later the unlink */
+    struct vxc_log_job job;    /* runs the activation, and later the removal of the file */
     uint64_t dropped_ms;       /* when vxc_log_expire_dropped() first saw it; UINT64_MAX before */
     struct log_segment *older; /* next in the list of dropped segments */
 };
@@ -166,9 +167,10 @@ struct vxc_log {
     uint64_t next_sequence;
     uint64_t durable_sequence;
     uint64_t marked_sequence;  /* the durable sequence recorded in the last issued unit */
-    uint64_t content_sequence; /* of the last unit that is not a marker */
+    uint64_t content_sequence; /* sequence of the last unit with entries or a truncation */
     uint64_t content_index;    /* first entry of the unit at content_sequence; 0 = unknown */
-    uint64_t omitted_sequence; /* of a unit that needs no marker while the log is open */
+    /* sequence of a unit whose durability need not be recorded while the log is open */
+    uint64_t omitted_sequence;
     /* ring of units; positions only increase, and are masked on access */
     struct log_unit **units;
     size_t unit_mask; /* ring size - 1 */
@@ -182,7 +184,8 @@ struct vxc_log {
     uint64_t segment_size; /* size of new segments */
     /* a smaller current segment is rotated out once the spare is this large */
     uint64_t required_size;
-    uint64_t pair_size;       /* minimum size of the two files that alternate on a full disk */
+    /* minimum size of the two segment files that are recycled in turn on a full disk */
+    uint64_t pair_size;
     uint64_t fill_started_us; /* when writing to the current segment began; 0 = unknown */
     /* when to retry enlarging the spare after lack of space; 0 = not needed */
     uint64_t growth_retry_us;
@@ -292,11 +295,12 @@ void log_spare_deinit(struct vxc_log *log); /* also removes the dropped segments
 uint64_t log_recent_flush_us(const struct vxc_log *log, uint64_t now_us);
 /* Blocks until no write or job is in flight, whatever their results. */
 void log_await_io(struct vxc_log *log);
-/* Writes a marker unit if the durability of the latest entries is not yet recorded. */
+/* Writes a marker, a unit without entries that records that the latest entries are durable, unless
+ * that is already recorded. */
 void log_write_marker(struct vxc_log *log);
 void log_unit_discard_unissued(struct vxc_log *log);
-/* Issues the flushed units for which a slot and space are available, and retries writes that found
- * no space. */
+/* Submits the flushed units to the device, as far as the in-flight limit and space allow, and
+ * retries writes that found no space. */
 void log_issue(struct vxc_log *log);
 
 /* ---- log_read.c ---- */

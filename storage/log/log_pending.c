@@ -50,10 +50,10 @@ static bool is_open_for_writing(int fd)
     return false;
 }
 
-/* Releases up to 0.2.0 take no lock, but their pending write keeps the segment open for writing. An
- * idle child of their host program, or a network file system that refuses all leases, looks the
- * same. In those two cases the base record also appears open for writing. It is never written
- * through io_uring, so it distinguishes them from a pending write. */
+/* Detects a pending write of a release up to 0.2.0, which takes no lock: the segment is still open
+ * for writing. An idle child process that inherited the descriptor, or a network file system that
+ * refuses all leases, looks the same, but then the base record, which io_uring never writes, also
+ * appears open for writing. */
 static bool has_unlocked_write(int dir_fd, int segment)
 {
     const int base =

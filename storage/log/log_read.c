@@ -74,7 +74,8 @@ static int open_segment(struct vxc_log *log, const struct log_segment *segment,
         return vxc_error_set(err, rv, "%s/%s: open: %s", log->path, segment->name, strerror(errno));
     }
     if (log->read_only) {
-        (void)flock(r->fd, LOCK_SH | LOCK_NB); /* asks a running node not to recycle it */
+        /* the shared lock keeps a running node from recycling the segment */
+        (void)flock(r->fd, LOCK_SH | LOCK_NB);
     }
     r->segment = segment->number;
     return 0;

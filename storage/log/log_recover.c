@@ -67,7 +67,8 @@ struct scan {
     size_t hole_file;
     uint64_t hole_offset;
     struct vxc_error hole_err; /* its offset is relative to the file */
-    uint64_t torn_end;         /* in the hole's file: end of the last unit with a valid header */
+    /* in the file with the missing unit: end of the last unit with a valid header */
+    uint64_t torn_end;
     /* first error in add_record() */
     int visit_rv;
 };
@@ -430,7 +431,7 @@ static int recover_unit(struct scan *s, struct log_segment *segment, uint64_t of
     return 0;
 }
 
-/* ---- searching beyond a hole ---- */
+/* ---- searching beyond the first missing unit ---- */
 
 /* Checks every block from `offset` on for a valid unit header of this segment, and updates
  * max_durable_sequence and *torn_end. */
@@ -461,7 +462,7 @@ static int search_unit_headers(struct scan *s, const struct log_segment *segment
     return 0;
 }
 
-/* A hole is corruption if the missing unit, or the bad segment header, was once durable. */
+/* The missing unit, or the bad segment header, is corruption if it was once durable. */
 static int classify_hole(struct scan *s, const struct log_segment *segment, bool header_bad)
 {
     bool is_corrupt = s->max_durable_sequence >= s->sequence ||
@@ -477,7 +478,8 @@ static int classify_hole(struct scan *s, const struct log_segment *segment, bool
                          s->sequence, s->max_durable_sequence);
 }
 
-/* Searches the rest of segment `i` and all later files, then classifies the hole. */
+/* Searches the rest of segment `i` and all later files for unit headers, to distinguish a torn tail
+ * from corruption. */
 static int search_beyond_hole(struct scan *s, size_t i, const struct log_segment *segment,
                               bool header_bad)
 {
@@ -528,8 +530,8 @@ static int check_continuation(struct scan *s, size_t i, bool *continues)
     return rv;
 }
 
-/* A running node may have filled the hole, and recorded it as durable, after this scan read it. The
- * hole was then simply the end of the log. */
+/* A running node may have written the missing unit, and recorded it as durable, after this scan
+ * read its position. That position was then simply the end of the log. */
 static bool hole_was_filled(struct scan *s, size_t i, struct log_segment *segment)
 {
     bool bad = true;
@@ -577,7 +579,7 @@ static int scan_segment(struct scan *s, size_t i, bool *end)
     if (rv != 0 || bad) {
         return rv;
     }
-    /* The intact log ends here. Reopen this segment and search beyond the hole. */
+    /* The intact log ends here. Reopen this segment and search for later units. */
     *end = true;
     s->hole_offset = segment->offset;
     if (i + 1 < s->file_count) {
@@ -752,7 +754,8 @@ static int recover(struct scan *s)
     return rv;
 }
 
-/* The number of the first segment after the trailing log, according to the file names. */
+/* The number of the first segment that may hold entries after the base, according to the file
+ * names. */
 static uint64_t first_needed_segment(const struct scan *s)
 {
     const struct vxc_log_base_record *record = &s->log->record;

@@ -87,7 +87,9 @@ static int activate(struct log_segment *segment, const char **step)
         *step = "directory fsync";
         rv = vxc_disk_sync_directory(log->dir_fd);
     }
-    if (rv == 0) { /* once recorded, a missing segment is corruption */
+    if (rv == 0) {
+        /* only now record the segment in the base record, after which a missing file is
+         * corruption */
         (void)pthread_mutex_lock(&log->base_mutex);
         record = log->record;
         record.head_segment = segment->number;
@@ -242,7 +244,7 @@ bool log_segment_is_full(const struct vxc_log *log, uint64_t more)
         return false;
     }
     if (log->write_failed) {
-        return true; /* preallocated space is not writable */
+        return true; /* a write has failed, so even preallocated space cannot be used */
     }
     o = estimate_space(log, more);
     return o.waiting > o.available;
@@ -336,8 +338,8 @@ void log_segment_maintain(struct vxc_log *log)
 
 /* ---- truncating and dropping segments ---- */
 
-/* The scan continues past a segment that begins exactly at `index`: it may have been started for
- * the truncation unit itself, and earlier segments can begin after `index`. */
+/* A segment that begins exactly at `index` does not end the loop: it may have been started for the
+ * truncation unit itself, and earlier segments can begin after `index`. */
 void log_segment_truncate(struct vxc_log *log, uint64_t index, uint32_t prev_chain)
 {
     for (size_t i = log->segment_count; i > 0 && log->segments[i - 1]->first_index >= index; i--) {

@@ -31,7 +31,9 @@ enum {
     AT_ENTRY_SIZE = 60,
     FLAG_STARTED = 1,
     CLOCK_DIFFERENCE_MAX_US =
-        60000000, /* a minute; less may be timestamp granularity or a slow disk */
+        /* a minute; a smaller difference between the wall clock and mtime may be rounding or a slow
+         * disk */
+    60000000,
 };
 
 static const uint8_t magic[8] = "VXCREST\n";
@@ -285,7 +287,7 @@ static int replace_entry(const char *data_dir, struct vxc_log *log,
         vxc_log_last_index(log) < restore->index ? 0 : vxc_log_truncate(log, restore->index, err);
 
     if (rv == VXC_ENOSPC) {
-        return 0; /* the entry from the restore is good enough */
+        return 0; /* no space to replace the entry; keep the token that the restore chose */
     }
     return rv != 0 ? rv : vxc_restore_entry_append(data_dir, log, restore, err);
 }

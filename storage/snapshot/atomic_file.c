@@ -35,7 +35,7 @@ static bool is_at_path(int fd, const char *path)
            mine.st_dev == named.st_dev;
 }
 
-/* The name of the part for error messages. */
+/* The name of the temporary file for error messages. */
 static const char *display_name(const struct vxc_atomic_file *a)
 {
     return a->named ? a->part : a->in_place ? vxc_temporary_directory() : a->path;
@@ -89,7 +89,7 @@ int vxc_atomic_file_open(struct vxc_atomic_file *a, const char *path, struct vxc
     return set_names(a, path, err) != 0 ? VXC_ENOMEM : open_named(a, err);
 }
 
-/* Removes a leftover part, unless another save holds its lock. */
+/* Removes a leftover PATH.part, unless another save holds its lock. */
 static int remove_stale_part(const struct vxc_atomic_file *a, struct vxc_error *err)
 {
     const int fd = open(a->part, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
@@ -140,7 +140,8 @@ int vxc_atomic_file_open_destination(struct vxc_atomic_file *a, const char *path
         return errno == EOPNOTSUPP ? open_named(a, err) : io_error(err, "create", a->target);
     }
     (void)vxc_close_on_fork(a->fd);
-    (void)flock(a->fd, LOCK_EX | LOCK_NB); /* protects it once it is linked as the part */
+    /* keeps other writers away once it is linked as PATH.part */
+    (void)flock(a->fd, LOCK_EX | LOCK_NB);
     return remove_stale_part(a, err);
 }
 
@@ -182,7 +183,7 @@ static bool overwrite(int from, int to)
         return false;
     }
     while (at < status.st_size) {
-        errno = EIO; /* if the part ends early */
+        errno = EIO; /* reported if the source ends early */
         if ((sendfile(to, from, &at, COPY_BYTES) <= 0 && errno != EINTR) ||
             vxc_disk_trickle(&trickle, to, (uint64_t)at) != 0) {
             return false;
@@ -202,7 +203,7 @@ static int publish_in_place(struct vxc_atomic_file *a, struct vxc_error *err)
     return rv;
 }
 
-/* Links an unnamed file as the part, because a link cannot replace the target directly. */
+/* Links an unnamed file as PATH.part, because a link cannot replace the target directly. */
 static int link_part(struct vxc_atomic_file *a, struct vxc_error *err)
 {
     if (vxc_unnamed_link(a->fd, AT_FDCWD, a->part) != 0) {
@@ -222,7 +223,7 @@ static int rename_part(struct vxc_atomic_file *a, int directory_fd, const char *
     if (vxc_disk_sync_directory(directory_fd) != 0) {
         return io_error(err, "flush", parent);
     }
-    return vxc_atomic_file_flush(a, err); /* persists the link count of a formerly unnamed part */
+    return vxc_atomic_file_flush(a, err); /* persists the link count of a formerly unnamed file */
 }
 
 int vxc_atomic_file_publish(struct vxc_atomic_file *a, struct vxc_error *err)

@@ -25,30 +25,32 @@ struct vxc_atomic_file {
     const char *path; /* borrowed */
     char *target;     /* PATH with symbolic links resolved; owned */
     char *part;       /* TARGET.part; owned */
-    int fd;           /* the part, open for reading and writing; -1 = closed */
+    int fd;           /* the temporary file, open for reading and writing; -1 = closed */
     bool named;       /* `part` exists by name, and we must remove it */
-    bool in_place;    /* the part is in the temporary directory, and is copied over the target */
+    bool in_place;    /* the temporary file is in $TMPDIR, and is copied over the target */
     uint64_t size;
     struct vxc_disk_trickle trickle;
 };
 
-/* Creates and locks the part, truncating a stale one. Call vxc_atomic_file_close() even after a
- * failure. VXC_EINVAL: PATH exists and is not a regular file; VXC_ELOCKED: another process is
- * writing the part. */
+/* Creates and locks the temporary file, truncating a stale one. Call vxc_atomic_file_close() even
+ * after a failure. VXC_EINVAL: PATH exists and is not a regular file; VXC_ELOCKED: another process
+ * is writing it. */
 int vxc_atomic_file_open(struct vxc_atomic_file *file, const char *path, struct vxc_error *err);
 /* Like vxc_atomic_file_open(), for a user-specified path (destination.h). A symbolic link is kept
  * and its target replaced. A bind-mounted file is overwritten on publishing, which is not atomic.
- * Read the part through `fd`, not by name. VXC_EINVAL: the path is a stream or not a file. */
+ * Read the temporary file through `fd`, not by name. VXC_EINVAL: the path is a stream or not a
+ * file. */
 int vxc_atomic_file_open_destination(struct vxc_atomic_file *file, const char *path,
                                      struct vxc_error *err);
-/* Appends to the part, with write-back in small steps. */
+/* Appends to the temporary file, with write-back in small steps. */
 int vxc_atomic_file_write(struct vxc_atomic_file *file, const void *bytes, size_t size,
                           struct vxc_error *err);
 /* Makes everything written so far durable. */
 int vxc_atomic_file_flush(struct vxc_atomic_file *file, struct vxc_error *err);
-/* Renames the part to its final name. After a failure the name may exist without being durable. */
+/* Renames the temporary file to its final name. After a failure the name may exist without being
+ * durable. */
 int vxc_atomic_file_publish(struct vxc_atomic_file *file, struct vxc_error *err);
-/* Closes the file, and removes the part if it was not published. */
+/* Closes the temporary file, and removes it if it was not published. */
 void vxc_atomic_file_close(struct vxc_atomic_file *file);
 
 #endif

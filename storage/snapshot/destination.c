@@ -53,7 +53,9 @@ static bool follow_links(struct vxc_destination *d)
             return errno == EINVAL; /* not a link */
         }
         directory = dirname(memcpy(copy, d->path, sizeof copy));
-        if (classify_proc_link(d, directory) || size < 0) { /* a closed descriptor has no link */
+        if (classify_proc_link(d, directory) || size < 0) {
+            /* /proc/self/fd has no link for a closed descriptor, so check for /proc even if
+             * readlink() failed */
             return true;
         }
         target[size] = '\0';

@@ -26,7 +26,7 @@ static int advance_side(struct side *side, struct vxc_error *err)
     return rv == VXC_ENOTFOUND ? 0 : rv;
 }
 
-/* Positions the side at the first row with `prefix`. A NULL prefix means no rows. */
+/* Positions the cursor at the first row with `prefix`. A NULL prefix means no rows. */
 static int open_side(struct side *side, struct vxc_store *store, enum vxc_database db,
                      const struct vxc_row_key *prefix, struct vxc_error *err)
 {
@@ -136,7 +136,8 @@ static const struct vxc_row_key *prefix_of(const struct object *object, struct v
 {
     vxc_row_key_begin(key);
     vxc_row_key_u64(key, object->id);
-    vxc_row_key_u64(key, vxc_load_u64(object->header.data)); /* generation */
+    /* the object's generation, which starts its header */
+    vxc_row_key_u64(key, vxc_load_u64(object->header.data));
     return key;
 }
 

@@ -209,7 +209,9 @@ int vxc_snapshot_reader_open_input(const char *path, const struct vxc_snapshot_p
         return vxc_snapshot_reader_open(path, reader, err);
     }
     fd = is_stdin ? fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0)
-                  : open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK); /* poll() awaits the writer */
+                  /* O_NONBLOCK, so that the wait for the FIFO's writer happens in poll() and can be
+                   * canceled */
+                  : open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     if (fd < 0) {
         return vxc_error_set(err, vxc_error_from_errno(errno), "%s: %s", name, strerror(errno));
     }

@@ -66,7 +66,6 @@ static int unpack(struct restore *r, const char *state, struct vxc_error *err)
     return rv != 0 ? rv : vxc_snapshot_verify_state(state, &r->reader->info, r->progress, err);
 }
 
-/* Takes the log's base from the edited state. */
 static int take_log_base(struct restore *r, const struct vxc_store_meta *meta,
                          struct vxc_error *err)
 {

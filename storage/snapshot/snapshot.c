@@ -24,7 +24,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { YIELD_BYTES = 512 * 1024 }; /* checked in about 200 us */
+enum { YIELD_BYTES = 512 * 1024 }; /* bytes verified between yields of the CPU: about 200 us */
 
 /* Write-back of a scratch file starts only after this many bytes, because the file is usually
  * discarded first. If the kernel wrote more at once, that could stall the Raft log of a node on the
@@ -437,7 +437,8 @@ int vxc_snapshot_next_object(struct vxc_store *store, enum vxc_database db, uint
     struct vxc_slice found;
     int rv;
 
-    /* Elements without a header (cleared, not yet reclaimed) are skipped by their id. */
+    /* Skip to the next id if the first row is not a header: those are leftover elements of a
+     * cleared object. */
     for (;;) {
         vxc_row_key_begin(&key);
         vxc_row_key_u64(&key, from);

@@ -28,7 +28,8 @@ int vxc_unnamed_open(const char *directory)
     const int fd = open(directory, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
 
     if (fd < 0) {
-        errno = errno == EISDIR || errno == EINVAL ? EOPNOTSUPP : errno; /* see open(2) */
+        /* both errors mean that O_TMPFILE is unsupported; see open(2) */
+        errno = errno == EISDIR || errno == EINVAL ? EOPNOTSUPP : errno;
         return -1;
     }
     if (access(proc_link_path(fd, link), F_OK) != 0) {

@@ -127,7 +127,7 @@ static size_t read_spool(void *data, void *out, size_t size)
     struct vxc_spool *spool = w->unpacker->spool;
 
     size = (size_t)vxc_min_u64(size, vxc_spool_await(spool, w->read_offset + 1) - w->read_offset);
-    /* cannot fail, since it is never spilled */
+    /* cannot fail, since this spool is only in memory */
     (void)vxc_spool_get(spool, w->read_offset, out, size, NULL);
     w->read_offset += size;
     return size;
@@ -277,7 +277,7 @@ void vxc_unpacker_remove(const char *directory)
 {
     char path[PATH_MAX];
 
-    /* first, so that it never outlives the state */
+    /* remove the resume position first, so that it never outlives the state */
     (void)unlink(path_of(directory, "image.source", path));
     vxc_snapshot_remove_directory(path_of(directory, "state", path));
     vxc_snapshot_remove_directory(directory);

@@ -29,12 +29,13 @@ struct vxc_unpacker {
     /* Returns 0 to accept the snapshot. `data` is progress.data. */
     int (*check_header)(void *data, const struct vxc_snapshot_metadata *info,
                         struct vxc_error *err);
-    /* Set after a failure: the stream was corrupt, or the partial state does not match the
-     * record. */
+    /* Set after a failure: the stream was corrupt, or the partial state does not match the saved
+     * resume position. */
     bool is_stream_corrupt, is_position_lost;
 };
 
-/* Sets `position` and `info` from the record, or clears them if there is no valid one. */
+/* Sets `position` and `info` from the saved resume position, or clears them if there is no valid
+ * one. */
 void vxc_unpacker_load(struct vxc_unpacker *unpacker);
 /* Blocks until DIRECTORY/state is complete. VXC_ECORRUPT, VXC_EVERSION, VXC_ENOSPC, VXC_EIO,
  * VXC_ENOMEM, VXC_ECANCELED. */

@@ -11,7 +11,7 @@
 
 enum {
     PIPE_SIZE = 1024 * 1024, /* bytes; LMDB's write size, and the limit without privileges */
-    /* how far the walk runs ahead; exceeds the pipe plus LMDB's two buffers */
+    /* how far verification runs ahead of the copy; exceeds the pipe plus LMDB's two buffers */
     LEAD_BYTES = 4 * PIPE_SIZE,
 };
 

@@ -51,9 +51,9 @@ static bool is_seen_by_writers(const struct vxc_inspection *i, uint64_t last_txn
     if (lock_file == SAME) {
         return last_txnid <= vxc_lmdb_lock_txnid(lock) + 1;
     }
-    /* A writer with a new lock file overwrites pages before its first commit is visible. A
-     * compaction or a snapshot installation also replaces data.mdb, and never writes to the old
-     * file again. */
+    /* lock.mdb was deleted or replaced. A writer with a new one overwrites pages before its first
+     * commit is visible, unless data.mdb was replaced too (by a compaction or a snapshot): the old
+     * file is then never written again. */
     return last_txnid <= vxc_lmdb_lock_txnid(lock) &&
            (lock_file == MISSING || compare_identity(i->data_path, i->fd) != SAME);
 }

@@ -23,7 +23,8 @@ struct vxc_inspection;
 int vxc_inspection_open(const char *path, struct vxc_inspection **inspection,
                         struct vxc_error *err);
 
-/* 0 if the view is registered, and otherwise the errno value of opening lock.mdb. */
+/* Returns 0 if the view has a reader slot in lock.mdb, and otherwise the errno value of opening
+ * that file. */
 int vxc_inspection_lock_error(const struct vxc_inspection *inspection);
 
 /* Verifies the latest commit, like vxc_verify_state(). */

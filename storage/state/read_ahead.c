@@ -19,8 +19,9 @@ enum {
 
 struct vxc_read_ahead_region {
     uintptr_t number;
-    uint32_t first_visit; /* the low bits of the pass's page count at the first visit */
-    uint16_t visits;      /* pages visited */
+    /* low 32 bits of vxc_read_ahead.pages when the region was first visited */
+    uint32_t first_visit;
+    uint16_t visits; /* pages visited */
     bool requested;
 };
 
@@ -45,7 +46,7 @@ static size_t region_bytes(const struct vxc_read_ahead *ahead)
     return ahead->fits ? VXC_CACHE_ADVICE_BYTES_MAX : REGION_BYTES;
 }
 
-/* The table remembers about as many regions as can stay cached. */
+/* Sizes the table of visited regions to about as many as can stay cached. */
 static void configure(struct vxc_read_ahead *ahead)
 {
     const struct vxc_page_cache cache = vxc_page_cache_measure();
@@ -134,7 +135,8 @@ static uintptr_t page_of(const struct vxc_read_ahead *ahead, const void *address
     return (uintptr_t)address & ~(uintptr_t)(ahead->page_size - 1);
 }
 
-/* A cursor reveals a leaf only after reading it. A major fault shows that it was not cached. */
+/* The address of a leaf page is known only after the cursor has read it. A major page fault shows
+ * that it was not cached before. */
 static void use_leaf(struct vxc_read_ahead *ahead, const void *leaf)
 {
     const uint64_t faults = vxc_stall_faults();

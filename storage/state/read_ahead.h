@@ -34,11 +34,11 @@ struct vxc_read_ahead {
     uint64_t faults; /* the thread's major page faults after the previous step */
 };
 
-/* A pass that is not part of the working set, such as a snapshot, provides LMDB's map in `file`
- * (borrowed), and then reads through a window of the page cache. Others pass NULL. */
+/* For a one-time scan such as a snapshot, pass LMDB's map in `file` (borrowed): the pages that it
+ * reads are then dropped from the page cache after use (disk/page_cache.h). Otherwise pass NULL. */
 void vxc_read_ahead_init(struct vxc_read_ahead *ahead, MDB_env *env,
                          const struct vxc_mapped_file *file);
-/* The map must still exist. */
+/* Call before LMDB's map is unmapped. */
 void vxc_read_ahead_deinit(struct vxc_read_ahead *ahead);
 
 /* A cursor has stepped to this row, whose value will be read. `*leaf` is the address of its

@@ -34,10 +34,10 @@
     X(REGISTRATIONS, "registrations")                                                              \
     X(SESSIONS, "sessions") /* leases, what they own, cached replies */                            \
     X(WATCHES, "watches")                                                                          \
-    X(DEADLINES, "deadlines") /* (due time, what) of TTLs and lock waits */                        \
+    X(DEADLINES, "deadlines") /* TTLs and lock waits, ordered by due time */                       \
     X(EVENTS, "events")       /* membership and registration events kept for resuming */           \
     X(GARBAGE, "garbage")     /* local: cleared generations whose rows await deletion */           \
-    X(CLUSTER, "cluster")     /* members, users, limits, removal marks, state syncs */
+    X(CLUSTER, "cluster")     /* members, users, limits, marks of large removals, state syncs */
 
 enum vxc_database {
 #define X(name, text) VXC_DB_##name,

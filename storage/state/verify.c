@@ -257,7 +257,8 @@ static int compare_sums(struct tally *t, const char *path, struct vxc_error *err
     return 0;
 }
 
-/* Garbage is needed before any object row. Its name sorts before the databases with objects. */
+/* The garbage rows must be known before any object row is checked. The name of their database sorts
+ * before those of the databases with objects. */
 static bool needs_order(void *data, struct vxc_slice database)
 {
     const struct tally *t = data;

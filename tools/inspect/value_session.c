@@ -205,7 +205,8 @@ int vxc_value_session_text(const struct vxc_value *value, size_t size_max, struc
     if (header.accessed_ms >= 0 && header.accessed_ms / 1000 <= LATEST_TIME_S) {
         vxc_utc_text(header.accessed_ms / 1000, accessed);
     }
-    put(&w, "{\"data\":{"); /* first, because a table shows only the beginning */
+    /* the session's data comes first, because a table cell shows only the beginning */
+    put(&w, "{\"data\":{");
     for (int64_t i = 0; i < header.count && complete && out->size <= size_max; i++) {
         put(&w, i == 0 ? "" : ",");
         put_string(&w, take_bytes(&r));

@@ -136,7 +136,7 @@ static int run_show(struct vxc_cli *cli)
     return VXC_EXIT_DONE;
 }
 
-/* ---- refuse ---- */
+/* ---- vxc cert refuse: revoking a certificate ---- */
 
 /* The leaf certificate comes first in its file, before its issuers. */
 static void keep_first(void *data, const struct vxc_tls_certificate *cert)
@@ -190,8 +190,9 @@ static int confirm_revocation(struct vxc_cli *cli, const struct vxc_tls_certific
                                 : vxc_cli_fail(cli, VXC_EXIT_UNSAFE, "%s, or add --yes", risk);
 }
 
-/* Sets the user `name`, with the key as its certificate name. *without_key is 0, or why only the
- * certificate was revoked: VXC_ECONFLICT, or the error of a cluster that cannot revoke keys. */
+/* Revokes a certificate by creating the special user `name`, and its key by listing `key` among
+ * that user's certificate names. *without_key is 0 if both were revoked. Otherwise it is why only
+ * the certificate was: VXC_ECONFLICT, or the error of a cluster that cannot revoke keys. */
 static int send_revocation(struct vxc_cli *cli, const char *name, const char *key, int *without_key)
 {
     struct vxc_request request = vxc_request(VXC_CALL_USER_SET);

@@ -404,7 +404,8 @@ int vxc_cli_confirm(struct vxc_cli *cli)
             cli, VXC_EXIT_UNSAFE,
             "this cannot be undone, and there is no terminal to confirm on; add --yes");
     }
-    rv = vxc_context_check(cli); /* do not prompt about an unknown cluster */
+    /* fail before the prompt if the selected context is missing or invalid */
+    rv = vxc_context_check(cli);
     if (rv == 0 && cli->command->preview != NULL) {
         rv = cli->command->preview(cli);
     }
@@ -467,7 +468,7 @@ int vxc_cli_read_file(struct vxc_cli *cli, const char *path, struct vxc_bytes *b
         return vxc_cli_fail(cli, VXC_EXIT_USAGE, "%s: %s", path, strerror(errno));
     }
     rv = read_stream(cli, file, path, bytes);
-    (void)fclose(file); /* opened read-only */
+    (void)fclose(file);
     return rv;
 }
 

@@ -208,9 +208,10 @@ struct vxc_cli_command {
     const char *fields;
     enum vxc_show show;
     bool destructive;
-    bool only_reads;     /* for a `run` command that only reads; allows --max-staleness */
-    bool uses_namespace; /* honors --namespace despite VXC_SCOPE_CLUSTER */
-    int stop_after;      /* option parsing stops after this many arguments; 0 = never */
+    /* marks a command with a `run` function as read-only, which allows --max-staleness */
+    bool only_reads;
+    bool uses_namespace;             /* honors --namespace despite VXC_SCOPE_CLUSTER */
+    int stop_after;                  /* option parsing stops after this many arguments; 0 = never */
     int (*run)(struct vxc_cli *cli); /* replaces operation, fields and show */
     /* Prints what a destructive command affects, before the prompt. Returns 0 or an exit status. */
     int (*preview)(struct vxc_cli *cli);
@@ -335,7 +336,6 @@ int vxc_cli_call(struct vxc_cli *cli, const struct vxc_request *request, struct 
 unsigned vxc_cli_read_flags(const struct vxc_cli *cli);
 /* Reads a number from the node's status; 0 if absent. Returns like vxc_cli_call(). */
 int vxc_cli_status_number(struct vxc_cli *cli, const char *name, uint64_t *number);
-/* Opens the command's session. */
 int vxc_cli_session(struct vxc_cli *cli, uint32_t timeout_ms);
 /* Prompts for confirmation on a terminal, else requires --yes. Returns 0 or an exit status. */
 int vxc_cli_confirm(struct vxc_cli *cli);
@@ -441,7 +441,7 @@ int vxc_run_dump_offline(struct vxc_cli *cli, struct vxc_dump_filter *filter);
 /* Prints a row unless the filter excludes it; a vxc_cli_select_cb. */
 bool vxc_dump_select(struct vxc_cli *cli, void *filter, struct vxc_bytes database,
                      struct vxc_bytes line);
-/* Prints one row of a dump: its database name and its JSON. */
+/* Prints a dump row: its database name and JSON. */
 void vxc_cli_dump_row(struct vxc_cli *cli, struct vxc_bytes database, struct vxc_bytes line);
 
 #endif

@@ -27,7 +27,6 @@ const char *vxc_help_of_option(const struct vxc_cli_command *command, enum vxc_o
 void vxc_help_synopsis(char *text, size_t size, const struct vxc_family *family,
                        const struct vxc_cli_command *command, bool with_options);
 
-/* The summary of a command as a sentence. */
 void vxc_help_sentence(char *text, size_t size, const struct vxc_cli_command *command);
 
 #endif

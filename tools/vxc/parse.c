@@ -118,7 +118,6 @@ const struct vxc_cli_command *vxc_command_find(const struct vxc_family *family, 
     return NULL;
 }
 
-/* Whether the family has no subcommands, like `status`. */
 static bool is_single(const struct vxc_family *family)
 {
     return family->commands[0].name[0] == '\0';
@@ -523,8 +522,8 @@ static int parse_max_staleness(struct vxc_cli *cli)
     return 0;
 }
 
-/* Applications honor VERTX_CLUSTER_NAMESPACE. vxc must not, because existing scripts run where it
- * is set. */
+/* Applications honor VERTX_CLUSTER_NAMESPACE. vxc only warns, because honoring it would change the
+ * behavior of existing scripts. */
 static void warn_of_namespace_variable(const struct vxc_cli *cli)
 {
     const char *name = getenv("VERTX_CLUSTER_NAMESPACE");

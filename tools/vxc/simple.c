@@ -44,7 +44,7 @@ static int fill_field(struct vxc_cli *cli, char field, const char *argument,
         return fill_number(cli, argument, &request->number);
     case 'D':
         return fill_number(cli, argument, &request->expected_number);
-    default: /* 'i' */
+    default: /* field 'i': an id */
         if (vxc_text_u64(argument, &request->id) != VXC_OK) {
             return vxc_cli_fail(cli, VXC_EXIT_USAGE, "\"%s\" is not a valid id: expected a number",
                                 argument);
@@ -345,7 +345,8 @@ int vxc_cli_pages(struct vxc_cli *cli, struct vxc_request *request, vxc_cli_row_
 
 /* ---- the command ---- */
 
-/* On a terminal, redirects a read of an absent key to an existing tagged key. */
+/* On a terminal, if the key as typed is absent but exists with a Vert.x type tag, changes the
+ * request to read that key. */
 static bool switch_to_tagged_key(struct vxc_typed *typed, struct vxc_request *request)
 {
     struct vxc_request tagged = *request;

@@ -171,7 +171,8 @@ static void print_banner(struct vxc_node *node, const struct vxc_config *config)
     (void)vxc_async_output_flush(STDOUT_FILENO, FLUSH_TIMEOUT_MS);
 }
 
-/* If the process on the admin port also locks the data directory, reports that error instead. */
+/* Called when the admin port is in use. If another process also locks the data directory, reports
+ * that error instead. */
 static int explain_port_in_use(const struct vxc_config *config, struct vxc_error *err)
 {
     struct vxc_identity identity;

@@ -24,7 +24,8 @@
 #include <unistd.h>
 
 enum {
-    START_POLL_MS = 50,    /* maximum delay of READY=1 once a starting node waits */
+    /* maximum delay of READY=1 once a starting node waits for something external */
+    START_POLL_MS = 50,
     STATUS_POLL_MS = 1000, /* maximum age of the line in `systemctl status` */
     SEND_TIMEOUT_S = 5,    /* for a slow service manager, which must receive READY=1 */
     LOG_FLUSH_MS = 1000,   /* timeout if stderr's reader is blocked */

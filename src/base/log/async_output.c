@@ -45,7 +45,8 @@ struct stream {
     uint64_t consumed_bytes; /* total bytes written or discarded */
     struct count dropped;    /* dropped lines not yet reported */
     vxc_async_output_dropped_cb on_dropped;
-    /* ordinary lines are dropped until the queue is empty, so that they form one gap */
+    /* ordinary lines are dropped until the queue is empty, so that the log has one gap instead of
+     * many */
     bool full;
     bool failed;  /* the last write failed */
     bool writing; /* a batch taken from the ring is being written */
@@ -55,7 +56,8 @@ struct stream {
     bool stopping; /* the thread must exit without lingering */
 };
 
-static char rings[2][RING_SIZE]; /* separate, so that they take no space in the executable */
+/* outside `streams`, whose initializer would make them take space in the executable */
+static char rings[2][RING_SIZE];
 
 #define STREAM(number)                                                                             \
     {                                                                                              \
@@ -64,7 +66,7 @@ static char rings[2][RING_SIZE]; /* separate, so that they take no space in the 
         .has_progress = PTHREAD_COND_INITIALIZER                                                   \
     }
 
-/* Global, like the descriptors. */
+/* Process-wide, like stdout and stderr themselves. */
 static struct stream streams[] = {STREAM(STDOUT_FILENO), STREAM(STDERR_FILENO)};
 
 static struct stream *stream_of(int descriptor)
@@ -97,7 +99,7 @@ static size_t pop(struct stream *s, char batch[VXC_ASYNC_OUTPUT_SIZE_MAX])
         size--;
     }
     s->used -= size;
-    /* restarting at 0 leaves the other pages untouched */
+    /* an empty ring restarts at 0, so that light use touches only its first pages */
     s->head = s->used == 0 ? 0 : (s->head + size) % RING_SIZE;
     return size;
 }
@@ -163,8 +165,8 @@ static void write_batch(struct stream *s, const char *batch, size_t size, struct
     (void)pthread_cond_broadcast(&s->has_progress);
 }
 
-/* Reports dropped lines at the gap: after the lines queued before them or, after a write error,
- * before the next line. */
+/* Writes the count of dropped lines where they are missing from the output: after the lines queued
+ * before them or, after a write error, before the next line. */
 static void report_dropped(struct stream *s, char batch[VXC_ASYNC_OUTPUT_SIZE_MAX])
 {
     const struct count count = s->dropped;

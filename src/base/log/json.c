@@ -16,7 +16,7 @@ static const char END_CUT[] = ",\"cut\":true}";
 
 struct object {
     char *out;
-    size_t size; /* limit for members; space for the ending follows it */
+    size_t size; /* bytes available for members; the buffer has extra space to close the object */
     size_t used;
     bool cut; /* truncated: no further member is added */
 };

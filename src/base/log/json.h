@@ -20,7 +20,8 @@ struct vxc_log_head {
     uint64_t node_id;
 };
 
-enum { VXC_LOG_JSON_SIZE_MIN = 256 }; /* bytes; always fits the head and the closing part */
+/* bytes; always fits time, level, event, node and the end of the object */
+enum { VXC_LOG_JSON_SIZE_MIN = 256 };
 
 /* Writes the object without a newline and returns its size. A truncated object ends with
  * "cut":true. */

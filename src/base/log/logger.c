@@ -58,7 +58,8 @@ void vxc_log_text(char line[VXC_LOG_LINE_SIZE], char time[VXC_LOG_TIME_SIZE],
 
 /* ---- loggers ---- */
 
-/* Placeholder: its address selects the stderr path, which adds JSON and journal priorities. */
+/* Not a real sink: a logger whose sink has this address writes through vxc_log_stderr(), which
+ * supports JSON and journal priorities. */
 static void to_stderr(void *data, enum vxc_log_level level, const char *line)
 {
     (void)data;

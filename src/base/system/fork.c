@@ -7,16 +7,17 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* The mark is stored in the open file itself, as its F_SETSIG signal. It therefore disappears with
- * the file, whichever code closes it, and a reused descriptor number is never mistaken for ours.
- * The signal is never sent, because O_ASYNC is not set, and no host program uses it, because the C
- * library reserves it. */
+/* The close-on-fork flag is stored in the open file itself, as this F_SETSIG signal number. It
+ * therefore disappears with the file, whichever code closes it, and a reused descriptor number is
+ * never mistaken for ours. The signal is never sent, because O_ASYNC is not set, and no host
+ * program uses it, because the C library reserves it. */
 enum { MARK = 32 };
 
 enum { OPEN_ATTEMPTS_MAX = 100 }; /* in case the host program forks in a tight loop */
 
 static pthread_once_t once = PTHREAD_ONCE_INIT;
-/* Held during a fork, and while a descriptor is created and marked. It guards all below. */
+/* Held during a fork, and while a descriptor is created and made close-on-fork. It guards all
+ * below. */
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static int highest_marked = -1;
 static unsigned forks;
@@ -139,8 +140,9 @@ int vxc_fork_safe_pipe(int ends[2])
     return rv;
 }
 
-/* A file system can hang, so forks are not held up here. If one came in between, the child may
- * share the open file, and with it a later flock(): the file is opened again. */
+/* Forks are not blocked during openat(), because a file system can hang. A child forked meanwhile
+ * may share the open file, and with it a later flock(), so in that case the file is opened
+ * again. */
 int vxc_fork_safe_open(int directory, const char *path, int flags)
 {
     for (int attempt = 1;; attempt++) {
@@ -156,7 +158,7 @@ int vxc_fork_safe_open(int directory, const char *path, int flags)
 
 void vxc_fork_safe_unlock(int fd)
 {
-    /* close() would leave both kinds of lock held while a child has the file open. */
+    /* close() alone would leave an OFD lock or flock() held while a child has the file open. */
     (void)fcntl(fd, F_OFD_SETLK, &(struct flock){.l_type = F_UNLCK, .l_whence = SEEK_SET});
     (void)flock(fd, LOCK_UN);
     (void)close(fd);

@@ -19,8 +19,9 @@ int vxc_fork_safe_open(int directory, const char *path, int flags);
  * child has not been scheduled yet and still has the descriptor. */
 void vxc_fork_safe_unlock(int fd);
 
-/* Marks a descriptor that was created elsewhere. A fork between its creation and this call still
- * inherits it. Returns vxc_fork_count(), which shows whether such a fork was possible. */
+/* Sets close-on-fork on a descriptor that was created elsewhere. A fork between its creation and
+ * this call still inherits it. Returns vxc_fork_count(), which shows whether such a fork was
+ * possible. */
 unsigned vxc_close_on_fork(int fd);
 /* The number of forks since the first call of any function here. */
 unsigned vxc_fork_count(void);

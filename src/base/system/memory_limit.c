@@ -111,7 +111,8 @@ static void search_v1(struct search *s, const char *group)
             memcpy(nearest, directory, sizeof nearest);
         }
     } while (ascend(directory, mount_size));
-    if (nearest[0] != '\0') { /* this value includes hidden parents */
+    if (nearest[0] != '\0') {
+        /* hierarchical_memory_limit also covers the parent cgroups that a container hides */
         (void)read_limit(s, nearest, "memory.stat", "hierarchical_memory_limit ", &v1_keys);
     }
 }

@@ -24,8 +24,8 @@ struct vxc_memory_limit vxc_memory_limit_get(void);
 /* For the process `pid`, or 0 for the caller. `root` prefixes every path, for tests. */
 struct vxc_memory_limit vxc_memory_limit_read(const char *root, int pid);
 
-/* From now on, vxc_memory_limit_get() returns at most `bytes` while a limit may be hidden. Like the
- * limit itself, this applies to the whole process. */
+/* From now on, vxc_memory_limit_get() returns at most `bytes` whenever a container may hide the
+ * real limit (`may_be_hidden`). This applies to the whole process. */
 void vxc_memory_limit_assume(uint64_t bytes);
 
 #endif

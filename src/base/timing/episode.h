@@ -1,7 +1,6 @@
-/* An episode: a period in which a condition holds, such as a slow disk or a full one.
- *
- * It is reported once when it begins and once when it ends, even if the condition flaps. The caller
- * supplies the clock. */
+/* Debounces a condition, such as a slow or full disk, so that it is reported once when it begins
+ * and once when it ends, even if it flaps. The caller supplies the clock.
+ */
 #ifndef VXC_BASE_TIMING_EPISODE_H
 #define VXC_BASE_TIMING_EPISODE_H
 
@@ -10,19 +9,19 @@
 
 struct vxc_episode {
     bool seen;     /* the condition has held since `since_ms`, with gaps shorter than `quiet_ms` */
-    bool reported; /* the beginning has been reported */
+    bool reported; /* an update has returned BEGAN, and none has returned ENDED since */
     uint64_t since_ms;
     uint64_t last_ms; /* when the condition last held */
 };
 
 enum vxc_episode_change { VXC_EPISODE_UNCHANGED, VXC_EPISODE_BEGAN, VXC_EPISODE_ENDED };
 
-/* Records whether the condition holds now. The episode begins once the condition has lasted for
- * `after_ms`, and ends once it has been absent for `quiet_ms`. */
+/* Records whether the condition holds now. Returns BEGAN once it has lasted for `after_ms`, and
+ * then ENDED once it has been absent for `quiet_ms`. */
 enum vxc_episode_change vxc_episode_update(struct vxc_episode *episode, bool holds, uint64_t now_ms,
                                            uint64_t after_ms, uint64_t quiet_ms);
 
-/* The time since the condition first held; also valid when the episode has just ended. */
+/* The time since the condition first held; still valid right after an update has returned ENDED. */
 static inline uint64_t vxc_episode_ms(const struct vxc_episode *episode, uint64_t now_ms)
 {
     return now_ms - episode->since_ms;

@@ -15,7 +15,8 @@ static inline uint64_t vxc_loop_gap_pause(uint64_t last, uint64_t now, uint64_t 
     return now > last + limit ? now - last : 0;
 }
 
-/* The time that a measurement adds for this gap. A pause counts as only `limit`. */
+/* The time since `last`, but at most `limit`, so that a pause adds little to a measured
+ * duration. */
 static inline uint64_t vxc_loop_gap_step(uint64_t last, uint64_t now, uint64_t limit)
 {
     return vxc_loop_gap_pause(last, now, limit) != 0 ? limit : now > last ? now - last : 0;

@@ -88,7 +88,8 @@ uint64_t vxc_denial_due_ms(const struct vxc_client *client)
 void vxc_denial_on_input(struct vxc_client *client)
 {
     client->denial.count = 0;
-    /* Do not drop a connection that may still serve other calls because of a half-written file. */
+    /* Reconnect only if the new token file is valid: a half-written one must not cost a connection
+     * that still serves other calls. */
     if (vxc_core_take_denied(client->core) && vxc_identity_has_changed(client) &&
         (client->token_path == NULL || vxc_token_file_check(client->token_path, NULL) == 0)) {
         if (!vxc_core_is_authenticated(client->core)) {

@@ -30,7 +30,8 @@ static bool is_closed_by_peer(int fd)
     return poll(&poller, 1, 0) > 0;
 }
 
-/* A full receive buffer would delay the end of the stream. */
+/* Drains a parked connection, because a full receive buffer would hide that the server has closed
+ * it. */
 static void discard_input(int fd)
 {
     enum { READS_MAX = 256 };
@@ -98,8 +99,9 @@ uint64_t vxc_parking_due_ms(const struct vxc_client *client)
     if (client->parking.count > 0) {
         return client->parking.checked_ms + interval_ms;
     }
-    /* A reset has no timestamp. Without these checks it would count from the start of the driver's
-     * last sleep, and could put a lock in doubt immediately. */
+    /* A lock holder also polls its current connection. A TCP reset has no timestamp, so the grace
+     * period would otherwise count from the start of the driver's last sleep, and the lock could be
+     * in doubt immediately. */
     return vxc_core_must_park(client->core) && vxc_core_has_locks(client->core)
                ? client->seen_open_ms + interval_ms
                : UINT64_MAX;

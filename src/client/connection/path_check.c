@@ -1,11 +1,12 @@
 /* Distinguishes an unreachable primary from a slow one.
  *
  * When a pong is overdue, the client opens TCP connections to the primary and to another member,
- * the witness, and sends nothing on them. The kernel of a slow primary accepts its connection, and
- * in a congested network neither is accepted. Only if the witness alone accepts does the client
+ * the control, and sends nothing on them. The kernel of a slow primary accepts its connection, and
+ * in a congested network neither is accepted. Only if the control alone accepts does the client
  * leave early and report the primary. The test needs no TLS handshake.
  *
- * It is driven by a timer, because an application's event loop polls only one descriptor. */
+ * It is driven by a timer, because an application's event loop polls only one descriptor.
+ */
 #include "client/client_internal.h"
 
 #include "base/minmax.h"
@@ -57,7 +58,8 @@ uint64_t vxc_path_check_due_ms(const struct vxc_client *client)
                        server->node_id == check->tested_id ? check->due_ms : 0);
 }
 
-/* If a step fails, there is no test, and the usual timeout applies. */
+/* Looks up another member to compare the primary with. On failure, there is no test, and the usual
+ * timeout applies. */
 static void resolve_witness(struct vxc_client *client)
 {
     const struct vxc_endpoint *witness = vxc_router_witness(&client->router);

@@ -110,7 +110,7 @@ static void add_probes(struct vxc_client *client)
     }
 }
 
-/* ---- reports ---- */
+/* ---- hello replies of probes ---- */
 
 /* Processes the probe's new hello reply. Returns true if the client can use that node. */
 static bool handle_report(struct vxc_client *client, const struct vxc_client *probe)

@@ -278,8 +278,9 @@ static uint64_t earliest_ms(const struct vxc_router *router, size_t at)
     return vxc_max_u64(entry->due_ms, entry->remote ? router->nearby_until_ms : 0);
 }
 
-/* Breaks a tie while the client may depend on a load balancer, where every learned address can cost
- * a timeout: a configured endpoint follows a learned one, and learned ones take turns. */
+/* Breaks a tie between endpoints. If the client may only be able to reach a load balancer, every
+ * learned address can cost a timeout. So it tries a configured endpoint after each learned one, and
+ * rotates the learned ones. */
 static bool is_preferred(const struct vxc_router *router, size_t at, size_t best)
 {
     if (router->is_direct || best < router->configured_count) {
@@ -309,8 +310,9 @@ static void select_next_endpoint(struct vxc_router *router, uint64_t now_ms)
     router->endpoints[best].due_ms = earliest_ms(router, best);
 }
 
-/* Behind a load balancer, only a new connection can lead to another node. It is needed at once if
- * there is a primary, and otherwise at growing intervals, in case this node is partitioned. */
+/* Behind a load balancer, a pooled connection always leads to the same node. So the client opens a
+ * new one at once if a primary exists elsewhere, and otherwise at growing intervals, in case this
+ * node is partitioned. */
 bool vxc_router_may_pool(const struct vxc_router *router, const char *primary, uint64_t opened_ms,
                          uint64_t now_ms)
 {
@@ -363,7 +365,8 @@ const struct vxc_endpoint *vxc_router_witness(const struct vxc_router *router)
     return best != NULL ? &best->endpoint : NULL;
 }
 
-/* A client that depends on a proxy could not reach the address of another primary either. */
+/* Returns 0 for a client behind a proxy: it cannot reach any member directly, so another primary
+ * would not help. */
 uint64_t vxc_router_unreachable_term(const struct vxc_router *router)
 {
     return router->is_direct && router->primary.is_unreachable ? router->primary.term : 0;
@@ -581,7 +584,8 @@ void vxc_router_on_disconnect(struct vxc_router *router, uint64_t now_ms, int wh
     router->was_found = false;
     if (router->returning) {
         router->returning = false;
-        router->endpoints[0].failures = 0; /* a silent node gets only the shortest timeouts */
+        /* if that node is silent, give up after the shortest timeout */
+        router->endpoints[0].failures = 0;
         vxc_router_select(router, &router->endpoints[0].endpoint);
     } else if (why == VXC_ENOTPRIMARY) {
         vxc_router_refused(router, now_ms, primary);
@@ -634,5 +638,5 @@ bool vxc_router_is_fallback(const struct vxc_router *router, bool is_primary)
 void vxc_router_return_to_first(struct vxc_router *router)
 {
     router->returning = true;
-    router->was_found = false; /* the first endpoints may be in another site */
+    router->was_found = false; /* do not prefer this site: the first endpoint may be in another */
 }

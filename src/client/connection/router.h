@@ -56,7 +56,8 @@ struct vxc_router {
     uint64_t attempt_ms_max;  /* caps each timeout; may be set at any time; 0 = none */
     uint32_t random;
     uint8_t cluster_id[VXC_ROUTER_CLUSTER_ID_SIZE]; /* zeros: not known yet */
-    bool pinned; /* another client learned the configured endpoints, so they cannot change the id */
+    /* the endpoints came from another client's member list, so they must keep `cluster_id` */
+    bool pinned;
     struct vxc_redirect redirect;
     bool is_direct; /* members are reached at their own addresses, not only through a proxy */
     struct {
@@ -143,9 +144,9 @@ void vxc_router_begin_attempt(struct vxc_router *router);
 /* Records a rejection that only a configuration change can fix. Returns true if all endpoints have
  * rejected the client. The disconnect must be reported too. */
 bool vxc_router_note_rejection(struct vxc_router *router);
-/* Records that the attempt timed out but its TLS handshake was pooled. If that node is the primary,
- * the client returns to it as soon as the follower repeats its redirect. Call it before
- * vxc_router_on_disconnect(). */
+/* Records that the attempt timed out while its TLS handshake waits at the node, and that the
+ * connection is kept for reuse. If that node is the primary, the client returns to it as soon as a
+ * follower redirects there again. Call it before vxc_router_on_disconnect(). */
 void vxc_router_note_queued_handshake(struct vxc_router *router);
 /* Resets the backoff, because the current node serves the client. */
 void vxc_router_found(struct vxc_router *router);
@@ -156,7 +157,8 @@ void vxc_router_failed(struct vxc_router *router, uint64_t now_ms, bool timed_ou
 void vxc_router_refused(struct vxc_router *router, uint64_t now_ms, const char *primary);
 /* Schedules an early retry of a node that cannot serve yet. */
 void vxc_router_postponed(struct vxc_router *router, uint64_t now_ms);
-/* Treats the attempt as failed, refused or postponed, depending on the error code `why`. */
+/* Chooses the next attempt. The error code `why` determines whether the node has failed, is not the
+ * primary, or is not ready yet. */
 void vxc_router_on_disconnect(struct vxc_router *router, uint64_t now_ms, int why,
                               const char *primary);
 /* Records the reason for a disconnect in router->redirect. Call it before

@@ -201,8 +201,8 @@ static bool handle_tls_input(struct vxc_client *client, struct vxc_slice bytes)
  *
  *     disconnected -> DNS lookup -> connect to each address -> TLS handshake -> hello
  *
- * A turn without a descriptor separates two descriptors. They often have the same number, so the
- * application's event loop could otherwise miss the change.
+ * After closing a descriptor, the client has none for one turn. The next often has the same number,
+ * so the application's event loop could otherwise miss the change.
  */
 
 static void continue_next_turn(struct vxc_client *client)

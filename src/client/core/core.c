@@ -254,10 +254,11 @@ void vxc_core_add_internal(struct vxc_core *core, struct pending *p)
     p->sequence = core->session.next_sequence++;
     p->deadline_ms = UINT64_MAX;
     p->on_reply = ignore_reply;
-    add_pending(core, p, core->sent_ms); /* an old time only causes an earlier ping */
+    add_pending(core, p, core->sent_ms); /* a stale send time only causes an earlier ping */
 }
 
-/* Stale reads fall back to the primary when their node exceeds the limit or changes its epoch. */
+/* Whether stale reads may return to the first endpoint, which they left because its node exceeded
+ * the staleness limit or changed its epoch. */
 static bool may_return_to_first_endpoint(const struct vxc_core *core, uint64_t now_ms)
 {
     return (core->max_staleness_ms != 0 || core->stale_read_was_rejected) &&
@@ -383,7 +384,8 @@ void vxc_core_on_connected(struct vxc_core *core, uint64_t now_ms)
     vxc_core_send_hello(core);
 }
 
-/* While the session can be saved, no connection attempt may use up much of its lease. */
+/* While the session may still be alive, one connection attempt must not use up much of its
+ * lease. */
 static void limit_attempt_timeout(struct vxc_core *core)
 {
     const struct core_session *s = &core->session;

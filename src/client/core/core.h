@@ -52,7 +52,7 @@ struct vxc_core_options {
     struct vxc_process process; /* its strings must outlive the core */
     void *data;
     void (*on_notice)(void *data, const struct vxc_notice *notice);
-    vxc_reply_cb on_blocking_reply; /* the callback of blocking calls, which is never held */
+    vxc_reply_cb on_blocking_reply; /* the callback of blocking calls, which is never deferred */
     /* Optional hooks around every callback, in which the driver releases and reacquires its lock.
      * In between, other threads may only submit requests. */
     void (*before_callback)(void *data);
@@ -79,21 +79,24 @@ void vxc_core_on_connected(struct vxc_core *core, uint64_t now_ms);
 bool vxc_core_must_park(const struct vxc_core *core);
 /* Whether a connection that is dropped with this code can be parked. */
 bool vxc_core_may_park(const struct vxc_core *core, int why);
-/* Whether parked connections must stay open. Otherwise closing them does not affect the session. */
+/* Whether abandoned connections must stay open, because closing them would start the session's
+ * grace period. */
 bool vxc_core_needs_parked(const struct vxc_core *core);
-/* How often the driver checks whether a parked connection, or a lock holder's, was closed. */
+/* How often the driver checks whether the server has closed an abandoned connection or, while a
+ * lock is held, the current one. */
 uint64_t vxc_core_park_check_ms(const struct vxc_core *core);
-/* Reports that a connection that had to be parked was closed, by either side, at closed_ms or
+/* Reports a close, by either side, that can start the grace period. It happened at closed_ms or
  * later. */
 void vxc_core_on_closed(struct vxc_core *core, uint64_t closed_ms);
-/* Reports that the current connection was closed while its input is unread. The input may contain
- * the server's promise that no grace period runs, so no doubt is reported yet. */
+/* Reports that the current connection was closed while its input is unread. That input may announce
+ * that no grace period starts, so the application is not yet notified that the session may have
+ * expired. */
 void vxc_core_on_hangup(struct vxc_core *core, uint64_t closed_ms);
 /* Whether the connection has carried only hellos, all answered by a node that is not the primary.
  * The driver may then pool it, and later pass it to vxc_core_on_connected() like a new one. */
 bool vxc_core_may_pool(const struct vxc_core *core);
-/* Renewals refer to positions in the stream, so the count must continue on a pooled connection. Set
- * it directly after vxc_core_on_connected(). */
+/* Get and set the bytes sent on this connection. The server's lease renewals refer to this count,
+ * so restore it for a pooled connection, directly after vxc_core_on_connected(). */
 uint64_t vxc_core_sent_bytes(const struct vxc_core *core);
 void vxc_core_set_sent_bytes(struct vxc_core *core, uint64_t sent_bytes);
 /* False if dropping the connection now would leave the outcome of a write unknown. */
@@ -162,7 +165,7 @@ size_t vxc_core_pending(const struct vxc_core *core); /* requests whose callback
 /* Moves all request deadlines to now, and fails the wait for a session. */
 void vxc_core_expire_all(struct vxc_core *core, uint64_t now_ms);
 
-/* ---- held callbacks ---- */
+/* ---- deferred callbacks ---- */
 
 /* While `hold` is set, callbacks are deferred, except those of blocking calls and of session setup.
  * If the notices exceed VXC_CLIENT_HELD_BYTES_MAX, one VXC_NOTICE_RESYNC replaces the watch
@@ -196,7 +199,7 @@ bool vxc_core_is_canceling(const struct vxc_core *core);
 bool vxc_core_is_updating_grace(const struct vxc_core *core);
 uint64_t vxc_core_session(const struct vxc_core *core, struct vxc_slice *secret);
 bool vxc_core_has_locks(const struct vxc_core *core);
-/* Whether the session holds this lock and is not in doubt. */
+/* Whether the session holds this lock, and its lease cannot have expired. */
 bool vxc_core_holds_lock(const struct vxc_core *core, struct vxc_slice name, uint64_t now_ms);
 /* Whether the session was lost, and no new one has been requested. */
 bool vxc_core_has_lost_session(const struct vxc_core *core);

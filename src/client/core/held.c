@@ -1,5 +1,5 @@
-/* Holds callbacks while the keepalive thread (client/keepalive.c) drives, and runs them later on an
- * application thread.
+/* Defers callbacks while the keepalive thread (client/keepalive.c) drives, and runs them later on
+ * an application thread.
  */
 #include "base/memory.h"
 #include "client/core/internal.h"
@@ -49,7 +49,7 @@ static const char *copy_parts(uint8_t *bytes, struct vxc_bytes *const *parts, si
     return text;
 }
 
-/* ---- holding ---- */
+/* ---- deferring ---- */
 
 bool vxc_core_hold_reply(struct vxc_core *core, struct pending *p, const struct vxc_reply *reply)
 {

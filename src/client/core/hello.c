@@ -11,7 +11,7 @@
 #define FEATURE_CLUSTER_ID   128u  /* see vxc_core_on_hello_event() */
 #define FEATURE_SESSION      256u  /* a session request follows, so the primary must be ready */
 #define FEATURE_RESUME       512u  /* that request is a resume */
-#define FEATURE_SHARED_LOCKS 1024u /* the floor may pass a queued acquire */
+#define FEATURE_SHARED_LOCKS 1024u /* the server accepts a floor above a queued acquire */
 #define FEATURE_CLOSING      2048u /* announce a deliberate close */
 #define FEATURE_ORDER        4096u /* keep the session's writes in order */
 
@@ -139,8 +139,10 @@ void vxc_core_set_sent_bytes(struct vxc_core *core, uint64_t sent_bytes)
     core->out_offset = core->sent_bytes = sent_bytes;
 }
 
-/* A node closes an unauthenticated connection, and ignores its reports. So a follower gets the
- * token too, unless the client is about to follow a redirect that it has no reason to doubt. */
+/* Handles the reply to an anonymous hello that only checked the cluster id. Even a follower then
+ * gets the token, or it would close the connection and ignore reports of an unreachable primary.
+ * The exception is a redirect to a primary that is not known to be unreachable, which is followed
+ * at once. */
 static int on_cluster_check_reply(struct vxc_core *core, uint64_t now_ms, struct vxc_error *err)
 {
     const bool is_follower = must_search_further(core);
@@ -150,12 +152,14 @@ static int on_cluster_check_reply(struct vxc_core *core, uint64_t now_ms, struct
                                               core->options.router->redirect.failure[0] == '\0'))) {
         return vxc_core_redirect(core, err);
     }
-    if (core->options.is_probe && core->provisional) { /* its endpoint may be a learned one */
+    if (core->options.is_probe && core->provisional) {
+        /* never send the token to a learned address without a cluster id */
         return vxc_error_set(err, VXC_EFOREIGN, "the cluster id cannot be verified yet");
     }
     core->checks_cluster_id = false;
     vxc_core_send_hello(core);
-    /* A new session would be opened in the wrong namespace if that hello failed. */
+    /* Only a resume is pipelined: a new session would be opened in the wrong namespace if the hello
+     * failed. */
     return core->session.id != 0 && !is_follower ? vxc_core_request_session(core, now_ms) : 0;
 }
 

@@ -67,8 +67,9 @@ static bool can_retry_unknown_outcome(const struct vxc_core *core, const struct 
     return reply->code == VXC_EUNKNOWN && vxc_core_is_idempotent(p) && core->session.id != 0;
 }
 
-/* "Busy" is also the result of a membership change, and of destroying a lock that is in use. A
- * session caches that result, so it is final if the retry at the front of the list gets it too. */
+/* VXC_EBUSY usually means "retry", but is a final result of a membership change, and of destroying
+ * a lock that is in use. For the latter it counts as final once the oldest request gets it on a
+ * retry. */
 static bool is_retryable_busy(const struct vxc_core *core, const struct pending *p, int code)
 {
     return code == VXC_EBUSY && !vxc_operation_is_membership_change(p->kind) &&
@@ -92,8 +93,9 @@ static bool has_overtaken_write(const struct vxc_core *core, const struct pendin
     return false;
 }
 
-/* No caller would repeat a cancel that the server has rejected, so the core does. Its sequence
- * number would block all later requests meanwhile, and it is idempotent without one. */
+/* Whether the server has rejected an internal cancel of an acquire. No caller would repeat it, so
+ * the core does, without a sequence number: one would block all later requests, and a cancel is
+ * idempotent anyway. */
 static bool is_rejected_cancel(const struct pending *p, int code)
 {
     return p->internal &&
@@ -122,8 +124,9 @@ static bool is_result_of_all_attempts(int code)
     }
 }
 
-/* A grant that arrives while the session is in doubt may have passed to another session already.
- * The response to a retry either renews the lease or reports the expiry. */
+/* Completes a request, but retries an acquire that is granted while the lease may have expired,
+ * because another session may hold the lock by now. The response to the retry renews the lease or
+ * reports the expiry. */
 static void complete_request(struct vxc_core *core, struct pending *p,
                              const struct vxc_reply *reply, uint64_t now_ms)
 {
@@ -169,7 +172,7 @@ static void on_reply(struct vxc_core *core, const struct vxc_frame *frame,
     }
     vxc_payload_reply_of(m, &reply, &text);
     if (reply.code == VXC_ESEQUENCE && p->was_queued) {
-        /* The floor has passed this acquire, and it neither waits nor holds the lock. */
+        /* The server has forgotten this acquire, so it neither waits nor holds the lock. */
         reply.code = p->can_time_out ? VXC_ETIMEOUT : VXC_ECANCELED;
         reply.message = "the lock request was canceled";
     }

@@ -14,11 +14,12 @@
 
 #define SECRET_SIZE_MAX  64u
 #define ADDRESS_SIZE_MAX 300u
-#define FEATURE_MEMBERS  4u    /* in hello: send changes of the member list as events */
-#define FEATURE_PARKING  8u    /* in hello: see vxc_core_must_park() */
-#define FEATURE_PROBE    16u   /* in hello: this hello only checks the cluster id */
-#define FEATURE_RENEWALS 64u   /* in hello: send unrequested renewals and fragments */
-#define WAITER_BUCKETS   1024u /* 8 KiB; a chain has 128 acquires at the limit of a session */
+#define FEATURE_MEMBERS  4u  /* in hello: send changes of the member list as events */
+#define FEATURE_PARKING  8u  /* in hello: see vxc_core_must_park() */
+#define FEATURE_PROBE    16u /* in hello: this hello only checks the cluster id */
+#define FEATURE_RENEWALS 64u /* in hello: send unrequested renewals and fragments */
+/* hash buckets for queued acquires: 8 KiB, and 128 acquires each at a session's limit */
+#define WAITER_BUCKETS 1024u
 
 enum pending_state {
     PENDING_WAITING, /* in the send queue */
@@ -54,7 +55,7 @@ struct pending {
     bool can_time_out;     /* an acquire with a limited wait that has not been canceled */
     uint8_t flags;         /* frame flags */
     bool was_refused;      /* a response has put it back into the send queue */
-    uint8_t backoffs;      /* number of backoffs that it has started */
+    uint8_t backoffs;      /* number of retry delays that this request has caused */
     uint32_t request_id;   /* on this connection, while SENT or QUEUED */
     uint64_t sequence;     /* 0 = not sequenced */
     uint64_t end_offset;   /* stream offset of the end of its frame */
@@ -101,10 +102,11 @@ static inline bool vxc_core_is_session_bound(const struct pending *p)
 /* Borrowed bytes in the output, which are sent directly from the caller's memory. */
 struct loan {
     TAILQ_ENTRY(loan) link;
-    struct pending *owner;  /* NULL: the request has completed, and the bytes were copied */
-    uint64_t insert_offset; /* insertion offset among the connection's own bytes */
-    struct vxc_slice rest;  /* not sent yet */
-    uint8_t *copy;          /* owned; NULL while the bytes are borrowed */
+    struct pending *owner; /* NULL: the request has completed, and the bytes were copied */
+    /* where they belong in the stream, counting only bytes that are not borrowed */
+    uint64_t insert_offset;
+    struct vxc_slice rest; /* not sent yet */
+    uint8_t *copy;         /* owned; NULL while the bytes are borrowed */
 };
 
 TAILQ_HEAD(loan_list, loan);
@@ -114,7 +116,7 @@ struct held_lock {
     TAILQ_ENTRY(held_lock) link;
     uint64_t sequence; /* of the acquire */
     uint64_t token;
-    bool releasing; /* another session may get it before the response arrives */
+    bool releasing; /* a release was submitted, so another session may already hold it */
     size_t name_size;
     uint8_t name[];
 };
@@ -125,7 +127,7 @@ struct core_session {
     bool wanted;    /* to be opened or resumed when connected */
     bool lost;      /* the server has dropped the session */
     bool closing;   /* the client is closing it, so no loss is reported */
-    bool doubtful;  /* VXC_NOTICE_SESSION_DOUBTFUL was raised */
+    bool doubtful;  /* the application was notified that the session may have expired */
     uint64_t id;    /* 0 = not open yet */
     uint64_t epoch; /* in which it was last opened or resumed; 0 = not yet */
     uint8_t secret[SECRET_SIZE_MAX];
@@ -140,7 +142,7 @@ struct core_session {
     uint32_t sent_grace_ms;    /* the grace period last sent to the server */
     uint32_t grace_request_id; /* id of the unanswered grace period update; 0 = none */
     uint64_t next_sequence;
-    uint64_t floor; /* in the latest sequenced request */
+    uint64_t floor; /* the floor sent with the latest sequenced request */
     struct vxc_buffer name;
     uint64_t seen_index;     /* replies prove that all events up to this index arrived */
     uint64_t event_index;    /* log index of the newest watch event */
@@ -177,15 +179,17 @@ struct load {
 };
 
 struct core_window {
-    struct load pending, sent;          /* all requests except queued acquires; those in flight */
-    uint64_t read_bytes, write_bytes;   /* the expected size of a response */
-    size_t extra_reads;                 /* reads allowed in flight beyond the minimum */
-    size_t writes_since_floor;          /* sent since the floor was last allowed to advance */
-    uint64_t bytes_max;                 /* limit for requests in flight and their responses */
-    uint64_t latency_ms, round_trip_ms; /* latest response time; the same without queuing */
-    uint64_t raised_ms;     /* when the round trip rose sharply; 0 = it was confirmed since */
-    uint64_t late_since_ms; /* since when requests leave the queue late; 0 = on time */
-    struct load submitted, answered; /* since late_since_ms */
+    struct load pending, sent;        /* all requests except queued acquires; those in flight */
+    uint64_t read_bytes, write_bytes; /* the expected size of a response */
+    size_t extra_reads;               /* reads allowed in flight beyond the minimum */
+    size_t writes_since_floor;        /* writes sent since the floor was last allowed to advance */
+    uint64_t bytes_max;               /* limit for requests in flight and their responses */
+    /* latest response time, and the response time without queuing */
+    uint64_t latency_ms, round_trip_ms;
+    uint64_t raised_ms; /* when the round trip time rose sharply; 0 = measured again since */
+    /* since when requests have been sent close to their deadlines; 0 = they are not */
+    uint64_t late_since_ms;
+    struct load submitted, answered; /* requests submitted and answered since late_since_ms */
     /* Requests that have timed out in flight. They occupy the window until they are answered. */
     uint64_t overdue_count, overdue_bytes;
 };
@@ -194,7 +198,7 @@ struct core_send {
     struct pending *next; /* where sending continues; NULL = at the end of the list */
     uint64_t retry_ms;    /* when sending restarts at the front; 0 = no retry is pending */
     bool is_stopped;      /* paused until retry_ms, and until all requests in flight are answered */
-    bool discards_reads;  /* a write was refused, and the reads in flight follow it */
+    bool discards_reads;  /* a write was refused, so the later reads in flight must be resent */
 };
 
 struct core_waiters {
@@ -220,14 +224,16 @@ struct vxc_core {
 
     enum vxc_core_state state;
     bool checks_cluster_id; /* the hello in flight has neither namespace nor token */
-    bool provisional; /* the node had no cluster id yet; a new hello must precede use as primary */
+    /* the node had no cluster id yet, so it cannot serve as the primary without another hello */
+    bool provisional;
     struct core_session session;
     struct vxc_server server;
     uint64_t reported_epoch; /* from the hello reply; 0 = a release without sites */
-    bool has_shared_locks;   /* the server lets the floor pass a queued acquire */
+    /* the server has shared locks, and accepts a floor above a queued acquire */
+    bool has_shared_locks;
     uint8_t levels;       /* the user's permissions in the namespace, from the last hello reply */
     bool preserves_order; /* the server keeps the session's writes in order */
-    bool has_report;      /* see vxc_core_take_report() */
+    bool has_report; /* a probe has received a hello reply that its parent has not handled yet */
     char primary_address[ADDRESS_SIZE_MAX];
     char busy_text[VXC_ERROR_TEXT_MAX];         /* the reason in the latest "busy" response */
     char disconnect_reason[VXC_ERROR_TEXT_MAX]; /* why the last connection or attempt failed */
@@ -251,8 +257,9 @@ struct vxc_core {
     uint64_t sent_ms;       /* time of the last output */
     uint64_t received_ms;
     uint64_t lease_start_ms; /* send time of the request that last renewed the lease */
-    uint64_t mark_ms;        /* when the output up to mark_end was written */
-    uint64_t mark_end;       /* stream offset that awaits a response to renew the lease; 0 = none */
+    uint64_t mark_ms;        /* when the output up to timed_write_end was written */
+    /* a response to a request that ends here or later can renew the lease; 0 = none */
+    uint64_t mark_end;
     uint64_t in_flight_since_ms; /* since when requests have been in flight continuously */
     bool awaits_pong;
     uint64_t ping_end; /* stream offset of the end of the ping */
@@ -269,8 +276,8 @@ struct vxc_core {
     /* reset for each connection */
     struct core_renewals renewals;
     struct vxc_buffer fragments; /* the received part of a fragmented frame */
-    bool waives_grace;           /* the server has promised that its close starts no grace period */
-    uint64_t hangup_ms;          /* see vxc_core_on_hangup(); 0 = none */
+    bool waives_grace;  /* the server has announced that its close starts no grace period */
+    uint64_t hangup_ms; /* see vxc_core_on_hangup(); 0 = none */
 
     /* choice of server */
     bool has_other_servers;
@@ -380,13 +387,15 @@ void vxc_core_on_grace_reply(struct vxc_core *core, const struct vxc_message *m)
 /* lease.c */
 /* Renews the lease: a quorum has confirmed a request that was sent at sent_ms or later. */
 void vxc_core_renew_lease(struct vxc_core *core, uint64_t sent_ms, uint64_t now_ms);
-/* Notes the response to a request whose frame ended at this offset of the connection. */
+/* Renews the lease if a quorum has confirmed the response and the request's send time is known. The
+ * request's frame ended at `end_offset` of the connection. */
 void vxc_core_note_response(struct vxc_core *core, uint64_t end_offset, bool by_quorum,
                             uint64_t now_ms);
 bool vxc_core_is_in_doubt(const struct vxc_core *core, uint64_t now_ms);
 /* Raises VXC_NOTICE_SESSION_DOUBTFUL, once, when the lease may have expired. */
 void vxc_core_check_doubt(struct vxc_core *core, uint64_t now_ms);
-uint64_t vxc_core_doubt_ms(const struct vxc_core *core); /* when doubt begins; UINT64_MAX = never */
+/* when the lease may have expired; UINT64_MAX = never */
+uint64_t vxc_core_doubt_ms(const struct vxc_core *core);
 
 /* renewal.c. An error drops the connection. */
 /* call it before sent_bytes grows */
@@ -408,7 +417,8 @@ uint64_t vxc_send_due_ms(const struct vxc_core *core);
 void vxc_send_sequenced(struct vxc_core *core, uint64_t now_ms);
 /* Puts a request back into the queue, to be resent after the backoff. */
 void vxc_send_retry(struct vxc_core *core, struct pending *p, uint64_t now_ms);
-/* Fails the refused writes that this successful one has overtaken on a server without order. */
+/* Fails the earlier, refused writes after this one has succeeded, which happens only if the server
+ * lacks FEATURE_ORDER. */
 void vxc_send_fail_overtaken(struct vxc_core *core, const struct pending *write);
 /* Restarts at the front without a backoff, because no earlier attempt can be answered. */
 void vxc_send_restart(struct vxc_core *core);

@@ -77,7 +77,8 @@ static void check_send_queue(const struct vxc_core *core)
             vxc_window_add_pending(&sent, p);
             sent_count++;
         } else {
-            /* Only a retry returns to a skipped request. A waiter is recalled to time out. */
+            /* An unsent request before `next` needs a pending retry, unless it is a queued acquire
+             * that was moved back here to time out. */
             vxc_check(has_reached_next || core->send.retry_ms != 0 || p->was_queued);
         }
     }
@@ -155,7 +156,7 @@ static void check_state(const struct vxc_core *core)
 
 void vxc_core_invariant(const struct vxc_core *core, uint64_t step)
 {
-    /* A held notice has at least the size of its structure. */
+    /* A deferred notice has at least the size of its structure. */
     const uint64_t items = vxc_core_pending(core) + core->held_bytes / sizeof(struct vxc_notice);
 
     check_state(core);

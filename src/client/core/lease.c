@@ -4,8 +4,8 @@
  * request was sent, or after nine tenths of its grace period. The last tenth covers clock drift.
  * A site failover expires all sessions, so a higher epoch raises the doubt immediately.
  *
- * Requests have no send times of their own. One position of the output is marked with the time at
- * which it was written, which is a lower bound for every request that ends there or later.
+ * Requests have no send times of their own. One write to the socket is timed, and that time is a
+ * lower bound for every request that ends there or later.
  */
 #include "client/core/internal.h"
 
@@ -37,7 +37,7 @@ void vxc_core_note_response(struct vxc_core *core, uint64_t end_offset, bool by_
     if (core->mark_end == 0 || end_offset < core->mark_end) {
         return;
     }
-    core->mark_end = 0; /* the next write sets a new mark */
+    core->mark_end = 0; /* the next write to the socket is timed */
     if (by_quorum) {
         vxc_core_renew_lease(core, core->mark_ms, now_ms);
     }

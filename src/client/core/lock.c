@@ -135,8 +135,9 @@ void vxc_core_note_release(struct vxc_core *core, struct pending *p)
     }
 }
 
-/* Marks the held locks that a completed release may have affected, and returns the oldest, or NULL.
- * If its lock was not known at submission, a release without a token can have hit any grant. */
+/* Flags the held locks that a completed release may have affected, and returns the oldest, or NULL.
+ * A release without a fencing token that was submitted before its grant arrived may have released
+ * any grant of that lock. */
 static struct held_lock *mark_held_releasing(struct vxc_core *core, const struct pending *p,
                                              const struct vxc_message *m)
 {
@@ -155,8 +156,8 @@ static struct held_lock *mark_held_releasing(struct vxc_core *core, const struct
     return oldest;
 }
 
-/* Marks the undelivered grants that a completed release may have affected. The retry of an acquire
- * returns the stored grant, even if the lock has been released since. */
+/* Flags the pending acquires whose grant a completed release may have undone. A retried acquire
+ * returns the cached grant, even if the lock has been released since. */
 static void mark_pending_releasing(struct pending_list *list, const struct pending *p,
                                    const struct vxc_message *m, const struct vxc_reply *reply)
 {

@@ -141,7 +141,8 @@ size_t vxc_core_output(const struct vxc_core *core, struct vxc_slice *parts, siz
     return count;
 }
 
-/* The number of unsent own bytes before the first loan, if any. */
+/* The number of unsent bytes in `out` before the first borrowed value, or all of them if there is
+ * none. */
 static size_t own_before_loan(const struct vxc_core *core)
 {
     const struct loan *loan = TAILQ_FIRST(&core->loans);

@@ -186,7 +186,7 @@ void vxc_send_retry(struct vxc_core *core, struct pending *p, uint64_t now_ms)
     p->was_refused = true;
     if (stops_queue(p)) {
         send->is_stopped = true;
-        /* A queued acquire has taken effect. */
+        /* Later reads stay valid if this is an acquire that the server has already queued. */
         send->discards_reads |= !p->was_queued && !VXC_PLANTED(read_passes_refused_write);
     }
     if (send->retry_ms == 0) {

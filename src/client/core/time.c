@@ -174,7 +174,8 @@ uint64_t vxc_core_silent_since_ms(const struct vxc_core *core)
                : UINT64_MAX;
 }
 
-/* Without a session the longer timeout stays, because each reconnection leaves outcomes unknown. */
+/* Only a sequenced request resets the silence timeout. Without a session it stays long, because
+ * each reconnection leaves the outcome of writes unknown. */
 void vxc_core_note_latency(struct vxc_core *core, const struct pending *p, uint64_t now_ms)
 {
     if (p->sequence != 0 && now_ms < p->written_ms + VXC_CLIENT_SILENCE_MS &&

@@ -89,8 +89,8 @@ uint64_t vxc_window_bytes(const struct core_window *w)
 
 /* ---- the limits ---- */
 
-/* A server without order would accept a write whose higher floor frees the cache, directly after it
- * has refused an earlier one. With equal floors, a full cache refuses all that follow. */
+/* A server without FEATURE_ORDER could refuse one write because its response cache is full, and
+ * accept the next because a higher floor frees that cache. With equal floors, it refuses both. */
 bool vxc_window_may_raise_floor(const struct vxc_core *core)
 {
     return core->preserves_order || core->window.sent.writes == 0 ||
@@ -107,15 +107,17 @@ static bool fills_response_cache(const struct vxc_core *core)
            count * w->write_bytes >= VXC_SESSION_REPLY_BYTES_MAX;
 }
 
-/* A burst of reads can have much larger responses than the reads before it. */
+/* Reads in flight are also limited by count, because their responses may be much larger than
+ * estimated. */
 static bool awaits_read_sizes(const struct core_window *w)
 {
     return w->sent.data_reads >= VXC_CLIENT_WINDOW_READS_MIN + w->extra_reads &&
            !VXC_PLANTED(reads_are_sent_at_once);
 }
 
-/* The effective window. A single stall resembles a long round trip, and would allow a long queue
- * while the backlog lasts. So once such a queue has formed, it is drained to measure again. */
+/* One server stall looks like a long round trip, and would widen the window enough to build a long
+ * queue. Once such a queue has formed, the window is minimal until the round trip is measured
+ * again. */
 static uint64_t bytes_max_now(const struct core_window *w)
 {
     return w->raised_ms != 0 && w->latency_ms >= 2 * w->round_trip_ms &&
@@ -180,8 +182,9 @@ static bool is_round_trip_sample(const struct core_window *w, const struct pendi
     if (vxc_window_bytes(w) < light_bytes || VXC_PLANTED(window_widened_by_batch)) {
         return true;
     }
-    /* Later requests may have shared this one's commit. A sharp rise still counts until it is
-     * measured again, because a burst would time out while a minimal window grows. */
+    /* With later requests in flight, the latency may include their share of a commit. A sharp rise
+     * is still accepted until it is measured again, or a burst would time out while a minimal
+     * window grows. */
     return w->raised_ms == 0 && w->latency_ms > 2 * target_latency_ms(w->round_trip_ms) &&
            !VXC_PLANTED(slow_commit_closes_window);
 }
@@ -237,8 +240,9 @@ void vxc_window_on_timeout(struct core_window *w, const struct pending *p, uint6
     if (bytes < p->window_bytes) {
         w->bytes_max = vxc_max_u64(vxc_min_u64(bytes, w->bytes_max), VXC_CLIENT_WINDOW_BYTES_MIN);
     }
-    /* The server still has to process it. If it freed the window, a backlog at its deadlines would
-     * be sent at the offered rate, and later requests would time out behind it. */
+    /* A timed-out request still occupies the window, because the server has yet to process it.
+     * Otherwise each timeout would admit another request regardless of the server's speed, and
+     * later ones would time out too. */
     if (!VXC_PLANTED(window_freed_by_timeout)) {
         w->overdue_count++;
         w->overdue_bytes += request_bytes_with_response(w, p);
@@ -271,7 +275,7 @@ bool vxc_window_should_shed(struct core_window *w, const struct pending *p, uint
     }
     /* The throughput is measured from now on, because a fault may have caused the backlog. */
     const uint64_t measured_ms = now_ms - w->late_since_ms;
-    /* The latest latency may be that of a stall. */
+    /* Capped, because the latest latency may come from a single stall. */
     const uint64_t usual_ms = vxc_min_u64(w->latency_ms, 2 * target_latency_ms(w->round_trip_ms));
     const uint64_t waiting =
         bytes_with_responses(w, &w->pending) - bytes_with_responses(w, &w->sent);

@@ -40,8 +40,8 @@ static struct vxc_slice prefix_of(const struct vxc_request *r)
     return (r->flags & VXC_REQUEST_PREFIX) != 0 ? vxc_slice_of(r->key) : vxc_slice(NULL, 0);
 }
 
-/* Where each argument of message.def comes from in the request. A `what` that exceeds its field
- * becomes the highest value, which the server rejects. */
+/* Where each argument of message.def comes from in the request. A request's `what` value that
+ * exceeds its message field becomes the highest value, which the server rejects. */
 #define GET_name(r)         vxc_slice_of((r)->name)
 #define GET_key(r)          vxc_slice_of((r)->key)
 #define GET_value(r)        vxc_slice_of((r)->value)

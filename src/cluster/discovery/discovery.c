@@ -16,7 +16,7 @@ enum {
     LOOKUP_POLL_MS = 10,
 };
 
-/* One name of the current round. */
+/* A host name or address that the current round resolves and queries. */
 struct name {
     char text[VXC_ADDRESS_TEXT_MAX];
     struct vxc_endpoint endpoint;
@@ -294,7 +294,8 @@ static void query_addresses(struct vxc_discovery *d, const struct name *name,
                        name->endpoint.port);
         answer = add_answer(d, name, address);
         if (answer != NULL) {
-            /* A single --discover name stands for all nodes, even while it has only one address. */
+            /* Keep the host name only if it identifies one node. A sole --discover name denotes all
+             * nodes, even while it has one address. */
             (void)snprintf(answer->name, sizeof answer->name, "%s",
                            found->count == 1 && d->given_count > 1 ? name->text : address);
             query_address(d, answer);
@@ -336,7 +337,7 @@ static void begin_round(struct vxc_discovery *d, uint64_t now_ms)
         struct vxc_error err = {0};
 
         if (vxc_endpoint_parse(name->text, strlen(name->text), &name->endpoint) != 0) {
-            continue; /* no primary was named */
+            continue; /* the slot for the primary's address is empty */
         }
         name->is_pending = vxc_lookup_begin(&name->lookup, name->endpoint.host, &err) == 0;
         if (!name->is_pending) {
@@ -354,7 +355,7 @@ static void abandon_round(struct vxc_discovery *d)
         if (name->is_pending) {
             name->is_pending = false;
             (void)vxc_lookup_end(&name->lookup, NULL,
-                                 NULL); /* a late result serves the next round */
+                                 NULL); /* a lookup that completes late is used by the next round */
             fail_name(d, name, &timeout_error);
         }
     }

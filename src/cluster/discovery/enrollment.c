@@ -37,7 +37,8 @@ static void scan_row(void *data, const struct vxc_member_view *row)
 
 static void membership_scan(const struct vxc_enrollment *e, struct membership_scan *s)
 {
-    /* A founder that never started has no row, and leaves no trace once it is removed. */
+    /* Start above the founders' ids: a founder that was removed before it ever started has no
+     * row. */
     s->highest_id = VXC_PLANTED(discovery_reuses_founder_id) ? 0 : e->expect;
     vxc_fsm_each_member(e->fsm, scan_row, s);
     s->count = vxc_replica_members(e->replica, s->members);
@@ -116,8 +117,9 @@ static int propose_row(const struct vxc_enrollment *e, const struct membership_s
     return vxc_replica_propose(e->replica, &set, NULL);
 }
 
-/* A row that is not in the configuration may be about to be marked as removed: by a new primary, or
- * after vxc member remove. So a row is added only in the term that wrote it, and only once. */
+/* A member table row whose id is not in the configuration may be about to be flagged as removed, by
+ * a new primary or after vxc member remove. So its id joins the configuration only in the term that
+ * wrote the row, and only once. */
 static int add_candidate(const struct vxc_enrollment *e, const struct membership_scan *s,
                          uint64_t term, struct vxc_error *err)
 {
@@ -139,7 +141,8 @@ static int add_candidate(const struct vxc_enrollment *e, const struct membership
         return rv;
     }
     if (!VXC_PLANTED(discovery_adds_removed_member)) {
-        (void)propose_row(e, s, RUN_ID_ADDED); /* at worst, a removal has to be repeated */
+        /* if this fails, a removed candidate may be added again */
+        (void)propose_row(e, s, RUN_ID_ADDED);
     }
     vxc_logger_event(e->logger, VXC_LOGGED_MEMBER_DISCOVERED,
                      "member=%" PRIu64 " role=standby address=%s", s->id, s->request->address);

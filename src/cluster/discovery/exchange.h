@@ -35,10 +35,12 @@ struct vxc_discovery_response {
     /* Set by a candidate: */
     uint32_t expect;
     uint64_t attempt;
-    struct vxc_founders promised;       /* durable; count 0 = no promise in this attempt */
+    /* the founder list that it has durably agreed to in this attempt; count 0 = none */
+    struct vxc_founders promised;
     char address[VXC_ADDRESS_TEXT_MAX]; /* the responder's; "" = not known yet */
     char site[VXC_SITE_TEXT_SIZE];      /* its --site; "" = none */
-    uint64_t choice; /* the sum of the incarnations of the founders that it picks; 0 = none */
+    /* a checksum of the founders that it would choose (the sum of their incarnations); 0 = none */
+    uint64_t choice;
 
     /* Set by a member: */
     bool has_cluster_id;
@@ -55,7 +57,8 @@ struct vxc_discovery_answer {
     char address[VXC_ADDRESS_TEXT_MAX]; /* numeric, or a name that did not resolve */
     char name[VXC_ADDRESS_TEXT_MAX];    /* the name if it denotes only this node, else `address` */
     uint32_t position;                  /* the name's index in --discover */
-    bool is_referral;       /* not in --discover: a named primary, or an extra address */
+    /* not in --discover: the primary that a member reported, or an extra address */
+    bool is_referral;
     uint64_t queried_ms;    /* in an earlier round if the answer was reused */
     struct vxc_error error; /* code 0 = there is a response */
     struct vxc_discovery_response response;

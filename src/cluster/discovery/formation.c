@@ -50,7 +50,7 @@ void vxc_formation_respond(const struct vxc_formation *f, struct vxc_discovery_r
                                         .promised = f->record.promised,
                                         .choice = f->record.promised.count > 0 ? 0 : f->choice};
     for (uint32_t i = 0; i < f->record.promised.count; i++) {
-        /* recomputed, so it survives a restart */
+        /* recomputed from the stored founder list, because `choice` is lost at a restart */
         response->choice += f->record.promised.list[i].incarnation;
     }
     memcpy(response->address, f->address, sizeof response->address);
@@ -95,7 +95,8 @@ static uint64_t own_id_in(const struct vxc_formation *f, const struct vxc_founde
     return 0;
 }
 
-/* Two processes with one incarnation could make two promises in one attempt, or share an id. */
+/* Two processes on copies of one data directory could agree to two founder lists at once, or share
+ * an id. */
 static bool has_copies(struct vxc_formation *f, struct round round)
 {
     for (size_t i = 0; i < round.count; i++) {
@@ -207,7 +208,7 @@ static enum vxc_formation_step join(struct vxc_formation *f,
                     id, r->node_id, member->address);
 }
 
-/* ---- this candidate has promised ---- */
+/* ---- this candidate has agreed to a founder list ---- */
 
 static enum vxc_formation_step begin_next_attempt(struct vxc_formation *f)
 {
@@ -270,7 +271,7 @@ static enum vxc_formation_step await_promises(struct vxc_formation *f, struct ro
     return become_founder(f);
 }
 
-/* ---- no promise yet ---- */
+/* ---- choosing a founder list ---- */
 
 /* Orders by address first, so that node-0 gets id 1. */
 static int by_address(const void *a, const void *b)
@@ -312,9 +313,9 @@ static uint32_t position_of(struct round round, const struct vxc_discovery_respo
     return position;
 }
 
-/* Picks the candidates that the first names of --discover lead to. Returns false if no prefix of
- * the list yields exactly `expect`, or if a remaining candidate shares a site with them and might
- * be meant instead. */
+/* Picks the `expect` candidates that come first in --discover. Returns false if no prefix of the
+ * list yields exactly that many, or if a later candidate is in one of their sites, which makes the
+ * choice ambiguous. */
 static bool pick_first(const struct vxc_formation *f, struct round round, const struct view *view,
                        struct view *first)
 {
@@ -340,8 +341,8 @@ static bool pick_first(const struct vxc_formation *f, struct round round, const 
     return first->count == f->expect;
 }
 
-/* Reduces the view to the founders; if that fails, sets the reason. Sites that each put themselves
- * first would found a cluster each, so all candidates have to make the same choice. */
+/* Reduces `view` to the founders, or sets the wait reason. All candidates must choose the same
+ * founders; otherwise each site could found its own cluster. */
 static bool choose_founders(struct vxc_formation *f, struct round round, struct view *view)
 {
     struct view first;
@@ -473,12 +474,13 @@ static enum vxc_formation_step consider_founding(struct vxc_formation *f, struct
 
         if (theirs->count > 0 && !is_same_list(theirs, &founders)) {
             if (own_id_in(f, theirs) != 0) {
-                return begin_next_attempt(f); /* declines, which releases that promise */
+                /* a new attempt number invalidates that list, so its author can choose again */
+                return begin_next_attempt(f);
             }
             others_differ = true;
         }
     }
-    /* This node's own answer may predate its current attempt. */
+    /* This node is missing from the list if its own answer is from an earlier attempt. */
     if (others_differ || own_id_in(f, &founders) == 0) {
         return wait_for(f, "another node has agreed to different founders; its log has the reason");
     }

@@ -31,7 +31,7 @@ struct vxc_formation_record {
     uint64_t incarnation;
     uint64_t attempt;
     struct vxc_founders promised;      /* count 0 = none */
-    struct vxc_cluster_spec addresses; /* the promised founders, with their ids */
+    struct vxc_cluster_spec addresses; /* the ids and addresses of the founders in `promised` */
     uint64_t node_id;                  /* the outcome; 0 = none yet */
     uint8_t cluster_id[VXC_CLUSTER_ID_SIZE];
 };
@@ -43,11 +43,14 @@ struct vxc_formation {
     const uint8_t *pinned_id;           /* --cluster-id; NULL = none; borrowed */
     char address[VXC_ADDRESS_TEXT_MAX]; /* of this node; "" = not known; may change */
     char site[VXC_SITE_TEXT_SIZE];      /* "" = none */
-    bool is_listening; /* must not promise yet, as a member may still make contact */
+    /* must not agree to found a cluster yet, since an existing one may still make contact */
+    bool is_listening;
     struct vxc_formation_record record; /* as loaded, or only a new incarnation */
 
-    char reason[VXC_ERROR_TEXT_MAX];      /* what it is waiting for, as of the last round */
-    struct vxc_discovery_request contact; /* from a member, to be queried; node_id 0 = none */
+    char reason[VXC_ERROR_TEXT_MAX]; /* what it is waiting for, as of the last round */
+    /* the last request from a member of an existing cluster, which is then queried too; node_id 0 =
+     * none */
+    struct vxc_discovery_request contact;
     /* private: */
     uint64_t choice;
     bool has_seen_cluster;
@@ -59,8 +62,8 @@ enum vxc_formation_step {
     VXC_FORMATION_WAIT, /* nothing has changed */
     VXC_FORMATION_SAVE, /* the record has changed: make it durable before any further response */
     /* The record has the node id and the cluster id: make it durable, then start the node with its
-     * incarnation. With a promise the node is a founder; without, it joins. A restart that loads
-     * such a record keeps that outcome. */
+     * incarnation. If `promised` lists founders, the node is one of them; otherwise it joins. A
+     * restart that loads such a record keeps that outcome. */
     VXC_FORMATION_DONE,
 };
 

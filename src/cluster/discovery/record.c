@@ -83,7 +83,8 @@ static bool read_address(struct vxc_reader *reader, char address[VXC_ADDRESS_TEX
     return true;
 }
 
-/* A promised list must contain this node in its current attempt, at the position of its id. */
+/* The agreed founder list must contain this node in its current attempt, at the position of its
+ * id. */
 static bool is_consistent(const struct vxc_formation_record *record)
 {
     for (uint32_t i = 0; i < record->promised.count; i++) {

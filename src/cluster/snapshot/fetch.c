@@ -26,9 +26,10 @@ struct vxc_fetch {
 
     enum vxc_fetch_state state;
     uint64_t peer;
-    uint64_t index;     /* the snapshot must end at this entry or later */
-    uint64_t site_term; /* the announced term if fetching within this site; else 0 */
-    /* the busy peer's last progress value, and when it changed */
+    uint64_t index; /* the snapshot must end at this entry or later */
+    /* when fetching from a member of this site, the term that the primary announced; else 0 */
+    uint64_t site_term;
+    /* the last progress value of a peer that is preparing the snapshot, and when it changed */
     uint64_t peer_progress, progress_ms;
     bool any_cluster;
     uint8_t cluster_id[VXC_SNAPSHOT_CLUSTER_ID_SIZE];
@@ -74,14 +75,16 @@ static bool on_progress(void *data, enum vxc_snapshot_step step, uint64_t done, 
     struct vxc_fetch *f = data;
 
     (void)total;
-    f->activity += step != VXC_SNAPSHOT_VERIFYING_ROWS; /* a hung verification still calls this */
+    /* verification does not count as progress, because it calls this even when hung */
+    f->activity += step != VXC_SNAPSHOT_VERIFYING_ROWS;
     if (step == VXC_SNAPSHOT_EXTRACTING) {
         f->unpacked_bytes = done;
     }
     return !f->canceled;
 }
 
-/* A member of this site may have applied entries that a failover has discarded. */
+/* Rejects a snapshot from a member of this site that may contain entries that a failover has
+ * discarded. */
 static int check_term(const struct vxc_fetch *f, uint64_t term, struct vxc_error *err)
 {
     if (f->site_term != 0 && (term < f->site_term || !vxc_terms_share_epoch(term, f->site_term))) {
@@ -168,7 +171,8 @@ int vxc_fetch_create(const struct vxc_fetch_options *options, struct vxc_fetch *
     f->unpacker.progress = (struct vxc_snapshot_progress){.data = f, .on_progress = on_progress};
     f->unpacker.check_header = check_header;
     if (access(f->directory, F_OK) == 0) {
-        /* the peer keeps its snapshot equally long */
+        /* a previous run's partial download can be resumed only as long as the peer keeps its
+         * snapshot */
         f->leftovers_due_ms = now_ms(f) + VXC_SNAPSHOT_IDLE_MS;
     }
     *fetch = f;
@@ -238,8 +242,8 @@ static void request_snapshot(struct vxc_fetch *f)
     send_want(f, f->unpacker.position.snapshot_id, f->unpacker.position.offset);
 }
 
-/* Requests more pieces. They must fit into the spools of both nodes, which begin at the offset that
- * the thread has stored. */
+/* Requests more pieces, up to one buffer size beyond what the unpacker has stored, so that they fit
+ * into both nodes' spools. */
 static void request_pieces(struct vxc_fetch *f)
 {
     const struct vxc_spool_range range = vxc_spool_range(f->unpacker.spool);
@@ -404,7 +408,6 @@ void vxc_fetch_on_message(struct vxc_fetch *f, uint64_t peer, const struct vxc_m
 
 /* ---- turns ---- */
 
-/* Logs a corrupt chunk. Returns whether to request it again. */
 static bool note_corrupt_chunk(struct vxc_fetch *f)
 {
     const uint64_t offset = f->unpacker.position.offset;
@@ -454,7 +457,7 @@ static void check_timeouts(struct vxc_fetch *f)
         f->site_term != 0 ? VXC_SITE_SNAPSHOT_SILENCE_MS : VXC_PEER_SNAPSHOT_SILENCE_MS;
 
     if (f->state == VXC_FETCH_RECEIVING && f->is_backlogged) {
-        f->response_ms = now; /* no response is due */
+        f->response_ms = now; /* no request is in flight, so the peer's silence does not count */
         request_pieces(f);
         if (f->is_backlogged && now - f->requested_ms >= VXC_PEER_SNAPSHOT_RETRY_MS) {
             send_want(f, f->snapshot_id,
@@ -514,7 +517,8 @@ uint64_t vxc_fetch_turn(struct vxc_fetch *f)
         return f->state == VXC_FETCH_RECEIVING && f->is_backlogged ? BACKLOG_POLL_MS : POLL_MS;
     case VXC_FETCH_VERIFYING:
         if (now_ms(f) - f->arrived_ms < f->unpacked_bytes / VERIFY_BYTES_PER_MS_MIN) {
-            f->activity++; /* the verification process reports no progress */
+            /* verification reports no progress, so assume some for a plausible duration */
+            f->activity++;
         }
         return POLL_MS;
     default:

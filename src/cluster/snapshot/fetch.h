@@ -60,9 +60,10 @@ void vxc_fetch_free(struct vxc_fetch *fetch);
 /* Requests a snapshot from `peer` that ends at entry `index` or later, and drops any earlier fetch.
  * `cluster_id` is NULL if this node belongs to no cluster yet.
  *
- * `term` is 0 unless the peer is a member of this site, used instead of the primary that announced
- * entry `index` of `term`. The snapshot must then be of that term or a later one of its epoch. Such
- * a fetch also fails if the member reports no progress, and does not log a refusal.
+ * To fetch from a member of this site instead of the primary, pass the term that the primary
+ * announced for entry `index`; otherwise `term` is 0. The snapshot must then be of that term or a
+ * later one of its epoch. Such a fetch also fails if the member reports no progress, and does not
+ * log a refusal.
  */
 void vxc_fetch_begin(struct vxc_fetch *fetch, uint64_t peer, uint64_t index, uint64_t term,
                      const uint8_t *cluster_id);

@@ -16,7 +16,7 @@
 
 enum {
     COMMIT_POLL_MS = 5,   /* while a snapshot waits for its commit or for an earlier thread */
-    SPACE_WAIT_MS = 5000, /* for the disk space that its commit needs */
+    SPACE_WAIT_MS = 5000, /* how long a snapshot waits for the disk space that its commit needs */
 };
 
 #define TEXT_SPACE_NEEDED                                                                          \
@@ -91,7 +91,7 @@ static bool on_progress(void *data, enum vxc_snapshot_step step, uint64_t done, 
 {
     struct job *s = data;
 
-    atomic_store(&s->done, 0); /* so that it never exceeds the total */
+    atomic_store(&s->done, 0); /* reset first, so that a reader never sees `done` above `total` */
     atomic_store(&s->total, total);
     atomic_store(&s->step, (unsigned)step);
     atomic_store(&s->done, done);
@@ -276,8 +276,8 @@ static uint64_t headroom(const struct vxc_snapshot_jobs *jobs)
     return status.headroom_bytes;
 }
 
-/* Whether `queued` may start, given the snapshots ahead of it; NULL means a new staged one. If
- * slots or disk space have run out, drops the snapshot of a stalled reader. */
+/* Whether `queued` may start, given the snapshots ahead of it; NULL means a new one that is
+ * buffered on disk. If slots or disk space have run out, drops the snapshot of a stalled reader. */
 static bool can_start(struct vxc_snapshot_jobs *jobs, const struct job *queued)
 {
     const uint64_t now = now_ms(jobs);
@@ -298,7 +298,8 @@ static bool can_start(struct vxc_snapshot_jobs *jobs, const struct job *queued)
         idlest = idlest == NULL || s->read_ms < idlest->read_ms ? s : idlest;
         count++;
     }
-    /* Only streamed snapshots are queued. A staged one must leave its own size free. */
+    /* Only streamed snapshots are queued. One that is buffered on disk needs twice its size in free
+     * space. */
     if (count < VXC_SNAPSHOTS_MAX && (queued != NULL || staged_bytes <= headroom(jobs) / 2)) {
         return true;
     }
@@ -450,7 +451,8 @@ static void handle_slow_reader(struct job *s, uint64_t ms, const struct vxc_spoo
         .reserve_bytes = space->reserve};
     struct vxc_error ignored;
 
-    /* Either difference alone also counts space that something else has taken. */
+    /* Take the smaller of two estimates (unusable free pages, and disk space lost since the start),
+     * because each also includes other causes. */
     cost.pinned_bytes =
         vxc_min_u64(stats->free_bytes - vxc_min_u64(stats->free_bytes, space->reusable),
                     s->first_headroom - vxc_min_u64(s->first_headroom, cost.headroom_bytes) +

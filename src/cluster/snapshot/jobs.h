@@ -3,8 +3,9 @@
  * A snapshot waits in a queue and for a commit of everything that was applied when it was
  * requested. A thread then writes it into a spool (storage/snapshot/spool.h), from which its owner
  * reads. A streamed snapshot needs no disk space, but its commit stays pinned for as long as the
- * writer waits for the reader; throttle.h limits that cost. A staged snapshot is spilled from its
- * first byte, because older clients and peers may wait for the end before they read.
+ * writer waits for the reader; throttle.h limits that cost. A staged (not streamed) snapshot goes
+ * to a temporary file from its first byte, because older clients and peers may wait for the end
+ * before they read.
  *
  * One snapshot is made at a time. After its reader has been behind for VXC_SNAPSHOT_EXCLUSIVE_MS,
  * the next one starts concurrently. A snapshot ends with its owner, or after VXC_SNAPSHOT_IDLE_MS
@@ -32,7 +33,7 @@
 struct vxc_snapshot_jobs;
 
 struct vxc_snapshot_jobs_options {
-    const char *directory; /* for spilled snapshots; created on demand; copied */
+    const char *directory; /* for snapshots that are buffered on disk; created on demand; copied */
     const struct vxc_clock *clock;
     const struct vxc_logger *logger;
     uint64_t node_id;
@@ -57,10 +58,12 @@ typedef void (*vxc_snapshot_save_done_cb)(void *data, int code,
                                           const struct vxc_error *err);
 
 struct vxc_snapshot_job_request {
-    const void *owner; /* opaque key, with at most one snapshot; NULL for a save */
+    /* identifies the requester, which has at most one snapshot; NULL when saving to `path` */
+    const void *owner;
     uint8_t compression;
     bool is_streamed;
-    /* Only for a save. If vxc_snapshot_jobs_begin() succeeds, on_done is called exactly once. */
+    /* Only for saving to a file. If vxc_snapshot_jobs_begin() succeeds, on_done is called exactly
+     * once. */
     const char *path;
     vxc_snapshot_save_done_cb on_done;
     void *data;

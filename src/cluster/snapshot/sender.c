@@ -16,7 +16,7 @@ enum {
     OFFER_MS = 1000, /* between offers to a peer, and between retries after a failure */
     PEERS_MAX = VXC_CONFIGURATION_MEMBERS_MAX,
     PENDING_READS_MAX = 2 * VXC_PEER_SNAPSHOT_INFLIGHT,
-    /* remaining log that a peer can receive before compaction overtakes it */
+    /* a peer with at most this much log left to receive counts as caught up */
     REPLAY_BYTES_MAX = 16 * 1024 * 1024,
 };
 
@@ -41,7 +41,7 @@ struct consumer {
     struct vxc_buffer configuration;
 
     /* The transfer. */
-    bool is_waiting; /* `want` has not been answered with a snapshot id yet */
+    bool is_waiting; /* the request `want` has not been answered with a snapshot id yet */
     struct vxc_msg_peer_image_want want;
     uint64_t id; /* of its snapshot job; 0 = none */
     bool is_streamed;
@@ -62,14 +62,14 @@ struct vxc_snapshot_sender {
     struct vxc_log *log;
 
     uint64_t wire_id_salt;    /* random, so that wire ids do not repeat after a restart */
-    bool is_active;           /* there may be consumers */
+    bool is_active;           /* some peer may need a snapshot */
     bool has_failed;          /* a transfer was abandoned, and no peer has caught up since */
-    uint64_t held_index;      /* the minimum over all consumers; UINT64_MAX = none */
+    uint64_t held_index;      /* the lowest held_index of all receiving peers; UINT64_MAX = none */
     uint64_t retry_ms;        /* earliest start of a snapshot, after a failure */
     uint64_t remote_retry_ms; /* earliest offer or snapshot for a remote standby */
     uint64_t remote_delay_ms; /* backoff for remote_retry_ms; 0 = the last transfer succeeded */
     struct consumer consumers[PEERS_MAX];
-    uint32_t first; /* the consumer that is served first in the next turn */
+    uint32_t first; /* the slot that is served first in the next turn */
     struct vxc_buffer piece;
 };
 
@@ -100,7 +100,7 @@ static void send_code(struct vxc_snapshot_sender *s, uint64_t peer, uint64_t sna
     (void)s->options.send(s->options.data, peer, &m); /* if it is lost, the peer retries */
 }
 
-/* ---- consumers ---- */
+/* ---- receiving peers ---- */
 
 /* Finds or adds the peer, and records its activity. Returns NULL if there is no state or no free
  * slot. */
@@ -134,7 +134,7 @@ static void drop_snapshot(struct vxc_snapshot_sender *s, struct consumer *c, con
     c->view = (struct vxc_snapshot_job_status){0};
 }
 
-/* Drops the consumer's snapshot and releases its held log. */
+/* Drops the peer's snapshot and releases the log kept for it. */
 static void remove_consumer(struct vxc_snapshot_sender *s, struct consumer *c, const char *why)
 {
     drop_snapshot(s, c, why);
@@ -175,7 +175,7 @@ static bool is_postponed(struct vxc_snapshot_sender *s, const struct consumer *c
     return now_ms(s) < s->remote_retry_ms;
 }
 
-/* ---- the held log ---- */
+/* ---- the Raft log kept for a transfer ---- */
 
 /* The peer's match index; 0 unless this node is the primary. */
 static uint64_t match_index(const struct vxc_snapshot_sender *s, uint64_t peer)
@@ -191,7 +191,7 @@ static uint64_t match_index(const struct vxc_snapshot_sender *s, uint64_t peer)
     return 0;
 }
 
-/* The limit on the log held for a consumer. On a full disk it is small, because deletes need the
+/* The limit on the log kept for one peer. On a full disk it is small, because deletes need the
  * segments. */
 static uint64_t held_bytes_max(const struct vxc_snapshot_sender *s, const struct consumer *c)
 {
@@ -208,10 +208,9 @@ static uint64_t held_bytes_max(const struct vxc_snapshot_sender *s, const struct
                        is_remote(s, c) ? log.segment_size : VXC_LOG_HELD_BYTES_MAX);
 }
 
-/* Returns whether the peer is done with the held log. Installing the snapshot is not enough: the
- * log could be compacted up to the last or the next commit of the state, and the peer would need
- * another one. For a remote standby, log retention prevents that. When disk space is low, writes
- * take priority. */
+/* Returns whether the log kept for the peer can be released. Installing the snapshot is not enough:
+ * if the later entries were compacted before the peer received them, it would need another one. It
+ * is enough for a remote standby, which has log retention, and when disk space is low. */
 static bool track_replay(struct vxc_snapshot_sender *s, struct consumer *c)
 {
     const uint64_t match = match_index(s, c->peer);
@@ -224,7 +223,7 @@ static bool track_replay(struct vxc_snapshot_sender *s, struct consumer *c)
     if (has_advanced) {
         c->active_ms = now_ms(s);
         c->needs_offer = false;
-    } else if (c->needs_offer) { /* it installed the offer, but is behind again */
+    } else if (c->needs_offer) { /* it installed the offered snapshot, but needs another */
         drop_snapshot(s, c, "the peer needs a newer snapshot");
         c->offer.index = c->held_index = 0;
         return false;
@@ -326,8 +325,7 @@ static void poll_snapshot(struct vxc_snapshot_sender *s, struct consumer *c)
     }
 }
 
-/* Whether peer_image can be sent. A staged snapshot must be complete, because older peers need its
- * size first. */
+/* A snapshot that is not streamed must be complete, because older peers need its size first. */
 static bool can_send_id(const struct consumer *c)
 {
     return c->is_streamed ? c->snapshot_index != 0 : c->view.is_ready;
@@ -349,8 +347,8 @@ static void send_snapshot_id(struct vxc_snapshot_sender *s, struct consumer *c)
     c->is_waiting = false;
 }
 
-/* Whether the peer's snapshot can serve its request. A peer that had no space for it may have
- * enough for a state that has shrunk since. */
+/* Whether the snapshot already made for this peer can serve its new request. Not if the state has
+ * halved since: a peer that lacked space may have enough for a new one. */
 static bool can_reuse(struct vxc_snapshot_sender *s, const struct consumer *c)
 {
     const uint64_t offset = c->want.image == wire_id(s, c) ? c->want.offset : 0;
@@ -447,7 +445,9 @@ static void on_want(struct vxc_snapshot_sender *s, uint64_t peer,
     c->is_waiting = true;
     c->want = *want;
     c->read_count = 0;
-    if (!can_send_id(c)) { /* `offset` reports progress, including that of the commit */
+    if (!can_send_id(c)) {
+        /* not ready: respond with a value in `offset` that changes while the snapshot or its commit
+         * advances */
         send_code(s, peer, 0,
                   c->view.step + c->view.done +
                       (c->view.file_bytes != 0 ? c->view.file_bytes : vxc_store_progress(s->store)),

@@ -1,7 +1,7 @@
 /* Sends snapshots to peers: a member that needs compacted entries, a new one, or one whose state is
  * corrupt.
  *
- *   on_wanted        The replica reports that a peer is too far behind. The peer's engine is
+ *   on_peer_behind   The replica reports that a peer is too far behind. The peer's engine is
  *                    offered the last commit, and the log after that is held.
  *   peer_image_want  Starts a snapshot for that peer, or resumes one that it has partly received.
  *                    The response is peer_image, or peer_image_bytes with VXC_EBUSY until then.
@@ -60,7 +60,6 @@ void vxc_snapshot_sender_set_replica(struct vxc_snapshot_sender *sender,
                                      struct vxc_replica *replica, struct vxc_fsm *fsm,
                                      struct vxc_store *store, struct vxc_log *log);
 
-/* Called when the replica finds that `peer` needs a snapshot. */
 void vxc_snapshot_sender_on_wanted(struct vxc_snapshot_sender *sender, uint64_t peer);
 /* Handles peer_image_want and peer_image_read; ignores other messages. */
 void vxc_snapshot_sender_on_message(struct vxc_snapshot_sender *sender, uint64_t peer,

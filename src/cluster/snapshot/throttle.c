@@ -10,9 +10,12 @@
 enum {
     PAUSE_NS_MIN = 200 * 1000, /* a shorter one would mostly be timer slack */
     POLL_NS = 10 * 1000 * 1000,
-    POLLS_MAX = 200,             /* per chunk, so that the receiver still sees progress */
-    UNUSED_STALLS_MAX = 2000,    /* about one update interval's stalls on a fast disk */
-    STALLED_US_PER_MS_MIN = 333, /* from here on, requests count as disk-bound */
+    POLLS_MAX = 200, /* per chunk, so that the receiver still sees progress */
+    /* limit on the read credit that the thread saves up: about one update interval on a fast
+     * disk */
+    UNUSED_STALLS_MAX = 2000,
+    /* disk wait of the event loop from which requests count as disk-bound */
+    STALLED_US_PER_MS_MIN = 333,
 };
 
 void vxc_snapshot_throttle_init(struct vxc_snapshot_throttle *throttle)
@@ -76,8 +79,9 @@ void vxc_snapshot_throttle_end(struct vxc_snapshot_throttle *throttle)
     atomic_store(&throttle->pauses, false);
 }
 
-/* A spill must leave a third of the space, and an abort leaves a quarter, so that an inexact
- * estimate does not waste the spill. On a full disk, a few commits may use the reserve. */
+/* Buffering the rest on disk must leave a third of the space free, but the snapshot is aborted only
+ * at a quarter, so that an inexact estimate does not cause an abort. On a full disk, it may use a
+ * quarter of the space reserved for deletes. */
 enum vxc_snapshot_throttle_verdict
 vxc_snapshot_throttle_check_reader(const struct vxc_snapshot_throttle *throttle,
                                    const struct vxc_snapshot_throttle_cost *cost)

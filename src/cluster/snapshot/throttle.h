@@ -25,10 +25,12 @@
 
 enum {
     VXC_SNAPSHOT_THROTTLE_UPDATE_MS = 100,
-    VXC_SNAPSHOT_THROTTLE_BUSY_WORK_PER_S = 200,   /* row operations; an idle node does far fewer */
-    VXC_SNAPSHOT_THROTTLE_FULL_WORK_PER_S = 10000, /* below this, the pauses shrink in proportion */
+    /* row operations per second from which snapshots are throttled; an idle node does far fewer */
+    VXC_SNAPSHOT_THROTTLE_BUSY_WORK_PER_S = 200,
+    /* row operations per second for the longest pauses; lower loads shorten them in proportion */
+    VXC_SNAPSHOT_THROTTLE_FULL_WORK_PER_S = 10000,
     VXC_SNAPSHOT_THROTTLE_STALLS_PER_READ =
-        4, /* Event loop stalls required for each disk read of the thread. */
+        4, /* Disk reads of the event loop for each one that the snapshot's thread may do. */
     VXC_SNAPSHOT_THROTTLE_SEND_BYTES_PER_MS =
         32 * 1024,                     /* to each member: a quarter of a 1 Gbit/s link */
     VXC_SNAPSHOT_THROTTLE_SEND_MS = 2, /* between two pieces */
@@ -51,7 +53,8 @@ struct vxc_snapshot_throttle {
     _Atomic uint64_t work_per_s; /* at most VXC_SNAPSHOT_THROTTLE_FULL_WORK_PER_S */
     /* Only the snapshot's thread uses these. */
     uint64_t cpu_ns, faults; /* the thread's CPU time and page faults at its last pause */
-    uint64_t used_stalls;    /* loop stalls already spent on the thread's reads */
+    /* the event loop's disk reads that have already been offset against the thread's */
+    uint64_t used_stalls;
 };
 
 /* For the loop thread. `log_bytes` is the size of the held Raft log. */
@@ -61,14 +64,15 @@ void vxc_snapshot_throttle_update(struct vxc_snapshot_throttle *throttle, uint64
                                   struct vxc_snapshot_throttle_load load,
                                   const struct vxc_store_stats *store, uint64_t log_bytes,
                                   uint64_t disk_free_bytes);
-/* Records that the snapshot is fully written, so it cannot make the state file grow further. */
+/* From then on, the snapshot cannot make the state file grow. */
 void vxc_snapshot_throttle_note_written(struct vxc_snapshot_throttle *throttle);
 /* Lets the rest of the snapshot run at full speed. */
 void vxc_snapshot_throttle_end(struct vxc_snapshot_throttle *throttle);
 
 /* The disk space of a streamed snapshot whose reader is behind. */
 struct vxc_snapshot_throttle_cost {
-    uint64_t pinned_bytes; /* in free pages that its commit keeps from being reused */
+    /* free pages that cannot be reused while the snapshot reads its commit */
+    uint64_t pinned_bytes;
     uint64_t spilled_bytes;
     uint64_t remaining_bytes; /* of the snapshot; an estimate */
     uint64_t headroom_bytes;  /* that writes can still use */

@@ -7,10 +7,11 @@
 
 static bool is_waiting(uint64_t index, uint64_t entered, uint64_t completed)
 {
-    return completed < vxc_min_u64(index, entered); /* the log can be truncated */
+    /* `entered` can fall below `index` when the log is truncated */
+    return completed < vxc_min_u64(index, entered);
 }
 
-/* An idle stage keeps its peak, because its last entry was a slow one. */
+/* An idle stage keeps its peak delay, because only faster entries prove a recovery. */
 void vxc_delay_note_recovery(struct vxc_delay *delay, uint64_t step_ms)
 {
     const uint64_t peak_ms = vxc_delay_peak_ms(delay);

@@ -29,7 +29,7 @@ void vxc_delay_note_recovery(struct vxc_delay *delay, uint64_t step_ms);
 
 /* The delay that a new entry can expect; 0 if none is waiting. */
 uint64_t vxc_delay_current_ms(const struct vxc_delay *delay);
-/* The highest delay of the last one to two VXC_DELAY_PEAK_MS, or since a noted recovery. */
+/* The highest delay of the last one to two VXC_DELAY_PEAK_MS, or since the peak was dropped. */
 uint64_t vxc_delay_peak_ms(const struct vxc_delay *delay);
 
 #endif

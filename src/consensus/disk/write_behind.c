@@ -31,7 +31,6 @@ static void copy_base(struct vxc_write_behind *write_behind, int slot, struct vx
     to->configuration = vxc_buffer_slice(buffer);
 }
 
-/* Records the store's last commit as the committed base. */
 static void note_committed(struct vxc_write_behind *write_behind)
 {
     const struct vxc_store_meta *meta = vxc_store_meta(write_behind->store);
@@ -277,7 +276,7 @@ void vxc_write_behind_commit_if_large(struct vxc_write_behind *write_behind)
     }
 }
 
-/* The rows that wait for the running commit, including those of queued checkpoints. */
+/* Includes the rows of queued checkpoints. */
 static struct vxc_table_stats waiting_rows(const struct vxc_write_behind *write_behind)
 {
     struct vxc_table_stats stats;

@@ -39,15 +39,19 @@
 
 enum {
     VXC_WRITE_BEHIND_MANY_ROWS =
-        10000, /* more rows than one sequential client changes per commit */
+        /* changed rows that indicate a heavy load: more than one sequential client produces per
+         * commit */
+    10000,
     VXC_WRITE_BEHIND_TRICKLE_MS =
         1500, /* dump tools see a change after at most this time plus one commit */
     /* Under heavy load, the age limit is the time to rewrite the changed pages at this rate, within
      * the next two limits. */
     VXC_WRITE_BEHIND_BYTES_PER_S = 64 * 1024 * 1024,
     VXC_WRITE_BEHIND_LOADED_MS_MIN = 5000,
-    VXC_WRITE_BEHIND_LOADED_MS_MAX = 20000, /* below VXC_LOG_RECYCLE_MS */
-    /* age limit for entries that change no row; a restart replays about 300 ticks */
+    /* limit on the age of uncommitted changes; below VXC_LOG_RECYCLE_MS */
+    VXC_WRITE_BEHIND_LOADED_MS_MAX = 20000,
+    /* how long entries that only advance the time may stay uncommitted; a restart replays about 300
+     * of them */
     VXC_WRITE_BEHIND_TICKS_MS = 600000,
     VXC_WRITE_BEHIND_POLL_MS = 100, /* between reads of the store's statistics, which are costly */
     VXC_SYNC_LOG_BYTES = 32 * 1024 * 1024, /* log bytes between syncs: half of the trailing log */
@@ -73,8 +77,8 @@ struct vxc_write_behind {
     uint64_t disk_commit_bytes; /* bytes of pages for which one commit has disk space */
     bool syncs_always;          /* sync after every commit, so that the log can drop a segment */
 
-    /* applied state that the state machine does not track */
-    struct vxc_buffer configuration; /* the newest applied Raft configuration */
+    /* the applied Raft configuration, which the state machine does not track */
+    struct vxc_buffer configuration;
     uint64_t configuration_index;
     uint64_t oldest_ms;       /* when the oldest unfrozen entry was applied; 0 = none */
     uint64_t newest_ms;       /* when the newest entry was applied */
@@ -87,9 +91,11 @@ struct vxc_write_behind {
     struct vxc_log_base committed;                               /* the last commit */
     struct vxc_log_base syncing; /* the sync in progress; index 0 = none */
     struct vxc_log_base synced;  /* survives a power loss; index 0 = no sync since startup */
-    struct vxc_buffer configurations[3]; /* own the configuration bytes of the three bases above */
-    uint64_t logged_bytes;               /* log bytes written since startup */
-    uint64_t logged_at[4]; /* `logged_bytes` at each of the three bases, and at the last freeze */
+    /* storage for the Raft configurations of `committed`, `syncing` and `synced` */
+    struct vxc_buffer configurations[3];
+    uint64_t logged_bytes; /* log bytes written since startup */
+    /* `logged_bytes` as of `committed`, `syncing`, `synced` and the last freeze */
+    uint64_t logged_at[4];
     uint64_t released_committed; /* vxc_fsm_released_bytes() of the last commit */
     uint64_t merged_ms; /* when a commit that lacked space was last merged with later changes */
     uint64_t polled_ms; /* when the store's statistics were last read */
@@ -118,7 +124,7 @@ void vxc_write_behind_on_configuration(struct vxc_write_behind *write_behind, ui
                                        struct vxc_slice configuration);
 /* Call when a whole entry has been applied. */
 void vxc_write_behind_on_applied(struct vxc_write_behind *write_behind, uint64_t now_ms);
-/* Call instead for an entry that only advanced the cluster time. */
+/* Replaces vxc_write_behind_on_applied() for an entry that only advanced the cluster time. */
 void vxc_write_behind_on_tick(struct vxc_write_behind *write_behind, uint64_t now_ms);
 /* Call when bytes have been appended to the log. */
 void vxc_write_behind_on_logged(struct vxc_write_behind *write_behind, uint64_t bytes);
@@ -145,7 +151,6 @@ bool vxc_write_behind_deletes_fill_commit(const struct vxc_write_behind *write_b
  * limit. */
 bool vxc_write_behind_is_congested(const struct vxc_write_behind *write_behind, uint64_t rows,
                                    uint64_t bytes);
-/* Collects the commit or sync that the store has finished. */
 void vxc_write_behind_collect(struct vxc_write_behind *write_behind);
 
 /* Commits all applied entries and waits. Returns false if there is no space or another process
@@ -168,7 +173,7 @@ bool vxc_write_behind_awaits_disk(const struct vxc_write_behind *write_behind);
 /* Bytes of log that the synced state does not cover. */
 uint64_t vxc_write_behind_unsynced_log_bytes(const struct vxc_write_behind *write_behind);
 
-/* 0 to 100; see "Backpressure" above. */
+/* 100 until the changed rows or the unsynced log use half of their budget, then falling to 0. */
 int vxc_write_behind_admission_percent(const struct vxc_write_behind *write_behind);
 
 /* Whether the changed rows or the unsynced log have reached their budget, so that no growth is

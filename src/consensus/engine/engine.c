@@ -104,7 +104,8 @@ int vxc_engine_step(struct vxc_engine *engine, uint64_t now_ms, struct raft_even
                   engine->options.node_id, event_names[event->type], raft_strerror(rv),
                   vxc_engine_term(engine), vxc_engine_last_index(engine));
     }
-    /* G16: a follower that votes in a transfer would name the former leader in the new term. */
+    /* G16: after a vote request with a newer term, libraft would keep reporting the old term's
+     * leader. */
     if (is_vote_request && vxc_engine_term(engine) > term &&
         !VXC_PLANTED(g16_leader_outlives_term)) {
         forget_leader(&engine->raft);
@@ -491,7 +492,7 @@ void vxc_engine_on_log_trimmed(struct vxc_engine *engine, uint64_t now_ms,
     }
     if (base->index <= engine->raft.trail.snapshot.index) {
         vxc_engine_on_entries_dropped(
-            engine, first_index); /* libraft accepts each snapshot index only once */
+            engine, first_index); /* libraft rejects a second snapshot event with the same index */
         return;
     }
     event.snapshot.metadata.index = base->index;

@@ -108,8 +108,8 @@ struct vxc_engine_options {
 /* The persistent state from which an engine starts. */
 struct vxc_engine_start {
     uint64_t term, voted_for;
-    /* The position of the state, below which the log may lack entries. NULL if there is no state;
-     * the log then begins with entry 1, a configuration. */
+    /* The last entry that the stored state includes; the log may lack earlier ones. NULL if there
+     * is no state; the log then begins with entry 1, a configuration. */
     const struct vxc_log_base *base;
     uint64_t first_index, last_index; /* the log's range; last < first if it is empty */
     /* Returns the term and type of an entry, and the payload if it is a configuration. */
@@ -187,7 +187,6 @@ int vxc_engine_transfer(struct vxc_engine *engine, uint64_t now_ms, uint64_t id)
 /* The target of the transfer in progress; 0 = none. */
 uint64_t vxc_engine_transferee(const struct vxc_engine *engine);
 
-/* Whether the transferee has been sent the request to take over. */
 bool vxc_engine_has_handed_over(const struct vxc_engine *engine);
 
 /* Turns a leader into a follower of the same term, without storing anything. The others elect a new

@@ -61,8 +61,9 @@ enum {
 /* What a leader remembers of a member's responses. */
 struct vxc_engine_response {
     uint64_t id;
-    uint64_t received_ms;                   /* time of the last response (G10) */
-    uint64_t conflict_term, conflict_index; /* the highest rejected entry since a success (G12) */
+    uint64_t received_ms; /* time of the last response (G10) */
+    /* the highest entry that the member has rejected since its last success (G12) */
+    uint64_t conflict_term, conflict_index;
 };
 
 struct vxc_engine {
@@ -93,10 +94,12 @@ int vxc_engine_step(struct vxc_engine *engine, uint64_t now_ms, struct raft_even
  * (G7). */
 void vxc_engine_check_transferee(struct vxc_engine *engine, uint64_t now_ms);
 
-/* After the start event: adds the entries from start->retained_index on (trail.c). */
+/* After the start event: gives libraft the terms of the older entries, from start->retained_index
+ * on. */
 void vxc_engine_extend_trail(struct vxc_engine *engine, const struct vxc_engine_start *start);
 
-/* Call before a leader's timeout event (G10). */
+/* Call before a leader's timeout event, so that libraft does not pause replication to a briefly
+ * silent standby (G10). */
 void vxc_engine_keep_standbys_pipelined(struct vxc_engine *engine, uint64_t now_ms);
 
 /* Sends the messages of an update. */

@@ -245,7 +245,7 @@ static void receive_append_result(struct vxc_engine *engine, uint64_t now_ms,
     out.append_entries_result.features = FEATURE_CAPACITY;
     out.append_entries_result.capacity = CAPACITY;
     receive(engine, now_ms, &out, message->peer, vxc_slice(NULL, 0));
-    vxc_engine_check_transferee(engine, now_ms); /* G7 */
+    vxc_engine_check_transferee(engine, now_ms);
 }
 
 /* G12: the engine steps back through a follower's conflicting entries one per round trip, which
@@ -383,7 +383,8 @@ static void receive_vote_result(struct vxc_engine *engine, uint64_t now_ms,
     struct raft_message out = {.type = RAFT_REQUEST_VOTE_RESULT};
 
     if (engine->raft.state != RAFT_CANDIDATE && !VXC_PLANTED(input_late_vote_result)) {
-        return; /* libraft would read the candidate's fields of a union that holds another role's */
+        /* libraft would read candidate state from a union that now holds another role's state */
+        return;
     }
     if (engine->yielded && message->vote_result.pre_vote && message->vote_result.granted) {
         return;
@@ -434,7 +435,9 @@ static void receive_timeout_now(struct vxc_engine *engine, uint64_t now_ms,
     struct raft_message out = {.type = RAFT_TIMEOUT_NOW};
 
     if (vxc_engine_would_elect_itself(engine) && !VXC_PLANTED(g3_transfer_keeps_term)) {
-        return; /* G3: the node's own timeout elects it, in a new term */
+        /* G3: ignore TimeoutNow; a sole voter must elect itself in a new term, which its own
+         * timeout does */
+        return;
     }
     out.timeout_now.term = message->term;
     out.timeout_now.last_log_index = message->timeout_now.last_index;

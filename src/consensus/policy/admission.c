@@ -2,8 +2,8 @@
 
 #include "base/planted.h"
 
-/* The part of the log's reserve that only Raft's own entries may use. A restarted node needs one
- * before it can serve, and a new primary before it can commit and truncate. */
+/* This fraction of the log's reserved space is only for Raft's own entries. A restarted node must
+ * append one before it can serve, and a new primary before it can commit and truncate. */
 enum { ELECTION_RESERVE_DIVISOR = 4 };
 
 const struct vxc_admission_info vxc_admissions[VXC_ADMISSION_COUNT] = {
@@ -127,12 +127,12 @@ static enum vxc_admission decide_session(const struct vxc_admission_facts *facts
     if (facts->commit_failed) {
         return VXC_REJECT_DISK_FULL;
     }
-    /* Beyond its allowance, session state is ordinary growth, for which pending work may still free
-     * space. */
+    /* A session write that exceeds the space reserved for sessions is treated like any growing
+     * write. */
     return disk == VXC_SPACE_WAIT ? VXC_WAIT_STATE_COMMIT : decide_growth(facts, request);
 }
 
-/* An entry that never finds a segment would block all later ones, including deletes. */
+/* An entry too large for any log segment would block all later ones, including deletes. */
 static enum vxc_admission decide_size(const struct vxc_admission_facts *facts, uint64_t bytes)
 {
     if (facts->log.entry_max == 0 || bytes <= facts->log.entry_max) {
@@ -150,7 +150,8 @@ enum vxc_admission vxc_admission_decide(const struct vxc_admission_facts *facts,
     const enum vxc_write_class write_class = request->write_class;
     enum vxc_admission decision;
 
-    /* These checks come first, because every wait needs a quorum and a commit. */
+    /* Reject first: a delayed write could never proceed while commits fail or a quorum lacks
+     * space. */
     if (facts->commit_failed &&
         (write_class == VXC_WRITE_GROWTH || write_class == VXC_WRITE_CHECKPOINT)) {
         return VXC_REJECT_DISK_FULL;

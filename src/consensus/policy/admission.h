@@ -23,7 +23,8 @@ enum vxc_admission {
     VXC_WAIT_QUOTA,
     VXC_WAIT_COMMIT_BACKLOG,
     VXC_WAIT_WRITE_QUEUE, /* decided by the gateway; see vxc_replica_queue_space() */
-    VXC_WAIT_HANDOVER,    /* replaces a rejection; see vxc_replica_will_hand_over() */
+    /* the primary lacks space, but is about to hand its role to a member that has some */
+    VXC_WAIT_HANDOVER,
     VXC_REJECT_LOG_FULL,
     VXC_REJECT_DISK_FULL,
     VXC_REJECT_QUORUM_DISK_FULL,
@@ -67,8 +68,9 @@ struct vxc_admission_facts {
     bool backlog_full;                /* uncommitted changes are at their memory or replay limit */
     bool reclaim_pending;             /* earlier writes may still free space */
 
-    enum vxc_shortage quorum; /* the shortage of the least affected majority of the voters */
-    uint64_t quorum_growth;   /* bytes that the state has grown since that shortage began */
+    /* the worst resource shortage within the best-off majority of the voters */
+    enum vxc_shortage quorum;
+    uint64_t quorum_growth; /* bytes that the state has grown since the `quorum` shortage began */
 
     uint64_t quota_left;        /* bytes; UINT64_MAX without a quota */
     uint64_t quota_allowance;   /* bytes beyond the quota that are left for session state */

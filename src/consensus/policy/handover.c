@@ -50,7 +50,8 @@ static bool has_faster_log(const struct vxc_handover_facts *facts,
     if (!follower->is_ahead && !VXC_PLANTED(handover_trusts_idle_log)) {
         return false;
     }
-    /* This does not use the reported peak, which a recovered disk keeps while it is idle. */
+    /* Ignore the follower's reported peak log delay here: an idle disk keeps it after
+     * recovering. */
     if (facts->log_hangs && facts->behind_ms >= facts->election_timeout_ms &&
         (!follower->had_slow_log || VXC_PLANTED(handover_forgets_slow_log)) &&
         !VXC_PLANTED(handover_of_hung_log_uses_peak)) {
@@ -62,8 +63,8 @@ static bool has_faster_log(const struct vxc_handover_facts *facts,
     if (facts->log_ms >= facts->slow_ms) {
         return is_faster(log_ms, facts->log_ms);
     }
-    /* A disk that only limits the throughput needs twice the evidence, because the slowest of
-     * several similar disks holds most of the queue. */
+    /* If the primary's disk only limits throughput, require twice the duration and twice the
+     * speedup, because writes pile up at the slowest of several similar disks. */
     return (facts->impaired_ms >= facts->hang_ms || VXC_PLANTED(handover_for_throughput_early)) &&
            is_faster(log_ms, facts->log_ms / (VXC_PLANTED(handover_for_small_gain) ? 1 : 2));
 }
@@ -84,7 +85,8 @@ static bool has_faster_commits(const struct vxc_handover_facts *facts,
 static bool has_faster_apply(const struct vxc_handover_facts *facts,
                              const struct vxc_handover_follower *follower)
 {
-    /* A slow commit stops apply, and the backlog remains for a moment after the commit. */
+    /* Blame the commit for slow apply if it explains the delay: apply waits during a slow commit,
+     * and needs a moment to catch up. */
     const bool is_due_to_commit = facts->commit_ms >= facts->slow_ms &&
                                   facts->apply_ms < facts->commit_ms + facts->slow_ms &&
                                   !VXC_PLANTED(handover_blames_apply_for_commit);
@@ -93,7 +95,6 @@ static bool has_faster_apply(const struct vxc_handover_facts *facts,
                             : is_faster(follower->report.apply_ms, facts->apply_ms);
 }
 
-/* Whether the follower is free of this impairment of the primary. */
 static bool is_better(const struct vxc_handover_facts *facts,
                       const struct vxc_handover_follower *follower, enum vxc_impairment impairment)
 {

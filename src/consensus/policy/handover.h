@@ -2,7 +2,7 @@
  *
  * The role moves only to a follower whose report shows that it would do clearly better, so equally
  * degraded members keep their primary. Reports cannot show whose network is at fault. A transfer
- * for that reason is a trial, and the role does not return while a hold-off lasts.
+ * for that reason is a trial, and the role does not return during a cooldown.
  *
  *   impairment     the role moves if
  *   space          a majority has VXC_HANDOVER_HEADROOM_MIN
@@ -12,7 +12,8 @@
  *   replication    a majority is unimpaired
  *   clients        the follower that they reach is unimpaired
  *
- * The functions are pure; replica/handover.c collects their input and performs the transfer. */
+ * The functions are pure; replica/handover.c collects their input and performs the transfer.
+ */
 #ifndef VXC_CONSENSUS_POLICY_HANDOVER_H
 #define VXC_CONSENSUS_POLICY_HANDOVER_H
 
@@ -31,7 +32,7 @@ struct vxc_handover_follower {
     bool is_ahead;      /* it has stored entries that the primary has not */
     bool is_far_behind; /* it would not catch up before a transfer times out */
     bool had_slow_log;  /* it has reported a slow log within the last `slow_ms` */
-    /* more clients are stranded at this follower than the primary serves */
+    /* more clients can reach only this follower than the primary serves */
     bool has_stranded_clients;
     uint64_t match_index;
 };
@@ -41,7 +42,7 @@ struct vxc_handover_attempt {
     enum vxc_impairment reason;
     bool is_in_this_term;
     uint64_t age_ms;
-    uint64_t hold_ms; /* how long the member reports the reason */
+    uint64_t hold_ms; /* the cooldown, during which the member reports `reason` to its successor */
 };
 
 struct vxc_handover_facts {
@@ -65,7 +66,7 @@ struct vxc_handover_facts {
 /* The follower to which the primary transfers its role now; 0 = it keeps the role. */
 uint64_t vxc_handover_decide(const struct vxc_handover_facts *facts);
 
-/* The duration of the hold-off that begins with the transfer. */
+/* How long after this transfer the member avoids becoming the primary again. */
 uint64_t vxc_handover_hold_ms(const struct vxc_handover_facts *facts);
 
 /* Whether a primary without space will transfer its role if the shortage lasts. */

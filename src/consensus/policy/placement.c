@@ -60,7 +60,7 @@ static void drop_site(struct vxc_intended_topology *t, uint32_t at)
     memmove(&t->sites[at], &t->sites[at + 1], (t->site_count - at) * sizeof t->sites[0]);
 }
 
-/* ---- following the members ---- */
+/* ---- reconciling with the current members ---- */
 
 static void forget_promoted(const struct vxc_placement *p, struct vxc_intended_topology *t)
 {
@@ -87,7 +87,7 @@ static bool has_voter_in_voting_site(const struct vxc_placement *p,
     return false;
 }
 
-/* Makes the record count every voter, and then adds as many of its earlier vacancies as fit. */
+/* Recounts the voters per site in `t`, and keeps as many of its earlier vacancies as fit. */
 static void place_voters(const struct vxc_placement *p, struct vxc_intended_topology *t)
 {
     const struct vxc_intended_topology before = *t;
@@ -127,7 +127,9 @@ void vxc_placement_reconcile(const struct vxc_placement *p, struct vxc_intended_
     const uint32_t expect = expected_voters(p, &agree);
 
     if (t->voters == 0 && t->site_count > 0 && p->count == 1 && expect == 0) {
-        return; /* a restored node that runs alone, perhaps only until it gets its usual options */
+        /* keep the topology: a restored node may run alone only until it is restarted with
+         * --expect */
+        return;
     }
     if (expect != 0 && agree) {
         t->voters = expect;

@@ -25,12 +25,12 @@ struct vxc_placement {
     } members[VXC_CONFIGURATION_MEMBERS_MAX];
 };
 
-/* Updates the record for the members of a committed configuration. */
+/* Updates the intended topology to fit the members of a committed configuration. */
 void vxc_placement_reconcile(const struct vxc_placement *placement,
                              struct vxc_intended_topology *intended);
 
-/* Updates the record for a change that is about to be made to these members. `target` is the target
- * site if the change is part of a switchover, or "". */
+/* Updates the intended topology for a membership change that is about to be made. `target` is the
+ * target site if the change is part of a switchover, or "". */
 void vxc_placement_change(const struct vxc_placement *placement, enum vxc_membership_change change,
                           uint64_t id, const char *target, struct vxc_intended_topology *intended);
 

@@ -11,14 +11,14 @@ enum {
     ROW_FACTOR = 2,
     /* Pages may be half empty, and an entry may also add expiry and event rows. */
     ENTRY_FACTOR = 3,
-    /* The pages that a commit frees are reusable two commits later, and the size of a commit is
-     * checked between entries only. */
+    /* One commit may use this fraction of the available space. Pages that it frees are reusable
+     * only two commits later, and it can overshoot by an entry. */
     COMMIT_DIVISOR = 8,
-    /* The part of the reserve that a backlog may occupy. Without it, commits would become ever
-     * smaller as the disk fills. */
+    /* Uncommitted writes may occupy this fraction of the space reserved for deletes. Otherwise
+     * commits would become ever smaller as the disk fills. */
     OVERDRAFT_DIVISOR = 4,
-    /* A session value may take this fraction of the space at the end of the state file, so large
-     * ones are rejected first. */
+    /* On a nearly full disk, a large session value may use only this fraction of the state file's
+     * remaining growth. */
     SESSION_VALUE_DIVISOR = 64,
     /* The part of the unused space that dropped segments may withhold from other programs. */
     RECYCLE_DIVISOR = 8,
@@ -29,7 +29,7 @@ static uint64_t saturating_sub(uint64_t a, uint64_t b)
     return a - vxc_min_u64(a, b);
 }
 
-/* Space on the file system that the state file must leave free. */
+/* Bytes that the state file must leave free. */
 static uint64_t claimed_bytes(const struct vxc_space *space, uint64_t margin)
 {
     return saturating_sub(LOG_SEGMENTS * space->segment, space->log) + VXC_DISK_FLOOR_BYTES +
@@ -88,9 +88,9 @@ static bool fits(const struct vxc_space *space, uint64_t extra, uint64_t pending
            has_consecutive_pages(space, extra, pending, size);
 }
 
-/* Only the preallocated part of the reserve is left once another program has filled the disk.
- * Commits may have turned most of it into scattered free pages. Their copies then reuse those, so
- * the end of the file needs no margin for them. */
+/* Whether a session write fits, using part of the space reserved for deletes. Only the preallocated
+ * part counts, since another program may fill the disk. That part may consist of scattered free
+ * pages, which suffice for a commit's page copies, so no margin is kept at the end of the file. */
 static bool session_fits(const struct vxc_space *space, uint64_t pending, uint64_t size)
 {
     const uint64_t reserve = vxc_min_u64(space->state.reserve, VXC_STATE_RESERVE_MAX);
@@ -102,8 +102,8 @@ static bool session_fits(const struct vxc_space *space, uint64_t pending, uint64
             growth_limit(space, 0) >= pending + SESSION_VALUE_DIVISOR * size);
 }
 
-/* A few pinned pages count as none: freeing them would not help a full disk, and would prevent its
- * backups. */
+/* Few pinned pages are reported as 0: aborting snapshots for them would free little, and prevent
+ * backups of a full disk. */
 uint64_t vxc_space_pinned(const struct vxc_space *space)
 {
     return space->state.pinned > space->state.reserve / OVERDRAFT_DIVISOR ? space->state.pinned : 0;
@@ -136,7 +136,7 @@ enum vxc_space_verdict vxc_space_check_session(const struct vxc_space *space,
                                                const struct vxc_space_backlog *backlog,
                                                uint64_t size)
 {
-    /* The hysteresis keeps a nearly exhausted allowance from forcing a commit for every write. */
+    /* Reject slightly before the limit; otherwise every write near it would force a commit. */
     if (!session_fits(space, VXC_DISK_HYSTERESIS_BYTES, size)) {
         return VXC_SPACE_FULL;
     }
@@ -212,6 +212,7 @@ bool vxc_space_is_tight(const struct vxc_space *space)
 {
     const uint64_t usual = LOG_SEGMENTS * space->segment;
 
-    /* A long log may have taken the space that a large value needs at the end of the state file. */
+    /* If the log is unusually long, ignore free pages inside the state file: a large value needs
+     * the file to grow. */
     return (space->log > usual ? log_headroom(space) : vxc_space_headroom(space)) < usual;
 }

@@ -48,8 +48,8 @@ enum vxc_space_verdict vxc_space_check(const struct vxc_space *space,
 /* Bytes of pages that aborting the snapshots would free; 0 if they are too few to be worth it. */
 uint64_t vxc_space_pinned(const struct vxc_space *space);
 
-/* vxc_space_check() for session state, which may use a quarter of the preallocated reserve, plus
- * the part that deleting a small state cannot need. */
+/* Like vxc_space_check(), for session state. That may also use the space reserved for deletes: a
+ * quarter of it, or more if the state is too small to need the rest. */
 enum vxc_space_verdict vxc_space_check_session(const struct vxc_space *space,
                                                const struct vxc_space_backlog *backlog,
                                                uint64_t size);
@@ -66,24 +66,24 @@ uint64_t vxc_space_state_bytes(const struct vxc_space *space,
 /* Bytes by which the state can grow before writes are refused. */
 uint64_t vxc_space_headroom(const struct vxc_space *space);
 
-/* Bytes that must be deleted to regain headroom, even if a compaction returns them to the file
- * system, where the log has the first claim. */
+/* Bytes of data that must be deleted before writes are accepted again. Includes the space that the
+ * log would take first from what a compaction frees. */
 uint64_t vxc_space_shortfall(const struct vxc_space *space);
-/* Whether LMDB's map, and not the disk, limits the growth of the state. */
 bool vxc_space_is_limited_by_map(const struct vxc_space *space);
 
-/* Free bytes of the file system that writes cannot use, for vxc_store_set_claimed(). 0 if the log
- * lacks its second segment: it then needs what a compaction frees more than the state does. */
+/* Free bytes of the file system that the state file must leave unused, mainly for the log. 0 while
+ * the log lacks space for its second segment, so that a compaction can free some. */
 uint64_t vxc_space_claimed(const struct vxc_space *space);
 
 /* Bytes of pages that one commit may write. */
 uint64_t vxc_space_commit_bytes(const struct vxc_space *space);
 
-/* Bytes of trailing log that may be retained, when the log has `trailing` bytes of it now: half of
- * the space that is left after the needs of the state, the rest of the log and `wanted` more. */
+/* Limit on the log bytes retained below the base, of which there are `trailing` now: half of the
+ * disk space that is left after the state, the rest of the log and `wanted` further bytes. */
 uint64_t vxc_space_retention_max(const struct vxc_space *space, uint64_t trailing, uint64_t wanted);
 
-/* Bytes of dropped segments that may wait to be recycled; 0 long before a write is refused. */
+/* Limit on the bytes of dropped log segments kept for reuse. Reaches 0 well before the disk is
+ * full. */
 uint64_t vxc_space_recycle_max(const struct vxc_space *space);
 
 /* Whether so little space is left that the log must be kept as short as possible. */

@@ -55,15 +55,14 @@ struct vxc_time_record {
     struct vxc_clock_reading reading;
     struct vxc_stamped_entry entry;
     uint64_t primary_term; /* 0 = none */
-    /* The last command entry when the newer of primary_term and entry.term began on this node. It
-     * stays last after a crash, until an entry of that term is durable. */
+    /* The log's last command entry before the newer of primary_term and entry.term began on this
+     * node. A crash can make it the last one again, if no entry of that term is durable yet. */
     struct vxc_entry_id preceding;
 };
 
-/* Cluster time when the boot clock shows boot_ns. */
 uint64_t vxc_stamp_at(const struct vxc_stamp *stamp, uint64_t boot_ns);
 
-/* Whether the record applies to a log whose last command entry is `last`. */
+/* `last` is the log's last command entry. */
 bool vxc_time_record_applies(const struct vxc_time_record *record,
                              const struct vxc_stamped_entry *last);
 
@@ -74,7 +73,8 @@ uint64_t vxc_time_record_resume(const struct vxc_time_record *record,
                                 const struct vxc_stamped_entry *last,
                                 const struct vxc_clock_reading *now, bool trust_wall_clock);
 
-/* Whether appending `entry` at boot_ns would make a record of this boot false. */
+/* Whether appending `entry` at boot_ns would let a record of this boot overstate the cluster
+ * time. */
 bool vxc_time_record_forbids(const struct vxc_time_record *record,
                              const struct vxc_stamped_entry *entry, uint64_t boot_ns);
 

@@ -31,7 +31,8 @@ enum vxc_write_class vxc_write_class_of(const struct vxc_command *command)
     case VXC_OP_MAP_PUT:
         return vxc_slice_equal(command->name, vxc_slice_of_string(vertx_ha_map)) ? VXC_WRITE_SESSION
                                                                                  : VXC_WRITE_GROWTH;
-    /* without a name, the command only orders a session's resume in the log */
+    /* with an empty name this creates nothing; a resuming session uses it as a barrier in the
+     * log */
     case VXC_OP_NAMESPACE_ENSURE:
         return command->name.size == 0 ? VXC_WRITE_HOUSEKEEPING : VXC_WRITE_GROWTH;
     case VXC_OP_TRANSACTION:

@@ -7,7 +7,7 @@
 /* The write class of the command's operation, unless its arguments imply another. */
 enum vxc_write_class vxc_write_class_of(const struct vxc_command *command);
 
-/* Whether writes of this class grow the state, limited only by admission. */
+/* Whether only admission limits how much such writes grow the state. */
 static inline bool vxc_write_class_grows(enum vxc_write_class write_class)
 {
     return write_class == VXC_WRITE_GROWTH || write_class == VXC_WRITE_SESSION;

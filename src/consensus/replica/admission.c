@@ -27,7 +27,8 @@ static bool truncation_frees_log(const struct vxc_replica *replica, struct vxc_l
 {
     const struct vxc_replica_admission *a = &replica->admission;
 
-    /* The backoff can outlast the truncation that has resolved its error. */
+    /* log_error lasts for the whole backoff, even if a truncation has since used the recyclable
+     * segment. */
     return (log.can_recycle || (a->log_error != 0 && a->log_could_recycle)) &&
            !replica->write_behind.no_space && replica->base_retry_ms == 0;
 }
@@ -36,7 +37,7 @@ void vxc_replica_report_log_error(struct vxc_replica *replica, uint64_t primary)
 {
     if (truncation_frees_log(replica, vxc_log_space(replica->options.log)) &&
         !VXC_PLANTED(space_follower_reports_full_log)) {
-        return; /* the primary resends the entries, and its writes wait in flight */
+        return; /* no report: the truncation will free space, and the primary resends the entries */
     }
     vxc_replica_send_shortage(replica, primary, replica->admission.log_error);
 }
@@ -102,7 +103,8 @@ static void update_quorum(struct vxc_replica *replica, uint64_t now_ms)
             continue;
         }
         if (id == replica->options.node_id) {
-            reports[reachable++] = VXC_SHORTAGE_NONE; /* this node's disk is a separate input */
+            /* this node's own disk is checked separately */
+            reports[reachable++] = VXC_SHORTAGE_NONE;
         } else if (vxc_replica_is_up(replica, id)) {
             reports[reachable++] = vxc_replica_peer_shortage(vxc_replica_peer(replica, id), now_ms);
         }
@@ -143,8 +145,9 @@ static bool is_reclaim_pending(const struct vxc_replica *replica)
             has_recently_shrunk(replica, now_ms));
 }
 
-/* A wait lasts until the entries before the first waiting write are in the store, then while
- * cleared objects are being deleted or a compaction runs, and at most RECLAIM_MS longer. */
+/* Extends or ends the wait of writes for freed space. It lasts until the earlier entries are in the
+ * store, then while cleared objects are being deleted or a compaction runs, and at most RECLAIM_MS
+ * longer. */
 static void limit_reclaim_wait(struct vxc_replica *replica, uint64_t now_ms)
 {
     struct vxc_reclaim_wait *wait = &replica->admission.reclaim;
@@ -227,7 +230,8 @@ static struct vxc_admission_request make_request(const struct vxc_replica *repli
     };
 }
 
-/* A stall is counted once, however many writes wait and however often they are tried. */
+/* A period of waiting is counted once, however many writes wait and however often they are
+ * retried. */
 void vxc_replica_record_wait(struct vxc_replica *replica, enum vxc_admission decision)
 {
     struct vxc_replica_admission *a = &replica->admission;

@@ -44,7 +44,6 @@ static void commit_each(void *data, uint32_t done)
     vxc_write_behind_commit_each(&replica->write_behind);
 }
 
-/* Records that the next entry is fully applied. */
 static void mark_applied(struct vxc_replica *replica)
 {
     struct vxc_error err = {0};
@@ -76,7 +75,6 @@ static void apply_command_entry(struct vxc_replica *replica, const struct vxc_lo
     }
 }
 
-/* Whether the entry will change nothing but the cluster time. */
 static bool is_idle_tick(const struct vxc_replica *replica, const struct vxc_log_entry *entry)
 {
     struct vxc_entry_head head;
@@ -157,7 +155,8 @@ static uint64_t apply_limit(const struct vxc_replica *replica)
                            : vxc_log_durable_index(replica->options.log);
 
     if (vxc_engine_installing(replica->engine)) {
-        return 0; /* the commit index does not refer to the log on disk */
+        /* during a snapshot install, the commit index refers to the snapshot, not the local log */
+        return 0;
     }
     if (VXC_PLANTED(apply_waits_for_commit) && vxc_table_has_frozen_batch(replica->options.table)) {
         return 0;
@@ -168,8 +167,9 @@ static uint64_t apply_limit(const struct vxc_replica *replica)
     return commit < durable ? commit : durable;
 }
 
-/* A single node omits the log's durability marker after a tick: if corruption then cuts the tick
- * from the log, it loses only that time. In a cluster, other members rely on the entry. */
+/* A single node saves the extra write that records such an entry as durable: if corruption then
+ * cuts it from the log, only its timestamp is lost. In a cluster, other members rely on the
+ * entry. */
 static void note_tick(struct vxc_replica *replica, uint64_t time_ms)
 {
     vxc_write_behind_on_tick(&replica->write_behind, time_ms);
@@ -200,7 +200,7 @@ static bool after_apply(struct vxc_replica *replica, uint64_t time_ms)
     return !is_blocked_by_commit(replica);
 }
 
-/* Continues a paused entry. Reads that waited for it must see the state before any later entry. */
+/* Reads that waited for the paused entry must see the state before any later entry. */
 static void continue_entry(struct vxc_replica *replica, uint64_t time_ms)
 {
     struct vxc_error err = {0};

@@ -97,7 +97,8 @@ static void watch_state(struct vxc_replica *replica, uint64_t time_ms)
     }
 }
 
-/* After giving up the role for a slow disk, a vote would wait behind the queued entries. */
+/* Whether storing a vote would block: the log hangs, or is still writing the entries queued before
+ * a handover for a slow disk. */
 static bool is_log_stuck(const struct vxc_replica *replica)
 {
     return replica->disk.hangs || replica->handover.draining_index != 0;
@@ -135,7 +136,9 @@ bool vxc_replica_disk_blocks_message(struct vxc_replica *replica,
 
     if (replica->state_watch.hangs && message->type == VXC_PEER_ENGINE &&
         message->engine.type == VXC_ENGINE_TIMEOUT_NOW) {
-        return true; /* a primary before release 0.4.0 ignores the reports */
+        /* refuse the primary role; a primary before release 0.4.0 offers it even to an impaired
+         * follower */
+        return true;
     }
     if (!is_log_stuck(replica) && vxc_replica_now_ms(replica) >= replica->vote_retry_ms) {
         return false;

@@ -19,7 +19,7 @@ void vxc_replica_on_vote_stored(struct vxc_replica *replica, uint64_t term, uint
     struct vxc_replica_election *e = &replica->election;
     const uint64_t configured_ms = replica->options.election_timeout_ms;
     const uint64_t limit_ms = VXC_ELECTION_EXTENSION_MAX * configured_ms;
-    /* A single stall does not predict the next store. */
+    /* Use the faster of the last two vote writes, to ignore an outlier. */
     const uint64_t needed_ms = STORES_PER_ELECTION * vxc_min_u64(duration_ms, e->store_ms);
 
     /* The backoff is for slow disks of other members, which this one cannot measure. */
@@ -37,8 +37,8 @@ void vxc_replica_on_primary_known(struct vxc_replica *replica)
     vxc_engine_extend_election_timeout(replica->engine, 0);
 }
 
-/* An impaired member gives the others a head start of one timeout. It cannot wait longer, because
- * all may be impaired, or only its log may be able to win. */
+/* An impaired member skips one election timeout, so that a healthy one can win. It skips no more,
+ * because all may be impaired, or it may have the only up-to-date log. */
 static bool try_abstain(struct vxc_replica *replica, uint64_t time_ms)
 {
     struct vxc_replica_election *e = &replica->election;
@@ -56,8 +56,9 @@ static bool try_abstain(struct vxc_replica *replica, uint64_t time_ms)
 
 void vxc_replica_on_engine_timeout(struct vxc_replica *replica, uint64_t time_ms)
 {
-    /* G15: the candidate would raise the term at every timeout, even if it cannot win. That resets
-     * the timers of members that can, and deposes a primary. A new engine uses the pre-vote. */
+    /* G15: libraft skips the pre-vote when a candidate retries, so the term would rise at every
+     * timeout, disrupting other candidates and any primary. A restarted engine begins with the
+     * pre-vote again. */
     if (vxc_engine_is_past_pre_vote(replica->engine) && !VXC_PLANTED(g15_pre_vote_skipped)) {
         vxc_replica_restart_engine(replica);
         vxc_engine_campaign(replica->engine, time_ms);

@@ -70,8 +70,8 @@ static void measure(struct vxc_replica *replica, uint64_t step_ms)
     vxc_delay_update(&f->apply, step_ms, vxc_min_u64(committed, durable), replica->applied_index);
     vxc_delay_update(&f->commit, step_ms, write_behind->committed.index + is_committing,
                      write_behind->committed.index);
-    /* Commits keep their peak: a fast one may merely be small, and a slow one blocks no light
-     * writer. */
+    /* The peak commit delay is not dropped early: a fast commit may merely be small, and a slow one
+     * does not block light writers. */
     if (!VXC_PLANTED(fitness_keeps_log_peak)) {
         vxc_delay_note_recovery(&f->log, step_ms);
     }
@@ -129,7 +129,8 @@ static bool has_slow_state(const struct vxc_replica *replica)
 static bool has_slow_replication(const struct vxc_replica *replica)
 {
     const struct vxc_replica_fitness *f = &replica->fitness;
-    /* A late entry does not end the impairment; only a timely one does. */
+    /* Once impaired, also count the last completed entry's delay: only a fast entry ends the
+     * impairment. */
     const uint64_t delay_ms =
         f->impairment == VXC_IMPAIRED_REPLICATION && !VXC_PLANTED(fitness_late_entry_is_recovery)
             ? vxc_delay_current_ms(&f->quorum)

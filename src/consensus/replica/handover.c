@@ -186,7 +186,8 @@ static void begin_handover(struct vxc_replica *replica, uint64_t now_ms)
         .hold_ms = vxc_handover_hold_ms(&facts),
     };
     if (vxc_engine_can_submit(replica->engine)) {
-        (void)vxc_engine_transfer(replica->engine, now_ms, transferee); /* a failure times out */
+        /* the result is ignored: continue_handover() times out a failed transfer */
+        (void)vxc_engine_transfer(replica->engine, now_ms, transferee);
     }
     vxc_logger_event(replica->options.logger, VXC_LOGGED_PRIMARY_GIVES_UP,
                      "heir=%" PRIu64 " impairment=%s; this node cannot serve: %s", transferee,
@@ -218,7 +219,8 @@ void vxc_replica_hand_over(struct vxc_replica *replica, uint64_t now_ms)
     if (replica->restart_engine) {
         return;
     }
-    /* An impairment outlasts its symptom, but only a current symptom starts a transfer. */
+    /* An impairment stays set briefly after its cause is gone. Start a transfer only if the cause
+     * was seen in this turn. */
     if (replica->handover.transferee == 0 && replica->role == VXC_ENGINE_LEADER &&
         (replica->fitness.symptom_ms == now_ms || VXC_PLANTED(handover_after_recovery))) {
         begin_handover(replica, now_ms);

@@ -23,7 +23,7 @@
  *   sites/epoch.c       messages of other epochs
  *   sites/sites.c       sites in unapplied entries
  *   sites/switchover.c  switchover
- *   sites/failover.c, sites/promise.c, sites/adopt.c   failover
+ *   sites/failover.c, sites/promise.c, sites/log_copy.c   failover
  */
 #ifndef VXC_CONSENSUS_REPLICA_INTERNAL_H
 #define VXC_CONSENSUS_REPLICA_INTERNAL_H
@@ -83,7 +83,7 @@ struct vxc_survey_response {
     /* the member's first response; its log may have grown since */
     struct vxc_peer_survey_result first;
     bool was_source;
-    const char *failure; /* why the member's log could not be adopted */
+    const char *failure; /* why the member's log could not be copied */
 };
 
 struct vxc_adoption {
@@ -91,8 +91,8 @@ struct vxc_adoption {
     struct vxc_peer_survey_result goal; /* the end of the source's log */
     uint64_t index;                     /* the entries after this one are requested */
     uint64_t progress_ms, due_ms;
-    uint64_t raised_term; /* the last term stored for adopted entries */
-    bool is_done;         /* finished before the goal, as in a dry run */
+    uint64_t raised_term; /* the last term stored as this node's vote because of copied entries */
+    bool is_done;         /* the copy has stopped short of `goal`, as in a dry run */
     const char *failure;
 };
 
@@ -104,19 +104,20 @@ enum vxc_failover_phase {
 };
 
 struct vxc_replica_failover {
-    /* as a member */
+    /* ---- state of any member ---- */
     bool has_primary_contact;
     uint64_t primary_contact_ms;
     uint64_t reserved_for, reserved_until_ms;
 
-    /* as the coordinator */
+    /* ---- state of the failover's coordinator ---- */
     enum vxc_failover_phase phase;
     uint32_t flags;
     uint64_t phase_ms, due_ms;
-    uint64_t nonce;             /* a survey's `attempt` is this plus its send time */
-    bool overtaken;             /* a member has entered a newer epoch */
-    uint32_t expected_promises; /* promises expected, according to the survey */
-    uint64_t first_writer;      /* the member that writes the epoch's first entries */
+    uint64_t nonce; /* a poll's `attempt` is this plus its send time */
+    bool overtaken; /* a member has entered a newer epoch */
+    /* members expected to vote for the new epoch's term, according to the poll */
+    uint32_t expected_promises;
+    uint64_t first_writer; /* the member that writes the epoch's first entries */
     struct vxc_peer_failover request;
     struct vxc_adoption adoption;
     uint32_t response_count;
@@ -145,17 +146,17 @@ struct vxc_replica_peer {
     bool lost_log;              /* already logged that the entries it needs are gone */
     uint64_t probed_round;      /* round of the last probe sent */
     uint64_t answered_round;    /* highest round answered in this node's term */
-    uint32_t probes_unanswered; /* includes lost probes, until the newest is answered */
+    uint32_t probes_unanswered; /* probes in flight; lost ones count until the newest is answered */
     struct vxc_lag_bound lag;
     uint32_t round_trip_ms; /* as reported by the peer; 0 = unknown */
-    uint64_t lag_round;     /* the read round that lag_result waits for; 0 = none */
+    /* `lag_result` is sent once a quorum confirms this ReadIndex round; 0 = none */
+    uint64_t lag_round;
     struct vxc_peer_lag_result lag_result;
     struct vxc_peer_report report; /* valid only in report.term */
     uint64_t slow_log_ms;          /* when the peer last reported a slow log */
     uint64_t urgent_ms;            /* when the last urgent message was sent */
 };
 
-/* When this follower last sent reports to the primary. */
 struct vxc_replica_contact {
     uint64_t term, reported_ms, padded_ms;
 };
@@ -163,9 +164,10 @@ struct vxc_replica_contact {
 struct vxc_replica_fitness {
     struct vxc_delay log, quorum, apply, commit;
     uint64_t largest_index, largest_size; /* the entry in flight with the largest commands */
-    uint32_t served, stranded;            /* see vxc_replica_note_clients() */
-    uint64_t stranded_term;               /* the term in which `stranded` was counted */
-    struct vxc_episode slow_votes;        /* slow stores of a vote, which count as a slow log */
+    /* clients that reach this primary, and clients that reach only this follower */
+    uint32_t served, stranded;
+    uint64_t stranded_term;        /* the term in which `stranded` was counted */
+    struct vxc_episode slow_votes; /* slow stores of a vote, which count as a slow log */
     bool is_stopping;
     enum vxc_impairment impairment;
     uint64_t impaired_ms; /* duration of the impairment */
@@ -178,13 +180,15 @@ struct vxc_replica_handover {
     uint64_t term, begun_ms;
     uint64_t transferee; /* 0 = the attempt has ended */
     enum vxc_impairment reason;
-    uint64_t hold_ms;        /* how long the node reports the reason */
-    uint64_t draining_index; /* no vote is stored until this entry is durable; 0 = none */
+    uint64_t hold_ms; /* the cooldown, during which the node reports `reason` to its successor */
+    /* after stepping down for a slow disk, no vote is stored until this entry is durable; 0 =
+     * none */
+    uint64_t draining_index;
 };
 
 struct vxc_replica_election {
     uint64_t store_ms; /* how long storing the last vote took */
-    /* counted since a primary was last known */
+    /* `terms` and the fields below restart from zero once a primary is known */
     uint64_t terms;
     uint64_t backoff_ms;
     bool has_abstained;
@@ -200,7 +204,7 @@ struct vxc_replica_space {
     bool known; /* false if the store cannot measure; only failed writes are then noticed */
     uint64_t measured_ms, measured_index;
     bool ample;            /* writes need no individual space check */
-    bool tight;            /* space is so low that no trailing log is kept */
+    bool tight;            /* space is so low that no log is kept below the base */
     bool trims_early;      /* commit and sync now, so that a short log can drop a segment */
     bool shrinking;        /* many absent rows are being deleted, or the file is being compacted */
     uint64_t live_peak;    /* largest size of the state since shrunk_ms, in bytes */
@@ -230,10 +234,11 @@ struct vxc_replica_admission {
     uint64_t reports_until_ms; /* when the last report of any peer expires */
     struct vxc_reclaim_wait reclaim;
     uint64_t quota_in_flight;
-    /* Baselines for the allowances of session state, in bytes; 0 = not yet known. */
-    uint64_t quorum_base; /* the smallest state size during the quorum's shortage */
+    /* Sizes in bytes from which the extra growth allowed to session state is measured; 0 = not yet
+     * known. */
+    uint64_t quorum_base; /* the smallest state size since a quorum began to lack space */
     uint64_t quota_base;  /* the quota, or the lowest usage if usage has always exceeded it */
-    /* bit sets of the wait reasons in this turn and the previous one */
+    /* bit sets of the reasons for which writes waited in this turn and the previous one */
     uint32_t stalls, previous_stalls;
     uint64_t totals[VXC_ADMISSION_COUNT];
 };
@@ -265,7 +270,7 @@ struct vxc_replica_time {
     struct vxc_time_record record;          /* the latest record; its write may be incomplete */
     struct vxc_time_record previous_record; /* may still be the stored record after a crash */
     bool is_storing;                        /* the write of `record` is incomplete */
-    uint64_t checked_ns;                    /* boot clock, at the last check for a pause */
+    uint64_t checked_ns; /* boot clock, at the last check for a pause of the process */
 
     /* primary only, in cluster time */
     uint64_t term_began_ms;
@@ -287,7 +292,8 @@ struct vxc_replica_change {
 struct vxc_replica_topology {
     uint64_t term; /* the term as primary for which the other fields are valid */
     struct vxc_intended_topology intended;
-    struct vxc_intended_topology proposed; /* counts as written until retry_ms */
+    /* the last topology proposed; assumed to be in flight until retry_ms */
+    struct vxc_intended_topology proposed;
     uint64_t retry_ms;
     uint64_t due_ms;
 };
@@ -295,20 +301,22 @@ struct vxc_replica_topology {
 struct vxc_replica_reclaim {
     uint64_t term;        /* the term as primary for which the other fields are valid */
     uint64_t budget_rows; /* rows that may be removed before the next checkpoint */
-    uint64_t earned_rows; /* rows that writes have added to the budget since the last proposal */
-    uint64_t period_rows; /* rows added since period_ms */
+    /* rows that client writes have added to budget_rows since the last removal was proposed */
+    uint64_t earned_rows;
+    uint64_t period_rows; /* rows added to budget_rows since period_ms */
     uint64_t period_ms;
     uint64_t window_batches;
-    uint64_t expiring_index;             /* the last entry without VXC_ENTRY_HOLDS_EXPIRY */
-    uint64_t examined_rows, stalled_us;  /* cost of expiry; halved every period */
+    uint64_t expiring_index; /* the last submitted entry that may examine expiry deadlines */
+    /* rows examined by expiry, and its disk waits; halved periodically */
+    uint64_t examined_rows, stalled_us;
     struct vxc_reclaim_stats last_stats; /* at the last budget update */
-    uint64_t credited_commands;          /* commands already credited to the budget */
+    uint64_t credited_commands;          /* client commands already counted toward budget_rows */
     uint64_t proposed_index;             /* entry of the last EXPIRE or RECLAIM command */
     uint64_t retry_ms;                   /* no proposal before this time, after a rejection */
     uint64_t checkpoint_index;           /* the awaited checkpoint; 0 = none */
     uint64_t checkpoint_ms;              /* when that checkpoint was proposed */
     uint64_t missed_index; /* the last checkpoint that a follower did not commit in time */
-    uint64_t refill_ms;    /* when the next window starts; 0 = not scheduled */
+    uint64_t refill_ms;    /* when budget_rows is next refilled; 0 = not scheduled */
 };
 
 struct vxc_replica {
@@ -332,7 +340,7 @@ struct vxc_replica {
     uint64_t bootstrap_index; /* entry of the BOOTSTRAP command; 0 = not proposed */
     bool ready;               /* see vxc_replica_is_ready() */
 
-    /* apply */
+    /* ---- applying entries ---- */
     uint64_t applied_index; /* the last fully applied entry */
     /* entries up to here may be on disk only: they were recovered, or released to save memory */
     uint64_t disk_only_index;
@@ -362,7 +370,7 @@ struct vxc_replica {
     uint64_t vote_retry_ms; /* when to retry storing a vote; 0 = no failure */
     bool restart_engine;    /* the engine's state differs from what the disk could store */
 
-    /* availability */
+    /* ---- detection of hung disks and other impairments ---- */
     struct vxc_disk_watch state_watch;
     struct vxc_replica_fitness fitness;
     struct vxc_replica_contact contact;
@@ -380,7 +388,8 @@ struct vxc_replica {
     struct vxc_replica_topology topology;
     struct vxc_buffer outgoing; /* payloads read from disk for the last outgoing append */
     struct vxc_engine_entry outgoing_entries[VXC_PEER_ENTRIES_MAX];
-    uint64_t held_index;  /* the log keeps the entries after this one; UINT64_MAX = no hold */
+    /* the log keeps the entries after this one for a snapshot transfer; UINT64_MAX = none */
+    uint64_t held_index;
     bool install_pending; /* on_install has yet to be called */
     uint64_t install_from;
     struct vxc_log_base install; /* its configuration points into install_configuration */
@@ -393,9 +402,9 @@ struct vxc_replica {
     bool diverged;
 
     /* checkpoints */
-    uint64_t digest_sent_index;         /* the last checkpoint whose digest was sent */
-    uint64_t checkpoint_ms;             /* when the primary proposes the next checkpoint */
-    uint64_t changed_index;             /* the last applied entry that was more than a tick */
+    uint64_t digest_sent_index; /* the last checkpoint whose digest was sent */
+    uint64_t checkpoint_ms;     /* when the primary proposes the next checkpoint */
+    uint64_t changed_index;     /* the last applied entry that changed more than the cluster time */
     uint64_t proposed_checkpoint_index; /* entry of the last checkpoint that this node proposed */
 
     uint64_t turns_total, entries_total, commands_total;
@@ -431,7 +440,7 @@ void vxc_replica_on_lag(struct vxc_replica *replica, struct vxc_replica_peer *pe
                         const struct vxc_peer_lag *request);
 void vxc_replica_on_lag_result(struct vxc_replica *replica,
                                const struct vxc_peer_lag_result *result);
-/* Call when `term` has had a primary: discards a lag measured in an older epoch. */
+/* Call once `term` is known to have had a primary: discards a lag measured in an older epoch. */
 void vxc_replica_discard_older_lag(struct vxc_replica *replica, uint64_t term);
 /* Call when a quorum has confirmed this read round. */
 void vxc_replica_respond_to_lag_requests(struct vxc_replica *replica, uint64_t round);
@@ -445,14 +454,14 @@ int vxc_replica_check_epoch(struct vxc_replica *replica, const struct vxc_engine
 /* Removes the entries from `index` on in favor of a log that ends in `term`. Entries of another
  * epoch are passed to on_discard first. VXC_ENOSPC and VXC_ENOMEM leave the log unchanged. */
 int vxc_replica_truncate(struct vxc_replica *replica, uint64_t index, uint64_t term);
-/* The newest epoch of which the log has a configuration. */
 uint64_t vxc_replica_configured_epoch(const struct vxc_replica *replica);
-/* Whether the term's epoch is newer than the configured one. The node must not campaign then,
- * because it would ask the old voters. */
+/* Whether the node's term belongs to an epoch whose configuration is not in its log yet. It must
+ * not campaign then, because it would ask the old voters. */
 bool vxc_replica_is_between_epochs(const struct vxc_replica *replica);
-/* The configured epoch, or the one before it while the log has no entry of its first primary. */
+/* The newest epoch for which the log has both the configuration and an entry of an elected
+ * primary. */
 uint64_t vxc_replica_elected_epoch(const struct vxc_replica *replica);
-/* Whether the term's epoch is newer than vxc_replica_elected_epoch(). */
+/* Whether the node's term belongs to an epoch that has had no primary, according to its log. */
 bool vxc_replica_failover_is_incomplete(const struct vxc_replica *replica);
 uint64_t vxc_replica_last_term(const struct vxc_replica *replica);
 bool vxc_replica_share_site(const struct vxc_replica *replica, uint64_t a, uint64_t b);
@@ -486,11 +495,11 @@ void vxc_replica_abort_failover(struct vxc_replica *replica);
 bool vxc_survey_is_more_recent(const struct vxc_peer_survey_result *a,
                                const struct vxc_peer_survey_result *b);
 
-/* ---- sites/adopt.c ---- */
+/* ---- sites/log_copy.c ---- */
 
 void vxc_replica_begin_adoption(struct vxc_replica *replica,
                                 const struct vxc_survey_response *source);
-/* 0: complete; VXC_EBUSY: in progress; VXC_ECONFLICT: adoption.failure has the reason. */
+/* 0: complete; VXC_EBUSY: in progress; VXC_ECONFLICT: log_copy.failure has the reason. */
 int vxc_replica_continue_adoption(struct vxc_replica *replica, uint64_t now_ms);
 void vxc_replica_on_log_entries(struct vxc_replica *replica, uint64_t id,
                                 const struct vxc_engine_message *m);
@@ -524,13 +533,11 @@ uint64_t vxc_replica_trailing_bytes(const struct vxc_replica *replica);
  * left. */
 bool vxc_replica_apply_committed(struct vxc_replica *replica);
 
-/* The last entry that is applied or paused. It is committed, and its commands may be
- * acknowledged. */
+/* The last entry that is applied, or partly applied and paused. It is committed, and its commands
+ * may be acknowledged. */
 uint64_t vxc_replica_applied_or_paused_index(const struct vxc_replica *replica);
-/* Completes a paused entry without regard to the work limit. */
 void vxc_replica_finish_entry(struct vxc_replica *replica);
 
-/* Routes the state machine's results and events to the replica. */
 void vxc_replica_install_fsm_hooks(struct vxc_replica *replica);
 
 /* Sends the digest of a finished checkpoint to the peers, and compares it with theirs. */
@@ -562,7 +569,8 @@ void vxc_replica_fail_all(struct vxc_replica *replica, int open_code);
 
 /* Whether the member has sent a message within an election timeout. */
 bool vxc_replica_is_up(const struct vxc_replica *replica, uint64_t id);
-/* Whether the member is up and has responded to the roll call, if one is in progress. */
+/* Whether the member is up and, if a membership change is waiting for a liveness probe, has
+ * answered it. */
 bool vxc_replica_passes_roll_call(const struct vxc_replica *replica, uint64_t id);
 /* 0 if a membership change may begin. */
 int vxc_replica_check_change_allowed(const struct vxc_replica *replica, struct vxc_error *err);
@@ -570,8 +578,8 @@ int vxc_replica_check_change_allowed(const struct vxc_replica *replica, struct v
 int vxc_replica_change_members(struct vxc_replica *replica, enum vxc_membership_change kind,
                                uint64_t id, const char *target, struct vxc_proposal *proposal,
                                struct vxc_error *err);
-/* Once per turn: submits or refuses a change that awaits its roll call. Returns ms until the next
- * call. */
+/* Once per turn: submits or refuses a membership change that waits for its liveness probes. Returns
+ * ms until the next call. */
 uint64_t vxc_replica_continue_roll_call(struct vxc_replica *replica, uint64_t now_ms);
 void vxc_replica_on_configuration_applied(struct vxc_replica *replica,
                                           const struct vxc_log_entry *entry);
@@ -660,7 +668,7 @@ bool vxc_replica_lacks_space(const struct vxc_replica *replica); /* on disk or i
 /* Records that this primary has submitted an entry whose commands have this average size. */
 void vxc_replica_note_entry(struct vxc_replica *replica, uint64_t index, uint64_t command_size);
 struct vxc_peer_report vxc_replica_report(const struct vxc_replica *replica);
-/* A stage with at least this delay impairs the member. */
+/* The delay of the log, quorum, apply or commit from which the member counts as impaired. */
 uint64_t vxc_replica_slow_ms(const struct vxc_replica *replica);
 /* How long recent commits to the state file have taken. */
 uint64_t vxc_replica_commit_ms(const struct vxc_replica *replica);
@@ -674,7 +682,8 @@ bool vxc_replica_has_stranded_clients(const struct vxc_replica *replica,
 void vxc_replica_hand_over(struct vxc_replica *replica, uint64_t now_ms);
 /* Whether this primary lacks space, and will transfer its role if that lasts. */
 bool vxc_replica_will_hand_over(const struct vxc_replica *replica);
-/* The impairment for which this node gave up the primary role, while the hold-off lasts. */
+/* The impairment for which this node gave up the primary role; VXC_UNIMPAIRED after the
+ * cooldown. */
 enum vxc_impairment vxc_replica_resigned_for(const struct vxc_replica *replica);
 
 /* ---- election.c ---- */
@@ -697,7 +706,7 @@ enum vxc_admission vxc_replica_admit(struct vxc_replica *replica, const struct v
 /* Whether the log has space for an entry. Records a wait, but not a rejection. */
 enum vxc_admission vxc_replica_admit_entry(struct vxc_replica *replica,
                                            enum vxc_write_class write_class, uint64_t size);
-/* Counts a stall, and starts the work that it waits for. */
+/* Records that a write waits for this reason, and starts the work that ends the wait. */
 void vxc_replica_record_wait(struct vxc_replica *replica, enum vxc_admission decision);
 /* Suspends appends briefly after VXC_ENOSPC or VXC_ENOMEM. A follower reports the error. */
 void vxc_replica_back_off(struct vxc_replica *replica, int error);
@@ -713,7 +722,6 @@ static inline bool vxc_replica_log_is_blocked(const struct vxc_replica *replica)
     return replica->admission.log_error != 0 && !replica->admission.log_accepts_removals;
 }
 
-/* Whether a write is waiting for this reason. */
 static inline bool vxc_replica_is_stalled(const struct vxc_replica *replica,
                                           enum vxc_admission wait)
 {
@@ -726,8 +734,8 @@ static inline bool vxc_replica_is_stalled(const struct vxc_replica *replica,
 bool vxc_replica_needs_held_space(const struct vxc_replica *replica);
 /* Measures the disk space and acts on it. Returns ms until the next call. */
 uint64_t vxc_replica_watch_space(struct vxc_replica *replica, uint64_t now_ms);
-/* Starts growing a small node's log segments to fit the largest entry, and its reserve to the full
- * size. */
+/* Starts growing the log segments from their small initial size to fit the largest entry, and the
+ * space reserved for deletes to its full size. */
 void vxc_replica_grow_storage(struct vxc_replica *replica);
 /* Whether the log drops every segment as early as possible. */
 bool vxc_replica_keeps_log_short(const struct vxc_replica *replica);
@@ -770,8 +778,8 @@ void vxc_replica_init_retention(struct vxc_replica *replica);
 uint64_t vxc_replica_retain_index(const struct vxc_replica *replica);
 /* Bytes of trailing log to retain, with the log's base at this index. */
 uint64_t vxc_replica_retention_bytes(const struct vxc_replica *replica, uint64_t base_index);
-/* Records the retention index in case the primary changes, and logs remote standbys whose entries
- * are gone. */
+/* Saves the oldest index that members need, for use after a change of primary. Logs remote standbys
+ * whose entries are gone. */
 void vxc_replica_check_retention(struct vxc_replica *replica);
 
 /* ---- peers.c ---- */

@@ -60,7 +60,7 @@ static void check_engine(const struct vxc_replica *replica)
     vxc_check(vxc_engine_voted_for(engine) == replica->vote.voted_for);
     vxc_check(role != VXC_ENGINE_LEADER || replica->vote.voted_for == replica->options.node_id);
 
-    /* A node that has promised an epoch would ask the voters of the previous one. */
+    /* A node must not campaign in a new epoch before it has that epoch's configuration. */
     vxc_check(role == VXC_ENGINE_FOLLOWER || !vxc_replica_is_between_epochs(replica));
 
     /* A deposed primary must stop serving reads. */
@@ -193,7 +193,7 @@ static void check_peer(const struct vxc_replica *replica, const struct vxc_repli
     vxc_check(peer->answered_round < replica->reads.next_round);
     vxc_check(peer->outbox.count <= VXC_OUTBOX_MESSAGES_MAX);
 
-    /* Bytes that belong to no part would keep the window closed forever. */
+    /* The flow's byte count must equal the sum of its parts, or it could block sending forever. */
     vxc_check(flow->count <= VXC_FLOW_PARTS_MAX);
     for (uint32_t i = 0; i < flow->count; i++) {
         bytes += flow->parts[(flow->head + i) % VXC_FLOW_PARTS_MAX].bytes;

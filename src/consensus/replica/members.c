@@ -1,10 +1,11 @@
 /* Membership changes.
  *
  * A member that has just failed still counts as reachable for an election timeout, and a quorum
- * that depends on it stops the cluster. A change of the voters therefore waits for a *roll call*:
- * the primary probes all members, and checks the change again with those that have responded. It
- * is submitted as soon as they suffice, and refused after an election timeout unless a member's
- * response is merely delayed. */
+ * that depends on it stops the cluster. A change of the voters therefore waits for a liveness
+ * check: the primary probes all members, and checks the change again with those that have
+ * responded. It is submitted as soon as they suffice, and refused after an election timeout unless
+ * a member's response is merely delayed.
+ */
 #include "consensus/replica/internal.h"
 
 #include "base/minmax.h"
@@ -99,7 +100,6 @@ int vxc_replica_check_change_allowed(const struct vxc_replica *replica, struct v
     return 0;
 }
 
-/* Computes the configuration that replica->change leads to, or returns why it is refused. */
 static int plan_change(struct vxc_replica *replica, struct vxc_configuration *next,
                        struct vxc_error *err)
 {
@@ -166,7 +166,7 @@ static void probe_members(struct vxc_replica *replica)
                                                                         .term = replica->term}});
 }
 
-/* Adding or removing a standby needs no roll call, because the quorum is unchanged. */
+/* Adding or removing a standby needs no liveness check, because the quorum is unchanged. */
 static int begin_change(struct vxc_replica *replica, struct vxc_error *err)
 {
     struct vxc_replica_change *change = &replica->change;
@@ -218,8 +218,8 @@ static void finish_change(struct vxc_replica *replica, const struct vxc_result *
     }
 }
 
-/* On a lossy link a probe waits behind retransmitted entries, although its member still sends
- * messages. That member gets as much extra time as it may lag for a promotion. */
+/* A member that still sends messages but has not answered the probe gets VXC_PROMOTION_LAG_MS_MAX
+ * more: on a lossy link, the probe waits behind retransmitted entries. */
 static uint64_t roll_call_deadline_ms(const struct vxc_replica *replica)
 {
     struct vxc_configuration newest;

@@ -194,8 +194,7 @@ void vxc_replica_send(void *data, const struct vxc_engine_message *message)
                              (struct vxc_peer_message){.type = VXC_PEER_ENGINE, .engine = sent});
 }
 
-/* Whether a queued append is still valid. The term may have changed, or the log been trimmed or
- * truncated. */
+/* The term may have changed since the append was queued, or the log been trimmed or truncated. */
 static bool is_append_current(const struct vxc_replica *replica,
                               const struct vxc_engine_message *append)
 {
@@ -208,8 +207,9 @@ static bool is_append_current(const struct vxc_replica *replica,
            (prev == 0 || vxc_log_term(log, prev) == append->append.prev_term);
 }
 
-/* A configuration with one voter must first be durable on that voter. If a crash left it only on
- * the demoted one, that node would neither campaign nor vote for this node's shorter log. */
+/* A configuration that makes this node the only voter is sent only once it is durable here. If a
+ * crash left it only on the demoted peer, that peer would neither campaign nor vote for this node's
+ * shorter log. */
 static bool can_send(const struct vxc_replica *replica, uint64_t index, bool may_block)
 {
     const struct vxc_log *log = replica->options.log;
@@ -291,7 +291,8 @@ static void fill_append(struct vxc_replica *replica, struct vxc_replica_peer *pe
     message->engine.append.entries = replica->outgoing_entries;
     vxc_flow_on_sent(&peer->flow, first->append.prev_index + count, bytes);
     if (vxc_flow_is_stalled(&peer->flow, first->term, first->append.prev_index)) {
-        /* Less than a heartbeat, so that the engine's next heartbeat is not dropped. */
+        /* Retry after half a heartbeat, so that the throttle does not drop the engine's next
+         * heartbeat. */
         peer->flow.stall.retry_ms = vxc_replica_now_ms(replica) + replica->options.heartbeat_ms / 2;
     }
     if (count == first->append.count) {
@@ -386,7 +387,6 @@ bool vxc_replica_next_message(struct vxc_replica *replica, uint64_t id, size_t b
     return false;
 }
 
-/* Discards the queued messages and forgets those in flight. */
 static void reset_stream(struct vxc_replica_peer *peer)
 {
     vxc_outbox_clear(&peer->outbox);
@@ -490,7 +490,8 @@ static int handle_engine_message(struct vxc_replica *replica,
     }
     if (engine.type == VXC_ENGINE_APPEND &&
         vxc_log_memory_bytes(replica->options.log) > 2 * replica->options.budget->inflight) {
-        /* drop the entries of a primary that has more memory than this node */
+        /* too many entries are in memory (the primary's budget may be larger): treat it as a
+         * heartbeat */
         engine.append.count = 0;
     }
     if (engine.type == VXC_ENGINE_APPEND && engine.append.count > 0) {

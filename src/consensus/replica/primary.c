@@ -63,8 +63,8 @@ static int submit_open_entry(struct vxc_replica *replica, const struct vxc_engin
     return rv;
 }
 
-/* Submits the open entry if admission still accepts it. The log may have run out of space since its
- * commands were accepted. */
+/* Admission is checked again: the log may have run out of space since the commands were
+ * accepted. */
 static enum vxc_admission submit_proposals(struct vxc_replica *replica,
                                            const struct vxc_engine_next_entry *next)
 {
@@ -131,7 +131,7 @@ int vxc_replica_propose(struct vxc_replica *replica, const struct vxc_command *c
     return vxc_proposals_add(&replica->proposals, command, proposal);
 }
 
-/* Whether all of the log's write slots are in flight. The open entry then keeps collecting. */
+/* While this is true, the open entry keeps collecting commands. */
 static bool log_slots_are_busy(const struct vxc_replica *replica)
 {
     return replica->flushes >= VXC_LOG_INFLIGHT_MAX &&
@@ -342,7 +342,7 @@ void vxc_replica_update_role(struct vxc_replica *replica)
         begin_term(replica, term);
     }
     if (!is_primary && leader != 0) {
-        /* a follower never becomes ready, so its replay ends here */
+        /* startup replay ends here for a follower; for a primary, when it becomes ready */
         replica->write_behind.replaying = false;
     }
     replica->role_reported = true;

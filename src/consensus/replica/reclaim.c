@@ -15,14 +15,16 @@
 
 enum {
     WORK_PER_ROW = 16, /* units of apply work, so that a batch takes about one turn */
-    BATCHES_MAX = 64,  /* per window and in flight; a larger commit saves few page writes */
-    /* the window doubles if a commit is faster than this, and otherwise halves */
+    /* removal batches per checkpoint, and in flight; a larger commit saves few page writes */
+    BATCHES_MAX = 64,
+    /* removals per checkpoint double if a commit is faster than this, and otherwise halve */
     COMMIT_MS_SLOW = 1000,
     /* A voter that takes longer is not awaited again until it has committed that checkpoint. */
     COMMIT_MS_MAX = 5000,
-    /* this many commands earn one row, because any load also slows the checkpoints */
+    /* this many client commands allow one more removal, because any load also slows the
+     * checkpoints */
     COMMANDS_PER_ROW = 8,
-    CREDIT_MS = 500, /* budget earned by writes is kept for one to two such periods */
+    CREDIT_MS = 500, /* removal budget added by writes stays valid for one to two such periods */
     RETRY_MS = 100,
     STALL_US_MAX =
         50000, /* how long a write may wait behind expired rows that are read from disk */
@@ -38,8 +40,8 @@ static uint64_t batch_rows(const struct vxc_replica *replica)
     return vxc_min_u64(VXC_REAP_ROWS_PER_ENTRY, replica->options.apply_work / WORK_PER_ROW + 1);
 }
 
-/* The rows that can be read within STALL_US_MAX. Their cost is unknown at first, so a node that has
- * been waiting for its disk starts with a few. */
+/* The expired rows that can be read from disk within STALL_US_MAX. Their cost is unknown at first,
+ * so a node that has been waiting for its disk starts with a few. */
 static uint64_t readable_rows(const struct vxc_replica *replica)
 {
     const struct vxc_replica_reclaim *e = &replica->reclaim;
@@ -52,7 +54,7 @@ static uint64_t readable_rows(const struct vxc_replica *replica)
                        VXC_REAP_ROWS_PER_ENTRY / VXC_EXPIRY_SLOW_DIVISOR);
 }
 
-/* The window size, reduced to what memory and disk space permit. A removal changes two rows. */
+/* Limited by memory and disk space. A removal changes two rows. */
 static uint64_t window_rows(const struct vxc_replica *replica)
 {
     uint64_t rows = replica->reclaim.window_batches * batch_rows(replica);
@@ -87,8 +89,8 @@ static void update_budget(struct vxc_replica *replica, uint64_t now_ms)
     e->budget_rows -= vxc_min_u64(e->budget_rows, now.removed - e->last_stats.removed);
     e->earned_rows += earned;
     e->credited_commands += share * COMMANDS_PER_ROW;
-    /* A steady load needs no checkpoints, but a bulk load must not accumulate budget for its own
-     * expiry. */
+    /* Keep only recently added budget: enough for a steady load, but a bulk load must not save up
+     * budget and then expire all at once. */
     if (now_ms - e->period_ms >= CREDIT_MS) {
         const uint64_t periods = vxc_min_u64((now_ms - e->period_ms) / CREDIT_MS, 63);
         const uint64_t recent = periods == 1 ? e->period_rows : 0;
@@ -175,7 +177,8 @@ static void remove_backlog(struct vxc_replica *replica, uint64_t now_ms)
     vxc_fsm_plan_reclaim(replica->options.fsm, rows, replica, propose_batch);
     if (rows == budget && rows < backlog_rows(replica) && e->checkpoint_index == 0 &&
         e->refill_ms == 0) {
-        /* Unlike CHECKPOINT, this is accepted on a full disk. */
+        /* This EXPIRE command acts as a checkpoint, but unlike CHECKPOINT is accepted on a full
+         * disk. */
         e->checkpoint_index = propose(replica, &(struct vxc_command){.op = VXC_OP_EXPIRE, .a = 1});
         e->checkpoint_ms = now_ms;
     }
@@ -216,7 +219,8 @@ uint64_t vxc_replica_reclaim(struct vxc_replica *replica, uint64_t now_ms)
         e->budget_rows = vxc_max_u64(e->budget_rows, window_rows(replica));
     }
     if (backlog_rows(replica) == 0) {
-        e->window_batches = 1; /* the next backlog may have other rows, on a slower disk */
+        /* start small again: the next rows to remove may be slower to commit */
+        e->window_batches = 1;
         return wait_ms;
     }
     if (replica->applied_index >= e->proposed_index && now_ms >= e->retry_ms) {
@@ -232,7 +236,8 @@ uint8_t vxc_replica_entry_flags(const struct vxc_replica *replica)
     if (vxc_fsm_format(fsm) < VXC_FORMAT_EXPIRY || replica->reclaim.term != replica->term) {
         return 0;
     }
-    /* The stalls of all entries in flight would add up. */
+    /* While expiry waits for the disk, only one entry in flight examines deadlines, so that the
+     * waits do not add up. */
     if (replica->reclaim.stalled_us >= VXC_STALL_US_PER_STEP && vxc_fsm_expiry_is_behind(fsm) &&
         replica->applied_index < replica->reclaim.expiring_index &&
         !VXC_PLANTED(expiry_stalls_every_entry)) {

@@ -243,8 +243,7 @@ uint64_t vxc_replica_trailing_bytes(const struct vxc_replica *replica)
     return replica->space.known ? replica->space.disk.segment : VXC_LOG_TRAILING_SIZE;
 }
 
-/* Bytes of trailing log for a new base. A small node or a nearly full disk keeps only retained
- * log. */
+/* With initial-size segments or a nearly full disk, only what members and backups need is kept. */
 static uint64_t trailing_bytes(const struct vxc_replica *replica, uint64_t base_index)
 {
     return vxc_max_u64(vxc_replica_keeps_log_short(replica) ? 0
@@ -309,7 +308,8 @@ static void release_retained(struct vxc_replica *replica, uint64_t time_ms)
         replica->disk.hangs || vxc_log_is_compacting(log)) {
         return;
     }
-    /* A state that is older than the base is replayed from the trailing log. */
+    /* Keep the entries below the base while the synced state is older: a restart would replay
+     * them. */
     if (replica->write_behind.synced.index < base.index) {
         return;
     }
@@ -334,14 +334,14 @@ static void trim_log(struct vxc_replica *replica, uint64_t time_ms)
         time_ms < replica->base_retry_ms) {
         return;
     }
-    /* After a start, the log is kept until a later entry is synced, so that other members can catch
-     * up from it. A full log may be unable to store that entry. */
+    /* After a start, do not trim until a newer entry is synced, so that other members can catch up
+     * from the log. The exception is a log that needs the space to store that entry. */
     if (synced->index <= vxc_engine_base_index(replica->engine) &&
         (!vxc_log_space(log).can_recycle || VXC_PLANTED(space_restarted_engine_keeps_log))) {
         return;
     }
-    /* A hold also keeps the base in place: the engine's heartbeats refer to the base, so a follower
-     * that installs an older snapshot would be sent another. */
+    /* Do not move the base past a snapshot that is being sent: the engine's heartbeats refer to the
+     * base, so the follower would be sent another snapshot. */
     if (replica->held_index < synced->index && !vxc_replica_needs_held_space(replica) &&
         !vxc_replica_is_stalled(replica, VXC_WAIT_LOG_TRUNCATION)) {
         return;
@@ -351,7 +351,9 @@ static void trim_log(struct vxc_replica *replica, uint64_t time_ms)
     }
     if (replica->space.tight && !replica->stopping &&
         vxc_replica_follower_needs(replica, synced->index)) {
-        return; /* the follower's disk is probably as full, with no space for a snapshot */
+        /* keep the entries for the follower, whose disk probably has no space for a snapshot
+         * either */
+        return;
     }
     compact(replica, synced, trailing_bytes(replica, synced->index), time_ms);
 }
@@ -406,7 +408,8 @@ uint64_t vxc_replica_turn(struct vxc_replica *replica)
     if (!replica->options.apply_each) {
         wait_ms = vxc_min_u64(wait_ms, vxc_write_behind_turn(&replica->write_behind, time_ms));
     } else {
-        (void)vxc_write_behind_turn(&replica->write_behind, time_ms); /* only for its syncs */
+        /* with `--apply each`, this only starts syncs */
+        (void)vxc_write_behind_turn(&replica->write_behind, time_ms);
     }
     vxc_replica_measure_queue(replica, time_ms);
     vxc_replica_assess_fitness(replica, time_ms);

@@ -117,8 +117,8 @@ struct vxc_replica_options {
     /* Called when the role, term or primary has changed, and when a new primary becomes ready. */
     void (*on_role)(void *data);
     /* The reads of this and earlier rounds may be served from the applied state (code 0), or must
-     * be rejected (VXC_ENOTPRIMARY). Round 0: a paused entry is complete, and the reads that
-     * vxc_fsm_can_read() held back must run now. */
+     * be rejected (VXC_ENOTPRIMARY). Round 0 means that a partly applied entry is now complete, and
+     * the reads that vxc_fsm_can_read() held back must run now. */
     void (*on_reads)(void *data, uint64_t round, int code);
     /* `peer` needs entries that the log no longer has. The owner creates a snapshot at or above
      * vxc_replica_base_index() and passes it to vxc_replica_offer_snapshot(). May be called again
@@ -159,7 +159,6 @@ int vxc_replica_propose(struct vxc_replica *replica, const struct vxc_command *c
 
 /* Does the work of one loop iteration. Returns the most milliseconds until the next call. */
 uint64_t vxc_replica_turn(struct vxc_replica *replica);
-/* Call when the descriptor of the log or the store is readable. */
 void vxc_replica_on_log(struct vxc_replica *replica);
 void vxc_replica_on_store(struct vxc_replica *replica);
 
@@ -169,11 +168,11 @@ void vxc_replica_on_store(struct vxc_replica *replica);
  * that long after the previous one, so that more reads share it. Fails with VXC_ENOTPRIMARY, or
  * VXC_EBUSY if a new primary is not ready. */
 int vxc_replica_read(struct vxc_replica *replica, uint32_t spacing_ms, uint64_t *round);
-/* A round that a quorum has confirmed, but that on_reads has not reported because expiries are
- * overdue; 0 = none. It suffices for renewing a lease. */
+/* A ReadIndex round that a quorum has confirmed, but whose reads still wait for overdue expiries; 0
+ * = none. It suffices for renewing a lease. */
 uint64_t vxc_replica_withheld_round(const struct vxc_replica *replica);
-/* The cluster time at which the primary's term began or its last pause ended. A read must not show
- * a map entry that was due by then (vxc_fsm_query_is_late). */
+/* The cluster time at which the primary's term began or its process last resumed from a pause.
+ * Reads must not return map entries whose TTL had ended by then (vxc_fsm_query_is_late). */
 uint64_t vxc_replica_overdue_ms(const struct vxc_replica *replica);
 /* Whether this is a ready primary that can store entries, so that a request may wait for expiry
  * events or removals. */
@@ -299,9 +298,9 @@ uint64_t vxc_replica_epoch(const struct vxc_replica *replica);
 struct vxc_switchover_step {
     enum {
         VXC_SWITCHOVER_DONE,    /* the site is active, and nothing was changed */
-        VXC_SWITCHOVER_PROMOTE, /* on_result follows */
-        VXC_SWITCHOVER_DEMOTE,  /* on_result follows */
-        VXC_SWITCHOVER_TRANSFER /* on_role follows, if it succeeds */
+        VXC_SWITCHOVER_PROMOTE, /* a standby is being promoted; on_result reports the outcome */
+        VXC_SWITCHOVER_DEMOTE,  /* a voter is being demoted; on_result reports the outcome */
+        VXC_SWITCHOVER_TRANSFER /* the primary role is being transferred; on_role reports success */
     } kind;
     uint64_t member;
     uint32_t remaining; /* steps after this one */
@@ -388,7 +387,8 @@ struct vxc_replica_status {
     enum vxc_impairment impairment;
     uint64_t impaired_ms; /* duration of the impairment */
     uint64_t last_term;
-    bool failover_incomplete; /* the node has promised an epoch that has had no primary yet */
+    /* the node has voted for a failover whose epoch has had no primary yet */
+    bool failover_incomplete;
     bool no_space;
     bool is_limited_by_map; /* see vxc_space_is_limited_by_map() */
 };

@@ -30,7 +30,7 @@ void vxc_replica_set_backup(struct vxc_replica *replica, uint64_t index, uint64_
     replica->retention.backup_space_bytes = space_bytes;
 }
 
-/* Whether the log can bring a member at `index` up to date with less traffic than a snapshot. */
+/* Compares the bytes that a member at `index` lacks with the state's size. */
 static bool is_cheaper_than_snapshot(const struct vxc_replica *replica, uint64_t index)
 {
     const struct vxc_log *log = replica->options.log;
@@ -46,7 +46,8 @@ uint64_t vxc_replica_retain_index(const struct vxc_replica *replica)
     struct vxc_configuration newest;
 
     if (replica->role != VXC_ENGINE_LEADER) {
-        /* The primary's index may be outdated, and a release before 0.2.0 sends none. */
+        /* members_index came from the primary and may be outdated; a primary before release 0.2.0
+         * sends none. */
         return replica->remote.count > 0 || is_cheaper_than_snapshot(replica, r->members_index)
                    ? r->members_index
                    : index;

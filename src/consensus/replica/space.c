@@ -23,7 +23,7 @@ enum {
     ORDINARY_WRITE_BYTES = VXC_MIB,
 };
 
-/* ---- a small node ---- */
+/* ---- growing the log segments and the reserve ---- */
 
 void vxc_replica_grow_storage(struct vxc_replica *replica)
 {
@@ -102,7 +102,8 @@ static void track_shrinkage(struct vxc_replica *replica, uint64_t now_ms)
     }
 }
 
-/* Segments that a small node retains are below the base already, so no commit would drop them. */
+/* Whether to commit now so that the log can drop a segment. Segments retained below the base count
+ * only if space is tight: no commit would drop them. */
 static bool trims_early(const struct vxc_replica *replica, const struct vxc_log_stats *log)
 {
     return vxc_replica_keeps_log_short(replica) &&
@@ -131,11 +132,11 @@ static void measure(struct vxc_replica *replica, uint64_t now_ms)
     s->disk.log = stats.bytes_on_disk;
     s->disk.log_dropped = stats.bytes_dropped;
     s->disk.log_is_one_file = stats.no_space && stats.segments <= 1 && stats.bytes_dropped == 0;
-    /* The next compaction moves the base up to the last commit. */
+    /* measured_index is used as the base, because the next compaction moves the base there. */
     s->retention_max =
         vxc_space_retention_max(&s->disk, vxc_log_trailing_bytes(log, 0, s->measured_index),
                                 replica->retention.backup_space_bytes);
-    /* counted as dropped, because it is released before a write is refused */
+    /* Retained log counts as dropped segments, because it is released before a write is refused. */
     retained = vxc_replica_retained_bytes(replica);
     s->disk.log -= retained;
     s->disk.log_dropped += retained;
@@ -257,7 +258,8 @@ static void offer_snapshot_if_shrunk(struct vxc_replica *replica, uint64_t now_m
     }
 }
 
-/* A follower that paused together with the quorum has not fallen behind. */
+/* Records which followers have every committed entry, so that a period without commits does not
+ * count as their lag. */
 static void note_caught_up_followers(struct vxc_replica *replica, uint64_t now_ms)
 {
     for (uint32_t i = 0; i < replica->peers_count; i++) {
@@ -335,7 +337,7 @@ static bool entry_grows(const struct vxc_engine_entry *entry)
     return false;
 }
 
-/* The position of the append's first entry that does not fit, or the entry count if all fit. */
+/* Returns the entry count if all fit. */
 static uint32_t first_without_space(const struct vxc_replica *replica,
                                     const struct vxc_engine_message *message)
 {
@@ -377,7 +379,9 @@ void vxc_replica_limit_append(struct vxc_replica *replica, struct vxc_engine_mes
     }
     if (index > message->append.commit_index) {
         if (now_ms - s->declined_ms >= QUORUM_WAIT_MS) {
-            return; /* the majority needs this node, and every delete waits behind the entry */
+            /* store the entry anyway: it cannot commit without this node, and would block all later
+             * deletes */
+            return;
         }
     } else if (now_ms - s->declined_ms >= QUORUM_WAIT_MS &&
                is_full_for_write(replica, message->append.entries[count].payload.size)) {

@@ -57,7 +57,7 @@ void vxc_replica_store_time_record(struct vxc_replica *replica)
     store_record(replica, true);
 }
 
-/* Starts a write if one is due, and notices its completion. */
+/* Also checks whether the last write has completed. */
 static void refresh_record(struct vxc_replica *replica, const struct vxc_clock_reading *now)
 {
     const struct vxc_time_options *options = &replica->options.time;
@@ -158,14 +158,15 @@ int vxc_replica_resume_time(struct vxc_replica *replica, struct vxc_error *err)
     now = read_clocks(replica);
     time->stamp.time_ms = vxc_time_record_resume(&options->record, &time->last_entry, &now,
                                                  options->trust_wall_clock);
-    /* The TTLs of a restored cluster wait for its first primary. */
+    /* In a new or restored cluster, time stays stopped until there is a primary, so that no TTL
+     * runs out. */
     time->stamp.boot_ns = is_new ? VXC_STAMP_STOPPED : boot_ns(replica);
     time->checked_ns = now.boot_ns;
     store_record(replica, true);
     return 0;
 }
 
-/* ---- counting ---- */
+/* ---- advancing cluster time ---- */
 
 void vxc_replica_set_time_from_entry(struct vxc_replica *replica, uint64_t index, uint64_t term,
                                      struct vxc_slice payload)
@@ -289,7 +290,8 @@ uint64_t vxc_replica_tick(struct vxc_replica *replica)
     if (!replica->ready || due_ms == UINT64_MAX || vxc_replica_expire_overdue(replica)) {
         return UINT64_MAX;
     }
-    /* The log's reserve is kept for removals and expiry. */
+    /* Skip periodic time entries if they would use the log space reserved for removals and
+     * expiry. */
     if (vxc_replica_admit_entry(replica, VXC_WRITE_HOUSEKEEPING, 0) == VXC_ACCEPT &&
         !VXC_PLANTED(idle_time_not_logged)) {
         due_ms = vxc_min_u64(due_ms, next_tick_ms(&replica->time));

@@ -32,7 +32,7 @@ static void collect_members(const struct vxc_replica *replica, struct vxc_placem
     }
 }
 
-/* Gathers the members, and updates the record unless they are changing. */
+/* Gathers the members, and updates the intended topology unless a membership change is pending. */
 static struct vxc_intended_topology *reconcile(struct vxc_replica *replica,
                                                struct vxc_placement *placement)
 {

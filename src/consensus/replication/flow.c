@@ -31,7 +31,7 @@ void vxc_flow_on_sent(struct vxc_flow *flow, uint64_t last_index, uint64_t bytes
     uint32_t last = (flow->head + flow->count + VXC_FLOW_PARTS_MAX - 1) % VXC_FLOW_PARTS_MAX;
 
     if (flow->count == 0 || flow->parts[last].bytes * VXC_FLOW_PARTS_MAX >= flow->bytes_max) {
-        /* all parts are full, and a full ring would have closed the flow */
+        /* a ring of full parts would hold bytes_max, and then nothing may be sent */
         vxc_check(flow->count < VXC_FLOW_PARTS_MAX);
         last = (flow->head + flow->count) % VXC_FLOW_PARTS_MAX;
         flow->parts[last].last_index = 0;

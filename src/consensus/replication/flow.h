@@ -16,7 +16,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* A part is full once it has bytes_max / VXC_FLOW_PARTS_MAX bytes. */
+/* Sends are tracked in up to this many groups (parts), each of about bytes_max / VXC_FLOW_PARTS_MAX
+ * bytes. */
 enum { VXC_FLOW_PARTS_MAX = 64 };
 
 struct vxc_flow {
@@ -44,7 +45,7 @@ void vxc_flow_clear(struct vxc_flow *flow);
  * been truncated. */
 bool vxc_flow_is_open(struct vxc_flow *flow, uint64_t term);
 
-/* Records a send of entries up to last_index. The flow must be open. */
+/* Records a send of entries up to last_index. Requires vxc_flow_can_send(). */
 void vxc_flow_on_sent(struct vxc_flow *flow, uint64_t last_index, uint64_t bytes);
 
 /* The peer has stored the log up to `index`. */
@@ -52,7 +53,7 @@ void vxc_flow_on_stored(struct vxc_flow *flow, uint64_t index);
 
 /* The peer has stored the log up to `index`, and has lost the entries that were sent after it. */
 void vxc_flow_stall(struct vxc_flow *flow, uint64_t term, uint64_t index);
-/* Whether the flow is still stalled, given that the peer has stored the log up to `index`. */
+/* Whether the peer, whose log is stored up to `index`, still lacks the first entry that it lost. */
 bool vxc_flow_is_stalled(const struct vxc_flow *flow, uint64_t term, uint64_t index);
 
 #endif

@@ -20,7 +20,6 @@ struct vxc_outbox {
     uint32_t head, count;
 };
 
-/* Whether this is an append whose entries have yet to be filled in. */
 bool vxc_outbox_is_range(const struct vxc_peer_message *message);
 
 /* Copies the message, but not the data of its slices, which must stay valid. */

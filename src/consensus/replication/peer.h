@@ -16,15 +16,16 @@ enum vxc_peer_message_type {
     VXC_PEER_PROBE_RESULT = 3, /* the responder's stored term */
     VXC_PEER_DIGEST = 4,       /* the state digest at a checkpoint */
     VXC_PEER_LACK = 5,         /* the sender lacks disk space or memory for entries */
-    VXC_PEER_DISK_FULL = 6,    /* the sender has only its reserve left */
+    VXC_PEER_DISK_FULL = 6,    /* the sender's disk has space left only for deletes */
     VXC_PEER_LAG = 7,          /* see replica/sites/lag.c */
     VXC_PEER_LAG_RESULT = 8,
-    VXC_PEER_SURVEY = 9, /* see replica/sites/failover.c */
+    VXC_PEER_SURVEY = 9, /* requests a member's state before a failover; peer_survey on the wire */
     VXC_PEER_SURVEY_RESULT = 10,
     VXC_PEER_FAILOVER = 11,
-    VXC_PEER_LOG_WANT = 12, /* see replica/sites/adopt.c */
-    VXC_PEER_LOG = 13,      /* `engine` is an append, with the term of the sender's last entry */
-    VXC_PEER_REPORT = 14,   /* see replica/fitness.c */
+    /* requests log entries during a failover; see replica/sites/log_copy.c */
+    VXC_PEER_LOG_WANT = 12,
+    VXC_PEER_LOG = 13,    /* `engine` is an append, with the term of the sender's last entry */
+    VXC_PEER_REPORT = 14, /* see replica/fitness.c */
 };
 
 /* Why a member could not serve as the primary, in order of severity. The values are part of the

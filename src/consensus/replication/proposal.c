@@ -123,7 +123,7 @@ static void begin_open_entry(struct vxc_proposals *proposals)
         vxc_buffer_free(&proposals->open);
     }
     vxc_need_memory(vxc_entry_begin(&proposals->open) == 0,
-                    "the next Raft log entry"); /* only the 14-byte entry header */
+                    "the next Raft log entry"); /* allocates only the 14-byte entry header */
     proposals->open_count = 0;
     proposals->open_ops = 0;
 }

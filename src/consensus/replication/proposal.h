@@ -90,7 +90,6 @@ void vxc_proposals_pop_applied(struct vxc_proposals *proposals);
 typedef void (*vxc_proposal_fail_cb)(void *data, struct vxc_proposal *proposal, int code);
 void vxc_proposals_fail(struct vxc_proposals *proposals, int open_code, void *data,
                         vxc_proposal_fail_cb fail);
-/* Fails only the proposals of the open entry. */
 void vxc_proposals_fail_open(struct vxc_proposals *proposals, int open_code, void *data,
                              vxc_proposal_fail_cb fail);
 

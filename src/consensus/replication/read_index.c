@@ -56,7 +56,8 @@ uint64_t vxc_read_index_wait_ms(const struct vxc_read_index *reads, uint64_t now
 
 uint64_t vxc_read_index_reserve(struct vxc_read_index *reads)
 {
-    return reads->next_round++; /* reads that wait for this number are covered by the next round */
+    /* reads already assigned this round are served when a later one is confirmed */
+    return reads->next_round++;
 }
 
 void vxc_read_index_on_response(struct vxc_read_index *reads, uint64_t id, uint64_t round)

@@ -72,7 +72,6 @@ uint64_t vxc_read_index_abort(struct vxc_read_index *reads);
 bool vxc_read_index_is_overdue(const struct vxc_read_index *reads, uint64_t now_ms,
                                uint64_t limit_ms);
 
-/* Whether any read is waiting. */
 bool vxc_read_index_is_busy(const struct vxc_read_index *reads);
 
 #endif

@@ -188,7 +188,8 @@ void vxc_intended_restore(struct vxc_fsm *fsm, const uint64_t *voters, size_t vo
     struct vxc_intended_topology next = {.site_count = fsm->intended->site_count};
 
     memcpy(next.sites, fsm->intended->sites, sizeof next.sites);
-    /* Unless a voter is missing, the record may lag behind the configuration, so rebuild it. */
+    /* The stored sites may lag behind the Raft configuration, so rebuild them, unless a voter is
+     * missing or a switchover is incomplete. */
     if (fsm->format < VXC_FORMAT_TOPOLOGY || next.site_count == 0 ||
         (fsm->intended->voters != 0 && voter_count >= fsm->intended->voters &&
          fsm->intended->switchover_target[0] == '\0')) {

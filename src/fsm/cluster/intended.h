@@ -10,14 +10,14 @@
 #include "base/site.h"
 #include "fsm/fsm.h"
 
-enum { VXC_INTENDED_MEMBERS_MAX = 16 }; /* limits sites and demoted members: one per member */
+enum { VXC_INTENDED_MEMBERS_MAX = 16 }; /* maximum number of voting sites, and of demoted members */
 
 struct vxc_voting_site {
     char name[VXC_SITE_TEXT_SIZE];
     uint32_t voters; /* voters reserved for this site; any voting site may supply the rest */
 };
 
-/* The intended topology. Zero-initialize it. */
+/* Zero-initialize it. */
 struct vxc_intended_topology {
     uint32_t voters; /* 0 = not known yet */
     uint32_t site_count;

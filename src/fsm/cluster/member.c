@@ -375,7 +375,7 @@ int vxc_cluster_describe_row(struct vxc_slice key, struct vxc_slice body, struct
         return vxc_limit_describe_row(body, json);
     }
     if (key.size > 0 && key.data[0] == 'v') {
-        return VXC_ENOTFOUND; /* an internal row of vanished.h */
+        return VXC_ENOTFOUND; /* internal record of a transient object that became empty */
     }
     if (key.size > 0 && key.data[0] == 'r') {
         return vxc_mark_describe_row(key, body, json);
@@ -384,7 +384,7 @@ int vxc_cluster_describe_row(struct vxc_slice key, struct vxc_slice body, struct
         return vxc_site_describe_row(key, body, json);
     }
     if (key.size == 1 && (key.data[0] == 'd' || key.data[0] == 'x' || key.data[0] == 'y')) {
-        return VXC_ENOTFOUND; /* sweep and horizon positions */
+        return VXC_ENOTFOUND; /* positions of the deadline sweep and the expiry horizons */
     }
     if (key.size > 0 && key.data[0] != TAG) {
         return vxc_user_describe_row(key, body, json);

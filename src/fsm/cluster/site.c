@@ -228,7 +228,8 @@ static void apply_failover(struct vxc_fsm *fsm, const struct vxc_command *comman
         vxc_result_fail(result, VXC_EINVAL, "a failover must be the first entry of its epoch");
         return;
     }
-    /* Jump once per epoch: epochs that this state never saw may have issued tokens too. */
+    /* Skip a block of tokens and ids for every epoch that has passed, because even epochs that this
+     * state never saw may have issued some. */
     jump = (epoch - vxc_fsm_epoch(fsm)) * VXC_FAILOVER_TOKEN_JUMP;
     fsm->next_token += VXC_PLANTED(sites_tokens_continue) ? 0 : jump;
     fsm->next_id += jump;
@@ -241,7 +242,7 @@ static void apply_failover(struct vxc_fsm *fsm, const struct vxc_command *comman
     vxc_intended_fail_over(fsm);
     for (uint32_t i = 0; i < failover.removed_count; i++) {
         const struct vxc_command forget = {.op = VXC_OP_MEMBER_FORGET, .a = failover.removed[i]};
-        /* if this fails at the limit, the epoch still excludes the member */
+        /* fails if too many members were removed; the new epoch still excludes this one */
         struct vxc_result ignored = {0};
 
         vxc_cluster_member_apply(fsm, &forget, &ignored);

@@ -23,7 +23,7 @@ struct vxc_feed_cursor {
     uint64_t sequence;               /* with `watch`, the key in the heap */
     uint64_t watch;
     uint64_t last;
-    uint32_t list_readers; /* the chain's count when the cursor was closed */
+    uint32_t list_readers; /* chain->list_readers at the time when the cursor was closed */
     enum vxc_watch_detail detail;
     bool keyed;       /* its watch selects one key */
     bool reads_lists; /* counted in chain->list_readers */
@@ -43,7 +43,7 @@ struct vxc_subscriber {
     struct vxc_chain session_chain; /* events to the session itself */
     struct vxc_feed_cursor *session_cursor;
     struct vxc_coalesced_lists lists;
-    bool sending_lists;   /* true until no list is pending */
+    bool sending_lists;   /* the coalesced lists are being sent; stays true until none is pending */
     uint64_t lists_since; /* sequence of the oldest event coalesced into the pending lists */
     struct vxc_event_record *current; /* the event last pulled */
 };
@@ -413,7 +413,8 @@ uint64_t vxc_subscriber_oldest(const struct vxc_subscriber *subscriber)
 struct next {
     struct vxc_event_record *record;
     uint64_t watch;
-    uint32_t list_readers; /* 0 if the event must not be skipped */
+    /* watchers that need this event's full list; 0 if the event must not be skipped */
+    uint32_t list_readers;
     enum vxc_watch_detail detail;
 };
 

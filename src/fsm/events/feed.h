@@ -1,9 +1,10 @@
 /* The feed: events that await delivery. It is local to a node and not part of the state.
  *
- * Applying a command appends its event once to the chain of each topic that it concerns, and wakes
- * the subscribers that had reached the end. Everything else happens when a subscriber pulls, at its
- * own pace: it merges the chains of its session's watches into the order (index, ordinal, watch).
- * The backlog therefore grows with the number of events, not with events times watchers.
+ * Applying a command appends its event once to the queue (chain) of each watched object or key that
+ * it concerns, and wakes the subscribers that had reached the end. Everything else happens when a
+ * subscriber pulls, at its own pace: it merges the chains of its session's watches into the order
+ * (index, ordinal, watch). The backlog therefore grows with the number of events, not with events
+ * times watchers.
  *
  * A subscriber that does not take deltas gets full lists, and may get one in place of several:
  *   registrations  consecutive changes of an address are merged, and the list is the current one
@@ -21,7 +22,7 @@
 struct vxc_subscriber;
 
 struct vxc_feed_stats {
-    uint64_t sequence;     /* of the newest event; counts from 1 in each process */
+    uint64_t sequence;     /* number of the newest event; counts from 1 in each process */
     uint64_t bytes;        /* memory used by the backlog */
     uint64_t queued_total; /* total bytes of events ever queued */
     size_t ready;          /* subscribers that vxc_feed_take_ready() would return */
@@ -48,8 +49,10 @@ enum vxc_feed_status {
     VXC_FEED_EVENT,
     VXC_FEED_AGAIN, /* made progress, but has no event yet */
     VXC_FEED_EMPTY, /* nothing is queued up to sequence `until` */
-    VXC_FEED_WAIT,  /* the next list must wait for the paused log entry */
-    VXC_FEED_LOST,  /* the rest of a replay, or an old value, is gone: resume the session again */
+    VXC_FEED_WAIT,  /* the next registration list is being changed by the paused log entry */
+    /* a missed event or a requested old value was dropped: the client must resume its session
+     * again */
+    VXC_FEED_LOST,
 };
 
 /* What a map watch reports about an entry's previous state. Stored in the watch's row. */

@@ -26,8 +26,8 @@ uint64_t vxc_history_bytes(const struct vxc_fsm *fsm)
     return fsm->watches->ring.bytes;
 }
 
-/* Returns true if `index` is the newest old index of its topic or session, whose events are kept.
- * Otherwise records it as expired. */
+/* Each topic and session keeps the events of its newest old log index. Returns true if `index` is
+ * that one; otherwise records it as expired. */
 static bool keep_or_expire_index(struct vxc_history_watermarks *marks, uint64_t index)
 {
     if (index < marks->kept_index) {
@@ -79,7 +79,8 @@ static bool expire_step(struct vxc_fsm *fsm, uint64_t index)
     struct vxc_watch_set *set = fsm->watches;
     const size_t old =
         vxc_event_ring_count_before(&set->ring, (struct vxc_event_position){index + 1, 0});
-    /* Kept events are visited again, since newer ones replace them; doubling amortizes that. */
+    /* Each step revisits the events that the last one kept, since newer ones may replace them.
+     * Visiting twice that number amortizes this cost. */
     const size_t count = (size_t)vxc_min_u64(old, 2 * set->period.kept + STEP_EVENTS);
 
     set->period.kept = vxc_event_ring_filter(&set->ring, count, fsm, keep_event);

@@ -234,7 +234,8 @@ static void mark_all(struct vxc_fsm *fsm, struct vxc_namespace_events *events, s
     mark->id = slot_at(events, events->count - 1)->index;
     mark->version = slot_at(events, events->count - 1)->ordinal;
     mark->rows += events->count;
-    flush_namespace(fsm, events, &body); /* members may have flushed different amounts so far */
+    /* the mark must cover the same rows on all members, however much each has flushed */
+    flush_namespace(fsm, events, &body);
     vxc_buffer_free(&body);
 }
 
@@ -243,7 +244,8 @@ bool vxc_events_reclaim(struct vxc_fsm *fsm, struct vxc_mark *mark, uint64_t *it
     VXC_UNINITIALIZED struct vxc_mark_batch batch;
     uint32_t removed = 0;
 
-    if (mark->cursor.size == 0) { /* skip the namespace's own row, which belongs to later events */
+    if (mark->cursor.size == 0) {
+        /* skip the namespace's own row (its last dropped index), which later events need */
         vxc_mark_set_cursor(fsm, mark, mark->subject);
     }
     (void)vxc_mark_next_batch(fsm, mark, VXC_DB_EVENTS, mark->subject, &batch);

@@ -17,7 +17,8 @@ struct vxc_chain {
     uint32_t list_readers;             /* cursors of subscribers that need full lists */
 };
 
-/* Detaches the events that cursors of removed watches have yet to deliver. */
+/* Unlinks the chain from its remaining events, which cursors of removed watches may still
+ * deliver. */
 void vxc_chain_deinit(struct vxc_chain *chain);
 
 struct vxc_topic {
@@ -63,7 +64,6 @@ void vxc_topics_deinit(struct vxc_topics *topics); /* all topics must have been 
 struct vxc_topic *vxc_topic_next(const struct vxc_topics *topics, const struct vxc_event *event,
                                  const struct vxc_topic *after);
 
-/* The topic of the whole object. */
 static inline struct vxc_topic *vxc_topic_object(struct vxc_topic *topic)
 {
     return topic->object != NULL ? topic->object : topic;

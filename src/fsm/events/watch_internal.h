@@ -28,7 +28,7 @@ struct vxc_feed {
     TAILQ_HEAD(, vxc_subscriber) ready;
 };
 
-/* The current expiry period of the ring (history.c). */
+/* The current retention period of the in-memory event history (history.c). */
 struct vxc_history_period {
     uint64_t term;
     uint64_t index; /* events up to this index expire at end_ms */
@@ -40,7 +40,8 @@ struct vxc_watch_set {
     struct vxc_watch *by_id;
     struct vxc_topics topics;
     uint64_t name_bytes;
-    size_t old_value_watches; /* total over all topics; if 0, writes skip the lookup */
+    /* watches that want old values, over all topics; if 0, writes skip looking for one */
+    size_t old_value_watches;
     struct vxc_event_ring ring;
     struct vxc_history_period period;
     size_t replays; /* in progress; no event expires meanwhile */
@@ -59,9 +60,9 @@ void vxc_feed_detach(struct vxc_watch *watch); /* no-op if not attached */
 void vxc_feed_publish(struct vxc_fsm *fsm, struct vxc_chain *chain,
                       struct vxc_event_record *record);
 void vxc_feed_publish_to(struct vxc_subscriber *subscriber, struct vxc_event_record *record);
-/* Call after the subscriber's session has been freed. */
 void vxc_feed_orphan(struct vxc_subscriber *subscriber);
-/* Take and drop a reference that counts toward the backlog. */
+/* Take and drop a reference to an event. While such a reference exists, its size counts as
+ * backlog. */
 void vxc_feed_retain(struct vxc_feed *feed, struct vxc_event_record *record);
 void vxc_feed_release(struct vxc_feed *feed, struct vxc_event_record *record);
 
@@ -84,8 +85,8 @@ bool vxc_coalesced_lists_add(struct vxc_fsm *fsm, struct vxc_coalesced_lists *li
 struct vxc_event_record *
 vxc_coalesced_lists_take(struct vxc_fsm *fsm, struct vxc_coalesced_lists *lists, uint64_t *watch);
 void vxc_coalesced_lists_clear(struct vxc_fsm *fsm, struct vxc_coalesced_lists *lists);
-/* Whether to skip a members event, because its `readers` watchers are too far behind to get the
- * list of every event. */
+/* Whether to skip a members event, because sending the full node list of every event since then to
+ * its `readers` watchers would take too many bytes. */
 bool vxc_member_list_is_superseded(const struct vxc_fsm *fsm, const struct vxc_event *event,
                                    uint32_t readers);
 

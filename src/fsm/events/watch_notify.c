@@ -109,7 +109,8 @@ void vxc_watch_notify(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_eve
         limit_old_value(fsm, event);
     }
     if (event->kind == VXC_WATCH_MEMBERS && fsm->format >= VXC_FORMAT_DELTAS) {
-        /* Rebuilding an event's member list needs all later events, whichever nodes are watched. */
+        /* Record it even if no watch matches this node: rebuilding an earlier event's node list
+         * needs all later events. */
         record = record_event(fsm, event);
     }
     for (struct vxc_topic *topic = vxc_topic_next(&set->topics, event, NULL); topic != NULL;

@@ -15,14 +15,14 @@
 
 #include <stdlib.h>
 
-/* The ring, or the event rows of one namespace. */
+/* Where missed events are read from: the in-memory ring, or the event rows of one namespace. */
 struct source {
     bool is_ring;
     uint64_t namespace_id;
     uint64_t needed_after;          /* the session needs the events after this index */
     struct vxc_event_position from; /* where the search for `next` starts */
     struct vxc_event_record *next;  /* NULL: not yet searched */
-    uint64_t complete_after;        /* complete_after() when the replay started */
+    uint64_t complete_after;        /* the source's last dropped index when the replay started */
 };
 
 struct replay_watch {
@@ -153,7 +153,8 @@ void vxc_watch_replay_free(struct vxc_watch_replay *replay)
 
 /* ---- the recipients of an event ---- */
 
-static int compare_u64(const void *a, const void *b) /* also replay_watch, by its first member */
+/* also compares struct replay_watch, whose first member is a u64 */
+static int compare_u64(const void *a, const void *b)
 {
     const uint64_t left = *(const uint64_t *)a;
     const uint64_t right = *(const uint64_t *)b;
@@ -272,8 +273,7 @@ static enum vxc_feed_status read_next(struct vxc_watch_replay *replay)
     return VXC_FEED_AGAIN;
 }
 
-/* Whether the session still has all its watches. A removed watch's missed events cannot be
- * identified. */
+/* A replay fails otherwise, because a removed watch's missed events cannot be identified. */
 static bool has_all_watches(const struct vxc_watch_replay *replay)
 {
     struct vxc_session *session = vxc_session_find_open(replay->fsm, replay->session);

@@ -4,7 +4,7 @@
  *   body     empty; for a map entry written in format 6, the size of its key and value, u32
  *
  * A log entry first removes at most VXC_REAP_ROWS_PER_ENTRY rows that are due by its stamp. If more
- * remain, effective time stops at the first of them and the next entry continues. From format 6 on
+ * remain, fsm->time_ms stops at the first of them and the next entry continues. From format 6 on
  * this applies only to lock waits, whose keys get a u64 0 prefix so that they never queue behind
  * map entries. For those, see expiry.h.
  *
@@ -104,7 +104,7 @@ static void remove_row(struct vxc_fsm *fsm, struct vxc_slice key, uint64_t size)
     fsm->meta_dirty = true;
     if (fsm->deadline_count == 0) {
         fsm->next_due_ms = fsm->next_expiry_ms = fsm->uncounted_ms = UINT64_MAX;
-    } /* otherwise they stay lower bounds, which avoids a scan */
+    } /* while deadlines remain, the old times are still valid lower bounds, so no scan is needed */
 }
 
 void vxc_deadline_remove(struct vxc_fsm *fsm, uint64_t due_ms, enum vxc_deadline_kind kind,
@@ -118,7 +118,6 @@ void vxc_deadline_remove(struct vxc_fsm *fsm, uint64_t due_ms, enum vxc_deadline
 
 /* ---- scans ---- */
 
-/* Scans the deadlines that hold back effective time. */
 static struct vxc_table_scan *scan_blocking_deadlines(struct vxc_fsm *fsm)
 {
     static const uint8_t zero[DUE_SIZE];
@@ -151,7 +150,8 @@ struct vxc_table_scan *vxc_deadlines_scan_run(struct vxc_fsm *fsm, uint64_t due_
                                vxc_row_key_slice(&prefix), false);
 }
 
-/* Opens a scan of an EXPIRE command's next run; *rows is how many to remove. */
+/* Opens a scan of the next (time, map, generation) that an EXPIRE command lists; *rows is how many
+ * to remove. */
 static struct vxc_table_scan *scan_next_run(struct vxc_fsm *fsm, struct vxc_reader *runs,
                                             uint64_t *rows)
 {
@@ -304,7 +304,8 @@ void vxc_deadlines_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
         struct vxc_table_scan *scan = scan_next_run(fsm, &runs, &rows);
 
         rows = vxc_min_u64(left, rows);
-        (void)collect_due(fsm, scan, rows); /* the rest of the run is already counted */
+        /* the next due time is not needed: the backlog has counted those rows */
+        (void)collect_due(fsm, scan, rows);
         reap_collected(fsm);
         left -= rows;
     }
@@ -363,8 +364,9 @@ void vxc_deadlines_sweep(struct vxc_fsm *fsm, uint32_t count)
                   vxc_slice(NULL, 0));
 }
 
-/* In this mark, `version` is the cluster time when it began waiting. `id` counts rows that became
- * obsolete during the running sweep, which may miss them. */
+/* The DEADLINES mark reuses two fields. `version` is the cluster time since which it has waited for
+ * a sweep. `id` counts the rows that became obsolete during the running sweep, which may miss
+ * them. */
 void vxc_deadlines_mark_obsolete(struct vxc_fsm *fsm, uint64_t rows)
 {
     struct vxc_mark *mark = vxc_mark_find(fsm, VXC_MARK_DEADLINES, vxc_slice(NULL, 0));

@@ -20,7 +20,7 @@ bool vxc_deadline_read(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_dea
 /* Format 6: scans the map entry deadlines from `from_ms` on. */
 struct vxc_table_scan *vxc_deadlines_scan(struct vxc_fsm *fsm, uint64_t from_ms);
 
-/* Scans a run: the deadlines of one map generation in one millisecond. */
+/* Scans the deadlines of one map generation that are due in one millisecond (a "run"). */
 struct vxc_table_scan *vxc_deadlines_scan_run(struct vxc_fsm *fsm, uint64_t due_ms, uint64_t map,
                                               uint64_t generation);
 
@@ -31,10 +31,10 @@ void vxc_deadlines_load(struct vxc_fsm *fsm);
  * none remains. */
 bool vxc_deadlines_migrate(struct vxc_fsm *fsm, struct vxc_row_key *waiter);
 
-/* Starts a log entry: moves effective time to fsm->stamp_ms, and removes what is due. */
+/* Called at the start of a log entry: advances fsm->time_ms toward fsm->stamp_ms, and processes the
+ * deadlines that are due. */
 void vxc_deadlines_reap(struct vxc_fsm *fsm, uint8_t entry_flags);
 
-/* Applies an EXPIRE command. */
 void vxc_deadlines_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
                          struct vxc_result *result);
 
@@ -42,13 +42,12 @@ void vxc_deadlines_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
  * whose maps were cleared or destroyed. */
 void vxc_deadlines_sweep(struct vxc_fsm *fsm, uint32_t count);
 
-/* From format 7 on: records that up to `rows` deadlines are obsolete, in a mark that a full sweep
- * removes. */
+/* From format 7 on: records in a mark that up to `rows` deadlines belong to cleared or destroyed
+ * maps. A sweep of all deadlines removes them. */
 void vxc_deadlines_mark_obsolete(struct vxc_fsm *fsm, uint64_t rows);
-/* A sweep that would find few obsolete deadlines is delayed in proportion to its cost. */
+/* A sweep reads all deadlines. If few are obsolete, it is delayed in proportion to their total. */
 struct vxc_mark;
 bool vxc_deadlines_sweep_is_due(const struct vxc_fsm *fsm, const struct vxc_mark *mark);
-/* Migrates the deadlines to format 7. */
 void vxc_deadlines_enable_marks(struct vxc_fsm *fsm);
 
 #endif

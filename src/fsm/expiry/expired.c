@@ -1,6 +1,7 @@
-/* The count covers the deadline rows up to the key `last`. It is a tree of groups: root,
- * namespaces, maps. A map lists its runs, which are its deadlines of one millisecond. A run's rows
- * are adjacent, so they are found without reading other maps' rows.
+/* The backlog counts expired entries by reading the deadline rows, so far up to the key `last`. The
+ * totals form a tree of groups: root, namespaces, maps. Each map lists its "runs": its deadlines
+ * that are due in the same millisecond. A run's rows are adjacent, so they are found without
+ * reading other maps' rows.
  */
 #include "fsm/expiry/expired.h"
 
@@ -17,7 +18,8 @@
 
 enum {
     TURN_DIVISOR = 4, /* counting may read from disk, so it gets a quarter of the work limit */
-    /* Maps up to this size are scanned directly instead of waiting for the count. */
+    /* Maps up to this size are scanned for expired entries instead of waiting until all are
+     * counted. */
     SMALL_MAP_ROWS = 64,
 };
 
@@ -35,7 +37,7 @@ struct group {
     struct group_key key;
     struct vxc_expired_sum sum;
     struct group *parent;
-    TAILQ_HEAD(, group) children; /* least recently served first */
+    TAILQ_HEAD(, group) children; /* least recently selected for removal first */
     TAILQ_ENTRY(group) of_parent;
     uint64_t child_count;
     struct run *runs; /* maps only; sorted by time, and empty before first_run */
@@ -48,7 +50,7 @@ struct vxc_expired_backlog {
     struct group *by_key;
     struct vxc_row_key last;
     size_t bytes;    /* memory used by groups and runs */
-    bool is_awaited; /* a query waits for the count */
+    bool is_awaited; /* a query waits until all expired entries are counted */
 };
 
 /* ---- groups ---- */
@@ -298,8 +300,7 @@ static bool is_large_with_ttls(const struct vxc_fsm *fsm, uint64_t id,
            (header->count > SMALL_MAP_ROWS || VXC_PLANTED(small_map_awaits_count));
 }
 
-/* Whether the operation needs the size of the map in `name`. MAP_CREATE does, because a transaction
- * probes it. */
+/* MAP_CREATE needs it because a transaction looks up the size before running the operation. */
 static bool op_needs_size(uint16_t op)
 {
     return op == VXC_OP_MAP_SIZE || op == VXC_OP_MAP_CLEAR || op == VXC_OP_MAP_DESTROY ||
@@ -500,7 +501,6 @@ void vxc_expired_plan(struct vxc_fsm *fsm, uint64_t rows, void *data,
 
 /* ---- inspection ---- */
 
-/* Sums a map's expired entries by scanning the map. */
 static struct vxc_expired_sum sum_by_scanning(struct vxc_fsm *fsm, struct group_key map)
 {
     struct vxc_expired_sum sum = {0};
@@ -525,7 +525,8 @@ static struct vxc_expired_sum sum_by_scanning(struct vxc_fsm *fsm, struct group_
     return sum;
 }
 
-/* Sums the rows of a run that precede the map's horizon. */
+/* Sums the map's entries that are due in the same millisecond as its expiry horizon and precede
+ * it. */
 static struct vxc_expired_sum sum_partial_run(struct vxc_fsm *fsm, struct group_key map,
                                               const struct vxc_deadline *horizon)
 {

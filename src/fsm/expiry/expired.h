@@ -19,10 +19,11 @@ static inline bool vxc_expired_is_counted(const struct vxc_fsm *fsm)
            fsm->is_counted_to_horizon;
 }
 
-/* Continues counting for about `work` units. Changes no row and invalidates no pointer. */
+/* Continues counting expired entries for about `work` units. Changes no row and invalidates no
+ * pointer. */
 void vxc_expired_count(struct vxc_fsm *fsm, uint64_t work);
-/* Continues counting, within the work limit, if the command may need the count. False if the entry
- * must pause first. */
+/* Continues counting expired entries, within the work limit, if the command needs their number.
+ * False if the count is incomplete, so the log entry must pause. */
 bool vxc_expired_prepare(struct vxc_fsm *fsm, const struct vxc_command *command);
 
 /* Uncounts the removed deadline row `key`, of an entry of `size` bytes. */
@@ -30,8 +31,8 @@ void vxc_expired_on_removed(struct vxc_fsm *fsm, struct vxc_slice key, uint64_t 
 /* Call before this generation of a map is cleared or destroyed. */
 void vxc_expired_discard(struct vxc_fsm *fsm, uint64_t id, uint64_t generation);
 
-/* vxc_expired_of_map() sums a map's expired entries. For a large map with TTLs, it first completes
- * the count. */
+/* vxc_expired_of_map() sums a map's expired entries. For a large map with TTLs, it first finishes
+ * counting all expired entries. */
 struct vxc_object_header;
 struct vxc_expired_sum vxc_expired_of_map(struct vxc_fsm *fsm, uint64_t id,
                                           const struct vxc_object_header *header);

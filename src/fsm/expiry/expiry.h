@@ -1,8 +1,9 @@
 /* Expiry of map entries from state format 6 on: the interface for other layers.
  *
- * An entry becomes invisible, and its expiry event is sent, when the horizon passes its deadline
- * (horizon.h). From format 7 on, entries of unwatched maps expire as soon as they are due. An
- * expired entry's row is removed later, by the first of these:
+ * An entry becomes invisible, and its expiry event is sent, when the expiry horizon, a position in
+ * the ordered deadlines, passes its deadline (horizon.h). From format 7 on, entries of unwatched
+ * maps expire as soon as they are due. An expired entry's row is removed later, by the first of
+ * these:
  *
  *   - the start of a log entry without VXC_ENTRY_DEFERS_EXPIRY, which removes the oldest few;
  *   - an EXPIRE command, which the primary proposes to work off a backlog;

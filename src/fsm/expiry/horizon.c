@@ -1,13 +1,13 @@
-/* The horizon is normally the stamp. A map entry must not disappear before its event, so if a log
- * entry cannot send all events, the horizon stops at a deadline and the next log entry continues
- * there. The row 'x' of `cluster` stores that deadline's key.
+/* The expiry horizon normally equals the log entry's stamp. A map entry must not disappear before
+ * its event, so if a log entry cannot send all events, the horizon stops at a deadline and the next
+ * log entry continues there. The row 'x' of `cluster` stores that deadline's key.
  *
  * In format 6 this delays all maps. From format 7 on it delays only watched ones, and a busy map
- * gets a lane: its own horizon, which the common one may overtake. Lanes share the event budget
- * equally. The row 'y' lists them in service order:
+ * gets its own horizon, which the common one may overtake. These map horizons share the event
+ * budget equally. The row 'y' lists them in service order:
  *
  *   map id u64 | time of its last deadline that the common horizon has passed u64 |
- *   key of the first deadline that the lane has not passed (u32 length + bytes)
+ *   key of the first deadline that the map's horizon has not passed (u32 length + bytes)
  */
 #include "fsm/expiry/horizon.h"
 
@@ -21,9 +21,11 @@
 
 /* These limits are part of state format 7. */
 enum {
-    /* Further busy maps share the common horizon. Every entry rewrites the row of the lanes. */
+    /* Further busy maps share the common horizon, because every log entry rewrites the row that
+     * lists the map horizons. */
     LANES_MAX = 256,
-    /* While events are late, a map with more deadlines than this in one entry gets a lane. */
+    /* While expiry events lag, a map with more due deadlines than this in one log entry gets its
+     * own horizon. */
     DEADLINES_BEFORE_LANE = 4,
     /* Scanning this many rows of one map and millisecond costs as much as seeking past the rest. */
     ROWS_BEFORE_SEEK = 16,
@@ -150,7 +152,6 @@ static void load_map(struct vxc_fsm *fsm, struct map *map, uint64_t id)
     }
 }
 
-/* Whether the entry stays visible until a horizon passes it. */
 static bool awaits_horizon(struct vxc_fsm *fsm, struct map *map,
                            const struct vxc_deadline *deadline)
 {
@@ -159,8 +160,7 @@ static bool awaits_horizon(struct vxc_fsm *fsm, struct map *map,
            map->header.generation == vxc_load_be64(deadline->row.data + VXC_ROW_OBJECT_ID_SIZE);
 }
 
-/* Whether the entry's expiry sends an event. Assumed for a long key, which the row key
- * truncates. */
+/* Assumes true for a long key, which the row key truncates. */
 static bool has_event(const struct vxc_fsm *fsm, const struct map *map, struct vxc_slice row)
 {
     const struct vxc_slice key =
@@ -233,7 +233,7 @@ bool vxc_fsm_query_is_late(struct vxc_fsm *fsm, const struct vxc_command *query,
            vxc_horizon_of_map(fsm, lookup.object->id, &horizon) && horizon.due_ms <= time_ms;
 }
 
-/* ---- computing a pass; changes only struct pass and fsm->work ---- */
+/* ---- computing the new horizons; changes only struct expiry_scan and fsm->work ---- */
 
 struct budget {
     uint32_t rows, events;
@@ -254,7 +254,7 @@ struct pass {
     struct {
         uint64_t due_ms, map;
         uint32_t rows;
-    } skipped; /* the latest run of skipped deadlines */
+    } skipped; /* the latest consecutive skipped deadlines of one map and millisecond */
 };
 
 static void open_scan(struct pass *p, const struct vxc_row_key *from)
@@ -312,7 +312,7 @@ static void skip_deadline(struct pass *p)
     }
 }
 
-/* `seen` lists the map id of each watched deadline that this pass has expired. */
+/* `seen` has the map id of each watched deadline that this scan has expired. */
 static bool is_busy_map(const struct vxc_buffer *seen, uint64_t map)
 {
     unsigned count = 0;
@@ -323,8 +323,8 @@ static bool is_busy_map(const struct vxc_buffer *seen, uint64_t map)
     return count >= DEADLINES_BEFORE_LANE;
 }
 
-/* Leaves the current deadline to its map's lane, creating one for a busy map. False if there is no
- * lane. */
+/* Leaves the current deadline to its map's own horizon, creating one for a busy map. False if the
+ * map has none. */
 static bool defer_to_lane(struct pass *p, struct vxc_buffer *seen)
 {
     struct lane *lane = find_lane(&p->lanes, p->map.id);
@@ -372,7 +372,7 @@ static void advance_common(struct pass *p, struct budget *budget, bool has_lanes
     vxc_buffer_free(&seen);
 }
 
-/* Returns false once the lane has caught up with the common horizon and can be dropped. */
+/* Returns false once the map's horizon has caught up with the common one and can be dropped. */
 static bool advance_lane(struct pass *p, struct lane *lane, struct budget *budget)
 {
     bool lags = false;
@@ -400,7 +400,7 @@ static bool advance_lane(struct pass *p, struct lane *lane, struct budget *budge
     return lags;
 }
 
-/* Gives the lanes equal shares while the budget lasts. Served lanes move to the back. */
+/* Gives the map horizons equal shares of the budget. Those advanced move to the back. */
 static void advance_lanes(struct pass *p, struct budget left)
 {
     const size_t count = lane_count(&p->lanes);
@@ -434,8 +434,8 @@ static uint32_t throttled_limit(uint32_t limit, uint8_t entry_flags)
     return (entry_flags & VXC_ENTRY_SLOWS_EXPIRY) != 0 ? limit / VXC_EXPIRY_SLOW_DIVISOR : limit;
 }
 
-/* Advances the common horizon, then the lanes, within the entry's budget. The caller frees
- * p->lanes. */
+/* Advances the common horizon, then the map horizons, within the log entry's budget. The caller
+ * frees p->map_horizons. */
 static void run_pass(struct pass *p, uint8_t entry_flags)
 {
     struct vxc_fsm *fsm = p->fsm;
@@ -464,7 +464,6 @@ static void run_pass(struct pass *p, uint8_t entry_flags)
 
 /* ---- log entries ---- */
 
-/* Stores the result of a pass and sends its events. */
 static void commit_pass(struct vxc_fsm *fsm, const struct pass *p)
 {
     const bool had_stopped = fsm->horizon.size != 0;

@@ -1,4 +1,6 @@
-/* The expiry horizon, from state format 6 on: which map entries have expired (expiry.h). */
+/* The expiry horizon, from state format 6 on: the position in the ordered deadlines up to which map
+ * entries have expired (expiry.h).
+ */
 #ifndef VXC_FSM_EXPIRY_HORIZON_H
 #define VXC_FSM_EXPIRY_HORIZON_H
 
@@ -15,8 +17,8 @@ void vxc_horizon_advance(struct vxc_fsm *fsm, uint8_t entry_flags);
 /* When the horizon must next advance; UINT64_MAX if there is no deadline. */
 uint64_t vxc_horizon_next_ms(const struct vxc_fsm *fsm);
 
-/* False if all entries of the map that are due have expired. Otherwise only those before *horizon
- * have; it is borrowed until the next entry. */
+/* Returns true if the map's expiry lags: only its entries before *horizon have expired. *horizon is
+ * borrowed until the next log entry. Returns false if all its due entries have expired. */
 bool vxc_horizon_of_map(struct vxc_fsm *fsm, uint64_t id, struct vxc_deadline *horizon);
 /* Whether the map entry with this deadline and row key has expired. */
 bool vxc_horizon_covers(struct vxc_fsm *fsm, uint64_t due_ms, struct vxc_slice row);

@@ -16,7 +16,8 @@ enum {
     /* Removals up to this size never need a mark, which would not be cheaper. Part of state format
      * 7. */
     SMALL_REMOVAL_ITEMS = 16,
-    /* Each new mark adds this to the reclaim budget, so that many small marks cannot outrun it. */
+    /* Each new mark lets background removal delete this many more rows, so that it keeps up with
+     * many small marks. */
     BUDGET_ROWS_PER_MARK = 4 * SMALL_REMOVAL_ITEMS,
 };
 

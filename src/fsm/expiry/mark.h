@@ -62,7 +62,7 @@ struct vxc_mark {
 
 struct vxc_marks {
     struct vxc_mark *by_key;
-    TAILQ_HEAD(, vxc_mark) queue; /* least recently served first */
+    TAILQ_HEAD(, vxc_mark) queue; /* order of reclaiming; served marks move to the back */
     LIST_HEAD(, vxc_mark) dirty;
     uint32_t counts[VXC_MARK_KINDS_END];
     /* count of NAMES marks per prefix size */
@@ -78,15 +78,15 @@ static inline bool vxc_marks_exist(const struct vxc_fsm *fsm, enum vxc_mark_kind
     return fsm->marks->counts[kind] != 0;
 }
 
-/* The version for a row written now: the log index, or higher to escape a mark from the same
- * entry. */
+/* The version for a row written now. It is the log index, or higher if this entry has added a mark,
+ * so that the mark does not cover the new row. */
 static inline uint64_t vxc_fsm_version(const struct vxc_fsm *fsm)
 {
     return fsm->index > fsm->version_min ? fsm->index : fsm->version_min;
 }
 
-/* Whether the command may remove this many items directly; if so, charges them to its entry.
- * Otherwise it must add a mark. */
+/* Whether the log entry's removal budget allows deleting `items` at once; if so, deducts them.
+ * Otherwise the command must add a mark instead. */
 bool vxc_removal_try_charge(struct vxc_fsm *fsm, uint64_t items);
 
 struct vxc_mark *vxc_mark_find(const struct vxc_fsm *fsm, enum vxc_mark_kind kind,
@@ -99,7 +99,6 @@ struct vxc_mark *vxc_mark_add(struct vxc_fsm *fsm, enum vxc_mark_kind kind,
 /* Call after changing a mark's fields. */
 void vxc_mark_changed(struct vxc_fsm *fsm, struct vxc_mark *mark);
 void vxc_mark_remove(struct vxc_fsm *fsm, struct vxc_mark *mark);
-/* Moves the mark to the end of the queue. */
 void vxc_mark_requeue(struct vxc_fsm *fsm, struct vxc_mark *mark);
 
 /* ---- removal steps ---- */
@@ -131,7 +130,6 @@ vxc_mark_step_cb vxc_events_reclaim;
 
 /* Does one removal step of any mark. True if it was the last, which frees the mark. */
 bool vxc_mark_step(struct vxc_fsm *fsm, struct vxc_mark *mark, uint64_t *items);
-/* Applies a RECLAIM command. */
 void vxc_reclaim_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
                        struct vxc_result *result);
 

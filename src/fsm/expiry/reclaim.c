@@ -113,7 +113,7 @@ uint64_t vxc_fsm_plannable_rows(const struct vxc_fsm *fsm)
     return first_due(fsm) != NULL ? UINT64_MAX : vxc_fsm_expired_rows(fsm);
 }
 
-/* Encodes the keys of due marks, rotating which one comes first. */
+/* Rotates which mark comes first. */
 static void list_marks(struct vxc_fsm *fsm, struct vxc_buffer *list)
 {
     uint32_t count = 0;

@@ -11,7 +11,7 @@
 
 /* Totals since this process loaded the state. */
 struct vxc_reclaim_stats {
-    uint64_t added;      /* rows that writes have added to the reclaim budget */
+    uint64_t added;      /* rows by which writes have raised the allowance for background removal */
     uint64_t removed;    /* rows removed by log entries, EXPIRE and RECLAIM */
     uint64_t examined;   /* rows read for removals and events */
     uint64_t stalled_us; /* disk wait while reading the examined rows */

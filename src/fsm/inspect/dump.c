@@ -83,8 +83,9 @@ static bool dump_row(struct dump *dump, enum vxc_database db, struct vxc_slice k
     return true;
 }
 
-/* The header key of the address that the cursor is in; size 0 = none. The previous page showed that
- * address as one line. Registrations added to it since then follow the cursor without a header. */
+/* The header key of the event bus address that contains the cursor; size 0 = none. The previous
+ * page showed that address as one line, so registrations added since would appear without their
+ * header. */
 static struct vxc_slice address_at(enum vxc_database db, struct vxc_slice cursor)
 {
     return db == VXC_DB_REGISTRATIONS && cursor.size != 0 && cursor.data[0] == VXC_ADDRESS_TAG

@@ -37,7 +37,6 @@ void vxc_element_put(struct vxc_fsm *fsm, enum vxc_database db, const struct vxc
 bool vxc_element_is_expired(struct vxc_fsm *fsm, struct vxc_slice row_key,
                             const struct vxc_element *element);
 
-/* The result of looking up an element. */
 struct vxc_element_lookup {
     /* NULL if the object does not exist; `key` and `old` are then unset */
     struct vxc_object *object;

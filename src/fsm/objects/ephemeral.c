@@ -107,7 +107,8 @@ static bool destroy_page(struct vxc_fsm *fsm, struct sweep *sweep, struct vxc_sl
     struct vxc_slice rest, name, sizes;
     uint32_t count;
 
-    if (sweep->cursor.size == 0) { /* the listing excludes the name that equals its cursor */
+    if (sweep->cursor.size == 0) {
+        /* a listing starts after its cursor, so it would miss the name equal to the prefix */
         destroy_object(fsm, sweep, prefix);
         vxc_page_encode_cursor(&sweep->cursor, prefix);
     }

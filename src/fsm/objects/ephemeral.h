@@ -11,8 +11,8 @@ int vxc_ephemeral_check(struct vxc_slice patterns, const char **text);
 
 /* Destroys the objects that match the validated patterns, with events. It runs as a task, so it
  * must be the command's last action. *result, which must have no slices, is preserved, and its
- * `token` counts the destroyed objects. From format 7 on, all objects left to a mark count as
- * one. */
+ * `token` counts the destroyed objects. From format 7 on, the objects of a prefix that a mark
+ * removes later count as one. */
 void vxc_ephemeral_destroy(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice patterns,
                            struct vxc_result *result);
 

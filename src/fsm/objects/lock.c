@@ -38,7 +38,8 @@
 
 enum {
     CREATED_COST = 96, /* bytes of a lock's row, excluding its name */
-    /* Marked waiters are charged to the entry in batches of this size; fewer are always removed. */
+    /* Waiters of marked sessions count against the removal budget in batches of this size; fewer
+     * are always removed. */
     MARKED_WAITERS_PER_CHARGE = VXC_MARK_STEP_ITEMS + 1,
 };
 
@@ -180,9 +181,9 @@ static void set_holder(struct vxc_fsm *fsm, struct vxc_lock *lock, uint64_t sess
     vxc_session_own(fsm, session, VXC_OWNED_LOCK, vxc_row_key_slice(&lock->key));
 }
 
-/* Grants a free lock to the first live waiter, dropping waiters of ending sessions. If too many are
- * marked for this entry, the lock stays free until its queue next changes, at the latest when they
- * are reclaimed. */
+/* Grants a free lock to the first live waiter, dropping waiters of ending sessions. If waiters of
+ * marked sessions exhaust the log entry's removal budget, the lock stays free until its queue next
+ * changes, at the latest when those sessions are reclaimed. */
 static void grant_next(struct vxc_fsm *fsm, struct vxc_lock *lock)
 {
     unsigned marked = 0;
@@ -655,7 +656,7 @@ void vxc_lock_disown(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice key
         return;
     }
     release(fsm, &lock);
-    fsm->scratch.size = scratch_size; /* a session may own very many locks */
+    fsm->scratch.size = scratch_size; /* free the copied name; a session may own very many locks */
 }
 
 void vxc_lock_wait_disown(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice key)

@@ -192,7 +192,7 @@ static bool visit_lock(struct vxc_page *page, const struct vxc_command *query, s
     return !fits;
 }
 
-/* A search in one namespace uses cursors that cannot leave it. */
+/* In a search of one namespace, cursors omit the namespace id, so they cannot lead into another. */
 static void search_held(struct vxc_fsm *fsm, const struct vxc_command *query,
                         struct vxc_result *result)
 {

@@ -134,7 +134,7 @@ static void remove_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
 {
     uint64_t size = entry_size(command->key, lookup->old.value);
 
-    /* The horizon has already sent the events of entries that it passed. */
+    /* If the expiry horizon has passed the entry, its expiry event was already sent. */
     if (event_type != VXC_EVENT_EXPIRE || fsm->format < VXC_FORMAT_EXPIRY ||
         !vxc_horizon_covers(fsm, lookup->old.expires_at_ms, vxc_row_key_slice(&lookup->key))) {
         notify(fsm, event_type, command, lookup);
@@ -156,8 +156,8 @@ static void expire_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
     fsm->stats.expired_rows_total++;
 }
 
-/* Whether the entry is due but awaits its event. A write sends that event first instead of
- * waiting. */
+/* Whether the entry is due but its expiry event is still unsent. A write to it sends that event
+ * first instead of waiting. */
 static bool is_late(const struct vxc_fsm *fsm, const struct vxc_element_lookup *lookup)
 {
     return lookup->found && lookup->old.expires_at_ms != 0 &&

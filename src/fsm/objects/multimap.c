@@ -308,7 +308,8 @@ static void rewind_search(struct vxc_fsm *fsm, const struct vxc_row_key *row,
 
 enum search { SEARCH_ABSENT, SEARCH_FOUND, SEARCH_INCOMPLETE };
 
-/* Continues the search from its last position. Only a query may pass is_step = false. */
+/* With is_step, stops after one step's work. Otherwise runs to the end, which only the query itself
+ * may do. */
 static enum search search(struct vxc_fsm *fsm, const struct vxc_command *query, bool is_step)
 {
     const uint64_t work_end = is_step ? vxc_fsm_work(fsm) + VXC_WORK_PER_STEP : UINT64_MAX;
@@ -490,7 +491,7 @@ static void remove_key(struct vxc_fsm *fsm, const struct vxc_command *command,
     struct vxc_row_key prefix;
 
     entry_prefix(&lookup->row, &prefix);
-    /* An earlier mark may cover any number of rows, so extend it. */
+    /* If the key has a mark, any number of old rows may remain, so extend the mark. */
     removal->is_marked = vxc_mark_find(fsm, VXC_MARK_VALUES, vxc_row_key_slice(&prefix)) != NULL ||
                          !vxc_removal_try_charge(fsm, lookup->count);
     if (removal->is_marked) {

@@ -106,7 +106,8 @@ static void apply_prune(struct vxc_fsm *fsm, const struct vxc_command *command,
     struct vxc_row_key start, from;
     struct prune *p;
 
-    /* Decode the cursor so that its kind byte lands on the namespace id's last byte. */
+    /* The cursor is (kind, name), but the row key is (kind, namespace id, name). Decode it at an
+     * offset that puts the name in place; kind and id are written below. */
     start = (struct vxc_row_key){.size = NAME_OFFSET - 1};
     if (!vxc_page_start_key(&start, command->key, &from) ||
         (has_cursor && (from.size < NAME_OFFSET || from.data[start.size] < VXC_WATCH_MAP ||

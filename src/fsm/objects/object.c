@@ -62,7 +62,7 @@ int vxc_object_header_decode(struct vxc_slice body, struct vxc_object_header *he
     struct vxc_reader reader = vxc_reader(body);
     struct vxc_object_header read = {.generation = vxc_reader_u64(&reader)};
 
-    (void)vxc_reader_u64(&reader); /* the digest slot belongs to the store */
+    (void)vxc_reader_u64(&reader); /* skip the digest field, which only the storage layer uses */
     read.kind = vxc_reader_u8(&reader);
     read.flags = read.kind & VXC_OBJECT_FLAGS;
     read.kind -= read.flags;

@@ -129,8 +129,8 @@ void vxc_object_drop_empty_transient(struct vxc_fsm *fsm, struct vxc_object *obj
 /* Removes the object and its elements, invalidating the pointer. */
 void vxc_object_destroy(struct vxc_fsm *fsm, struct vxc_object *object);
 
-/* True when `growth` more bytes fit the replicated quota. Format 2 raises its default to the
- * maximum, below which the primary's --state-quota decides. */
+/* True when `growth` more bytes fit the replicated quota. From format 2 on, a default quota counts
+ * as the maximum, so that in practice the primary's --state-quota is the limit. */
 static inline bool vxc_quota_has_space(const struct vxc_fsm *fsm, uint64_t growth)
 {
     const uint64_t quota =

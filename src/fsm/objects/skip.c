@@ -8,7 +8,8 @@
 #include "fsm/objects/marked_names.h"
 #include "fsm/registry/address.h"
 
-/* A waiting scan calls every turn. After this many calls by others, it counts as abandoned. */
+/* A waiting scan claims its slot again every turn. After this many claims by other scans, the slot
+ * counts as abandoned. */
 enum { ABANDONED_CALLS = 16384 };
 
 enum { NAME_OFFSET = 1 + 8 }; /* offset of the name in a `names` key */
@@ -131,7 +132,7 @@ struct range {
     struct vxc_skip_start start;
 };
 
-/* Sets the database and the prefix. False if the query can meet no absent row. */
+/* Sets the database and the prefix. False if the query cannot meet expired or marked rows. */
 static bool find_prefix(struct vxc_fsm *fsm, const struct vxc_command *query, struct range *range)
 {
     const uint8_t kind = vxc_op_info(query->op)->object;
@@ -192,8 +193,8 @@ static bool find_range(struct vxc_fsm *fsm, const struct vxc_command *query, str
                            &range->start);
 }
 
-/* Reads up to `rows` rows. True if it stopped at a limit with all absent; *last is the last absent
- * row. */
+/* Skips up to `rows` expired or marked rows; *last is the last one. True if it stopped at the row
+ * or time limit, so that more may follow. */
 static bool skip_absent_rows(struct vxc_fsm *fsm, const struct range *range, uint32_t rows,
                              struct vxc_row_key *last)
 {

@@ -1,17 +1,16 @@
-/* Skips: cached ranges of absent (expired or marked) rows at the start of a scan page.
+/* The skip cache: ranges of absent (expired or marked) rows at the start of a scan page.
  *
  * A page has at least one row if any remain, however many absent ones precede it. These are skipped
- * beforehand, over several turns (vxc_fsm_scan_must_wait). A write into the range shortens it, so
- * the page still shows the state at its own index. Skips are not replicated.
- *
- * A multimap value search skips nonmatching entries in the same way.
+ * beforehand, over several turns (vxc_fsm_scan_must_wait). A write into a range shortens it, so the
+ * page still shows the state at its own index. The cache is not replicated. A multimap value search
+ * skips nonmatching entries in the same way.
  */
 #ifndef VXC_FSM_OBJECTS_SKIP_H
 #define VXC_FSM_OBJECTS_SKIP_H
 
 #include "fsm/state.h"
 
-/* Scans that can advance concurrently; others wait. Every put checks all existing skips. */
+/* Scans that can skip rows concurrently; others wait. Every put checks all cached ranges. */
 enum { VXC_SKIPS_MAX = 16 };
 
 struct vxc_skip_start {
@@ -22,15 +21,15 @@ struct vxc_skip_start {
 struct vxc_skip {
     struct vxc_skip_start start;
     struct vxc_row_key end; /* rows from `start` up to this key, exclusive, can be skipped */
-    /* call count at which the slot's reservation expires; 0 = unreserved */
+    /* the slot is reserved until the cache has counted this many claims; 0 = unreserved */
     uint64_t reserved_until;
 };
 
-/* Returns the skip with this start, or NULL. `skips` may be NULL. */
+/* Returns the range with this start, or NULL. `skips` may be NULL. */
 struct vxc_skip *vxc_skips_find(struct vxc_skips *skips, const struct vxc_skip_start *start);
-/* Whether any skip starts in this row's object and generation. */
 bool vxc_skips_cover_object(const struct vxc_skips *skips, const struct vxc_row_key *row);
-/* Returns the skip with this start, else a reusable slot, else NULL. Allocates *skips on demand. */
+/* Returns the range with this start, else a reusable slot, else NULL. Allocates *skips on
+ * demand. */
 struct vxc_skip *vxc_skips_claim(struct vxc_skips **skips, const struct vxc_skip_start *start);
 void vxc_skips_reserve(const struct vxc_skips *skips, struct vxc_skip *skip, bool reserved);
 
@@ -52,13 +51,13 @@ bool vxc_page_narrow(struct vxc_row_key *prefix, struct vxc_slice match, struct 
 bool vxc_registration_list_start(const struct vxc_command *query, struct vxc_row_key *prefix,
                                  struct vxc_row_key *from);
 
-/* Opens a scan from `start`, or from the end of its skip if it has one. */
+/* Opens a scan from `start`, or from the end of the cached range that begins there. */
 struct vxc_table_scan *vxc_skip_scan(struct vxc_fsm *fsm, enum vxc_database db,
                                      struct vxc_slice prefix, const struct vxc_skip_start *start);
 
 void vxc_skips_shorten(struct vxc_fsm *fsm, const struct vxc_row_key *key);
 
-/* Call after putting a row that may have been absent. */
+/* Call after writing a row that may have been expired or marked. */
 static inline void vxc_skips_on_put(struct vxc_fsm *fsm, const struct vxc_row_key *key)
 {
     if (fsm->skips != NULL) {

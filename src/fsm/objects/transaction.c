@@ -74,7 +74,7 @@ static bool walk_next(struct walk *walk, struct vxc_command *command)
     return true;
 }
 
-/* ---- kinds ---- */
+/* ---- validating the nested commands ---- */
 
 static bool is_allowed_in_transaction(uint16_t op)
 {
@@ -150,7 +150,8 @@ static bool check_kinds(const struct vxc_command *transaction, unsigned format,
            check_operations(otherwise, is_allowed_in_transaction, text, result);
 }
 
-/* An entry whose event is late must not expire between the comparisons and the writes. */
+/* Map entries that are due but await their expiry events must not expire between the comparisons
+ * and the writes. */
 static void expire_late_entries(struct vxc_fsm *fsm, const struct vxc_command *transaction,
                                 struct vxc_slice list)
 {

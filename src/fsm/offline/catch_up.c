@@ -12,7 +12,7 @@ struct catch_up {
     struct vxc_log *log;
     const struct vxc_fsm_catch_up_options *options;
     struct vxc_error *err;
-    int partial_rv; /* result of the commit within the last entry */
+    int partial_rv; /* result of the commit in the middle of the last entry (commit_at_position) */
     struct vxc_table *table;
     struct vxc_fsm *fsm;
     struct vxc_store_meta meta;

@@ -86,8 +86,8 @@ static bool is_session_mark(const struct vxc_mark *mark)
            mark->kind == VXC_MARK_EVENTS;
 }
 
-/* The new cluster must not inherit locks, nodes or events, even for a moment. Other marks can wait.
- * A step may append a mark. */
+/* The new cluster must not inherit locks, nodes or events, even for a moment, so their marks are
+ * finished now. A step may append another mark. */
 static int reclaim_sessions(struct restore *r, struct vxc_error *err)
 {
     struct vxc_mark *kept = NULL;

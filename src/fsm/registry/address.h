@@ -87,10 +87,10 @@ bool vxc_address_read(struct vxc_fsm *fsm, struct vxc_table_scan *scan, struct v
 
 /* ---- changing an address ---- */
 
-/* One address is open at a time, in fsm->address; a task may pause while it is. Everything that
- * happens between open and close becomes one event. */
+/* A change to the registrations of one address, in fsm->address. One address is edited at a time,
+ * and a task may pause meanwhile. All changes between begin and finish become one event. */
 struct vxc_address_edit {
-    struct vxc_row_key key; /* the header's key; size 0 if no address is open */
+    struct vxc_row_key key; /* the header's key; size 0 if no address is being edited */
     struct vxc_buffer name;
     uint64_t next_order;
     uint32_t count;
@@ -98,7 +98,8 @@ struct vxc_address_edit {
     bool hash_collision; /* the header belongs to another address with the same hash */
     bool changed;        /* readers would see a change */
     bool watched;
-    struct vxc_buffer removed; /* lists for the event */
+    /* encoded lists of the removed and added registrations, for the event */
+    struct vxc_buffer removed;
     struct vxc_buffer added;
     struct vxc_buffer head; /* start of the row being written */
     uint64_t version;       /* counts the edits that changed something */
@@ -106,17 +107,18 @@ struct vxc_address_edit {
 
 struct vxc_address_edit *vxc_address_open(struct vxc_fsm *fsm, uint64_t namespace_id,
                                           struct vxc_slice name);
-/* Opens the address of a registration's row, closing any other open address first. */
+/* Begins editing the address of a registration's row, after finishing the edit of any other
+ * address. */
 struct vxc_address_edit *vxc_address_open_row(struct vxc_fsm *fsm, struct vxc_slice row_key);
-/* Writes the header and notifies the watchers, if something changed. No-op if no address is
- * open. */
+/* Writes the header and notifies the watchers, if something changed. No-op if no address is being
+ * edited. */
 void vxc_address_close(struct vxc_fsm *fsm);
 /* True while the rows of this address are partly changed. */
 bool vxc_address_is_open(const struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice name);
 
-/* The namespace usage charged for a registration at the open address. */
+/* The namespace usage charged for a registration at the address being edited. */
 int64_t vxc_address_item_cost(const struct vxc_fsm *fsm, const struct vxc_address_item *item);
-/* The row key of a registration at the open address. */
+/* The row key of a registration at the address being edited. */
 void vxc_address_item_key(const struct vxc_fsm *fsm, struct vxc_row_key *key,
                           struct vxc_slice node_id, uint64_t seq);
 /* The slices borrow from the table until its next change. False when there is no such row. */

@@ -461,7 +461,8 @@ static void apply_join(struct vxc_fsm *fsm, const struct vxc_command *command,
     if (!row_get(fsm, command->namespace_id, command->key, &row)) {
         const int64_t cost = vxc_usage_cost(command->key.size + command->value.size);
 
-        /* Objects about to be destroyed must not keep the node out of a full namespace. */
+        /* Skip the limit check if the join destroys ephemeral objects, which may be what fills the
+         * namespace. */
         if (!destroys && !vxc_usage_admit(fsm, command->namespace_id, cost, result)) {
             return;
         }

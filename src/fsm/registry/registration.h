@@ -34,8 +34,8 @@ void vxc_registration_resync(struct vxc_fsm *fsm, const struct vxc_command *comm
 struct vxc_slice vxc_registration_view(struct vxc_fsm *fsm, uint64_t namespace_id,
                                        struct vxc_slice name, struct vxc_buffer *out);
 
-/* The size of the list at the open address, which must be unchanged. Marked registrations are
- * excluded if `growth` more bytes would otherwise not fit. */
+/* The encoded list size of the address being edited, before any change to it. Marked registrations
+ * are excluded if `growth` more bytes would otherwise not fit. */
 size_t vxc_registration_list_size(struct vxc_fsm *fsm, uint64_t namespace_id, size_t growth);
 
 #endif

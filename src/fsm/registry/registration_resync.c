@@ -155,7 +155,7 @@ static size_t visible_size(struct vxc_fsm *fsm, struct vxc_slice key,
                : vxc_address_item_size(item->node_id, item->data);
 }
 
-/* Removes a registration of the session at the open address, unless it is wanted. */
+/* Removes a registration of the session at the address being edited, unless it is wanted. */
 static void remove_unwanted(struct vxc_fsm *fsm, struct resync *r, struct vxc_slice key)
 {
     struct vxc_address_item item;
@@ -245,7 +245,8 @@ static bool is_in_namespace(const struct resync *r, struct vxc_slice key)
     return vxc_load_be64(key.data + 1) == r->wanted.namespace_id;
 }
 
-/* Opens the address of a registration of the session. True when nothing is wanted there. */
+/* Begins editing the address of the session's registration `key`. True if the resync wants no
+ * registration there. */
 static bool is_surplus(struct vxc_fsm *fsm, const struct resync *r, struct vxc_slice key)
 {
     const struct vxc_resync_item add = {
@@ -279,7 +280,7 @@ static void drop_surplus(struct vxc_fsm *fsm, struct resync *r)
     if (r->uses_mark) {
         r->changed = vxc_session_registration_count(fsm, r->wanted.session) > 0;
         vxc_registrations_mark(fsm, r->wanted.session, 0);
-        /* otherwise repeated resyncs could outrun reclamation */
+        /* speed up background removal, or repeated resyncs could outrun it */
         fsm->reclaim.added += r->wanted.count;
     }
     if (r->uses_mark || !vxc_owned_next(fsm, &r->owned, &key)) {

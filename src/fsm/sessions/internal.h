@@ -23,7 +23,7 @@ struct vxc_session {
     uint32_t timeout_ms;
     bool legacy;
     bool ending;
-    bool is_marked; /* while ending: see marked_sessions.h */
+    bool is_marked; /* while ending: its items are removed in the background (marked_sessions.h) */
     bool expired;   /* while ending: expired rather than closed */
     uint8_t secret[VXC_SECRET_SIZE];
     uint64_t owned[VXC_OWNED_KINDS + 1]; /* counts, indexed by enum vxc_owned_kind */
@@ -65,7 +65,7 @@ struct vxc_slice vxc_session_legacy_key(uint64_t namespace_id, struct vxc_slice 
 void vxc_session_attach(struct vxc_fsm *fsm, struct vxc_session *session);
 /* Removes a session from the counts, the limits and the legacy index. */
 void vxc_session_unlist(struct vxc_fsm *fsm, struct vxc_session *session);
-/* Removes and frees a session that is unlisted and owns nothing. */
+/* Removes and frees a session that owns nothing, after vxc_session_unlist(). */
 void vxc_session_remove(struct vxc_fsm *fsm, struct vxc_session *session);
 
 /* ---- owned items (owned.c) ---- */
@@ -73,8 +73,8 @@ void vxc_session_remove(struct vxc_fsm *fsm, struct vxc_session *session);
 uint64_t vxc_session_item_count(const struct vxc_session *session);
 void vxc_session_release_item(struct vxc_fsm *fsm, uint64_t session, enum vxc_owned_kind kind,
                               struct vxc_slice key);
-/* The version at which the registration with this row key was added; 0 if the session had no mark
- * then. */
+/* The row version (vxc_fsm_version) at which this registration was added; 0 if the session's
+ * registrations had no mark then. */
 uint64_t vxc_session_owned_version(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice key);
 
 /* ---- rows (row.c) ---- */

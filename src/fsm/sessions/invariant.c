@@ -138,7 +138,8 @@ static int peek_waiter(const struct vxc_fsm *fsm, struct vxc_slice key, struct v
     return rv == 0 && vxc_waiter_decode(key, body, waiter) != 0 ? VXC_EUNKNOWN : rv;
 }
 
-/* An ending session finds the items to release through its 'o' rows. */
+/* The session must have an ownership ('o') row for the item, or it would not release the item when
+ * it ends. */
 static void check_owner(const struct vxc_fsm *fsm, uint64_t id, enum vxc_owned_kind kind,
                         struct vxc_slice key)
 {

@@ -1,4 +1,6 @@
-/* While a session's registrations are marked, the 'o' row of each new one stores its version. */
+/* While a session's registrations are marked for removal, each new one stores its version in its
+ * ownership ('o') row, which shows that the mark does not cover it.
+ */
 #include "fsm/sessions/marked_sessions.h"
 
 #include "base/minmax.h"

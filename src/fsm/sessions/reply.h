@@ -55,7 +55,8 @@ struct vxc_reply_window {
     uint32_t capacity; /* a power of two, 0 before the first result */
     uint32_t head;     /* position of the lowest sequence */
     uint32_t count;
-    bool awaits_restart; /* an ordered command was refused */
+    /* an ordered command was refused; so are later ones, until the client resends from floor + 1 */
+    bool awaits_restart;
 };
 
 void vxc_reply_window_deinit(struct vxc_reply_window *window);
@@ -84,8 +85,8 @@ bool vxc_reply_window_amend(struct vxc_reply_window *window, uint64_t sequence,
 bool vxc_reply_window_is_blank(const struct vxc_reply_window *window);
 
 /* Row body: floor u64 | last command index u64 | count u32 | count x (sequence u64 | op u16 |
- * result, u32 length + vxc_result_encode()), then u8 1 if it awaits a restart. Encoding also frees
- * the slots of an earlier burst. */
+ * result, u32 length + vxc_result_encode()), then u8 1 if awaits_restart is set. Encoding also
+ * frees the slots of an earlier burst. */
 void vxc_reply_window_encode(struct vxc_reply_window *window, struct vxc_buffer *out);
 int vxc_reply_window_decode(struct vxc_slice body, struct vxc_reply_window *window);
 

@@ -242,7 +242,8 @@ void vxc_sessions_free(struct vxc_fsm *fsm)
 
 /* ---- exactly once ---- */
 
-/* The floor may pass a queued acquire, whose retries are then answered from the lock's rows. */
+/* A client may acknowledge an acquire that is still queued, which drops its cached reply. Retries
+ * are then answered from the lock's rows. */
 static bool is_acquire_below_floor(const struct vxc_fsm *fsm, const struct vxc_session *session,
                                    const struct vxc_command *command)
 {
@@ -273,8 +274,8 @@ int vxc_session_check_sequence(struct vxc_fsm *fsm, const struct vxc_command *co
     const bool awaited_restart = replies->awaits_restart;
 
     rv = vxc_reply_window_admit(replies, command->sequence, command->floor, command->op, result);
-    /* Only this request can raise the floor. If later ones filled the window before its retry, it
-     * would be refused forever. */
+    /* Accept the sequence just above the floor even if the reply window is full. The floor cannot
+     * rise until it is answered, so it would be refused forever. */
     if (rv == VXC_EBUSY && fsm->format != VXC_FORMAT_LISTS &&
         command->sequence == replies->floor + 1) {
         rv = 0;

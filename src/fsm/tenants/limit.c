@@ -24,8 +24,8 @@ enum {
     TAG = 'l',
     KEY_HEAD_SIZE = 1 + 1,
     HEAD_SIZE = 1 + 3 * 8,
-    /* Twice as many deadlines are checked as are added, which keeps the obsolete ones at about the
-     * number of live ones. */
+    /* Each sweep checks twice as many deadlines as these writes add, which keeps the obsolete ones
+     * at about the number of live ones. */
     TTL_WRITES_PER_SWEEP = 128,
     DEADLINES_PER_SWEEP = 2 * TTL_WRITES_PER_SWEEP,
     /* A command adds less usage than this factor times its size, plus one item. */

@@ -8,8 +8,8 @@
  * Rows.  'u' name          index u64 of its last change | grants | tokens | certificates (`bytes`)
  *        'c' certificate   user name; if retired, a zero byte, then its last user
  *
- * In format 3 a name is retired when its user is removed or drops it. Otherwise its certificate
- * could become another identity with more permissions.
+ * From format 3 on, a certificate name is retired (kept, but unusable) when its user is removed or
+ * drops it. Otherwise its certificate could become another identity with more permissions.
  */
 #include "fsm/tenants/user.h"
 
@@ -76,8 +76,8 @@ int vxc_grant_decode(struct vxc_slice item, struct vxc_grant *grant)
     if (!vxc_reader_at_end(&reader) || level < VXC_LEVEL_READ || level > VXC_LEVEL_MONITOR) {
         return VXC_EINVAL;
     }
-    /* Operator and monitor are cluster-wide. Admin allows no prefix, because sessions have no
-     * names. */
+    /* Operator and monitor grants must cover all namespaces. An admin grant cannot have a name
+     * prefix, because it also covers sessions, which have no object names. */
     return (level >= VXC_LEVEL_OPERATOR && !vxc_grant_covers_all_namespaces(grant)) ||
                    (level >= VXC_LEVEL_ADMIN && grant->prefix.size > 0)
                ? VXC_EINVAL
@@ -390,8 +390,8 @@ bool vxc_user_set_needs_format_3(const struct vxc_command *command)
                         vxc_user_name_is_valid));
 }
 
-/* An older primary proposes lists that need format 3 without checking. They must fail with the same
- * code as in that release. */
+/* A primary of an older release may propose lists that need format 3. Below that format, they must
+ * fail with the same error code as in that release. */
 static int check_lists(const struct vxc_fsm *fsm, const struct vxc_command *command,
                        struct vxc_user_lists *lists, struct vxc_result *result)
 {

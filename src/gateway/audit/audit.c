@@ -33,7 +33,7 @@ struct vxc_audit_record {
     const char *source; /* static; NULL = a client */
     uint64_t member;    /* if nonzero, logged instead of the name */
     bool has_namespace;
-    bool has_cursor; /* a prune request had a cursor */
+    bool has_cursor; /* the namespace_prune request continues an earlier one */
     char namespace_text[VXC_AUDIT_TEXT_SIZE];
 };
 
@@ -340,7 +340,7 @@ static bool sets_counter(const struct vxc_command *command, struct vxc_slice res
            next.op == VXC_OP_COUNTER_ADD && vxc_slice_equal(next.name, command->name);
 }
 
-/* A malformed list is refused when it is proposed. */
+/* Ignores a malformed list, which is refused when it is proposed. */
 static int add_removals(struct vxc_pending *r, uint64_t namespace_id, struct vxc_slice list,
                         enum branch branch)
 {
@@ -360,7 +360,7 @@ static int add_removals(struct vxc_pending *r, uint64_t namespace_id, struct vxc
     return rv;
 }
 
-/* Adds one line per pattern. An overlong list is rejected when it is applied. */
+/* Adds one line per name pattern. Ignores an overlong list, which is rejected when applied. */
 static int add_ephemeral(struct vxc_pending *r, const struct vxc_command *join)
 {
     struct vxc_command pattern = {0};
@@ -439,8 +439,8 @@ static void log_line(const struct vxc_pending *r, const struct line *line,
                      result_name(result->code), rest);
 }
 
-/* A prune is logged once, not per step. The client chooses the cursor, so a connection's first step
- * in a namespace is always logged. */
+/* Only a namespace prune's first request is logged. Clients can forge cursors, so a connection's
+ * first one in a namespace is always logged. */
 static bool begins_prune(struct vxc_caller *caller, bool has_cursor)
 {
     const bool begins = !has_cursor || caller->pruned_namespace_id != caller->namespace_id;
@@ -480,8 +480,8 @@ void vxc_audit_abandon(struct vxc_pending *r)
 
 /* ---- reads ---- */
 
-/* A listing is logged once, not per page. The client chooses the cursor, so a connection's first
- * page is always logged. */
+/* A listing is logged once, not per page. Clients can forge cursors, so a connection's first page
+ * is always logged. */
 static bool begins_listing(bool *has_listed, bool has_cursor)
 {
     const bool begins = !*has_listed || !has_cursor;

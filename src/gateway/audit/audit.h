@@ -28,8 +28,9 @@ enum {
     /* bytes logged of a name, so that two escaped names and a user fit in a line */
     VXC_AUDIT_NAME_SIZE_MAX = 160,
     VXC_AUDIT_TEXT_SIZE = 4 * VXC_AUDIT_NAME_SIZE_MAX + sizeof "...",
-    /* Clients whose denials are rate-limited separately, once for authenticated and once for other
-     * clients. This bounds the lines per second; further clients share one limit. */
+    /* Maximum number of clients whose denials have their own rate limit; authenticated and
+     * unauthenticated clients are counted separately. This bounds the lines per second; further
+     * clients share one limit. */
     VXC_AUDIT_CLIENTS_MAX = 256,
     /* Separately rate-limited hosts per authenticated user, or claimed names per host. */
     VXC_AUDIT_VARIANTS_MAX = 8,

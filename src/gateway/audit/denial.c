@@ -32,7 +32,7 @@ struct denial {
     char cause[CAUSE_SIZE_MAX + 1];
 };
 
-/* A client's denial counter. Clients without their own share the group or variant "*". */
+/* A client's denial counter. Clients beyond the limits share one whose group or variant is "*". */
 struct vxc_audit_client {
     struct vxc_audit_client *next;
     bool is_authenticated;
@@ -236,9 +236,9 @@ void vxc_audit_denied(struct vxc_caller *caller, const struct vxc_message *m,
     record_denial(caller->gateway, &x, name);
 }
 
-/* Before a client discloses its token to a learned address, it checks the cluster id with an
- * anonymous hello. Clients before 0.3.0 do not mark it as a probe, but they then either leave
- * a follower or send another hello to the primary. */
+/* Before disclosing its token to a learned address, a client checks the cluster id with an
+ * anonymous hello. Clients before 0.3.0 do not flag that probe, so only the primary audits it, and
+ * only if no other hello follows. */
 void vxc_audit_hello(struct vxc_caller *caller, const struct vxc_message *m)
 {
     const bool is_anonymous = m->hello.token.size == 0 && m->hello.namespace_name.size == 0 &&

@@ -21,7 +21,7 @@ static char unknown_user[] = "?"; /* replaces an invalid user name */
 /* The parts of a certificate needed to reauthenticate it after a user change. */
 struct vxc_caller_certificate {
     char revocation_user[sizeof VXC_USER_REVOKED_PREFIX +
-                         64]; /* it is revoked if this user exists */
+                         64]; /* the certificate is revoked if a user of this name exists */
     char
         key_name[sizeof VXC_USER_KEY_PREFIX + 64]; /* the name under which its key can be revoked */
     const char *problem;                           /* as in vxc_client_certificate */
@@ -189,8 +189,8 @@ static struct vxc_certificate_owner owner_of(const struct vxc_gateway *g, struct
     return vxc_user_is_revocation(owner.user) ? (struct vxc_certificate_owner){0} : owner;
 }
 
-/* Maps a certificate's names to the administrator or a user. A retired name still counts for its
- * last user, so that a removal cannot resolve a conflict in favor of another user. */
+/* Maps a certificate's names to the administrator or one user. A name removed from a user still
+ * counts for it, so that the removal cannot hand the certificate to another user. */
 static struct identity identity_of_names(const struct vxc_gateway *g, const char *names)
 {
     const char *rest = names;
@@ -219,7 +219,8 @@ static struct identity identity_of_names(const struct vxc_gateway *g, const char
     if (owner.user.size > 0 && !owner.is_retired) {
         return (struct identity){.user = owner.user};
     }
-    /* The node name grants only what every user has, so a removal cannot escalate privileges. */
+    /* The nodes' certificate name grants only what every user has, so falling back to it cannot
+     * escalate privileges. */
     if (g->options.node_name != NULL &&
         has_name(names, vxc_slice_of_string(g->options.node_name)) &&
         (owner.user.size == 0 || name_equals(owner.user, g->options.node_name))) {
@@ -270,7 +271,8 @@ static void authenticate_certificate(struct vxc_caller *caller,
     struct identity identity;
 
     if (c == NULL) {
-        caller->is_certificate_revoked = true; /* it cannot be checked, so a token must not help */
+        /* revocation cannot be checked, so refuse even a valid token */
+        caller->is_certificate_revoked = true;
         set_user(caller, vxc_slice(NULL, 0), close_out_of_memory(caller));
         return;
     }
@@ -289,8 +291,8 @@ static void authenticate_certificate(struct vxc_caller *caller,
     }
 }
 
-/* A user without grants can still request the status, but keeps no client slot. That includes the
- * generic client certificate under --require-auth, which every tenant has. */
+/* A user without grants can request the status, but its connection is soon closed. That includes
+ * the generic client certificate under --require-auth, which every tenant has. */
 static void deny_if_unprivileged(struct vxc_caller *caller)
 {
     if (!vxc_conn_is_local(caller->conn) && vxc_permissions_are_none(caller) &&
@@ -337,7 +339,8 @@ void vxc_identity_on_hello(struct vxc_caller *caller, struct vxc_slice token)
                              ? vxc_levels_by_name(caller, vxc_slice(caller->namespace_name,
                                                                     caller->namespace_name_size))
                              : vxc_levels_by_id(caller, caller->namespace_id);
-        if (!is_same_user || caller->refusal != NULL) { /* a resume checks the new identity */
+        if (!is_same_user || caller->refusal != NULL) {
+            /* the client must resume under the new identity */
             vxc_lease_detach(caller);
             vxc_delivery_on_identity_change(caller);
         }

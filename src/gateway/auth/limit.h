@@ -14,7 +14,7 @@
 struct vxc_caller;
 struct vxc_user_slots;
 
-/* A caller's slot; zero-initialized. */
+/* A connection's place in its user's connection limit; zero-initialized. */
 struct vxc_slot {
     struct vxc_user_slots *user; /* NULL = holds no slot */
     bool is_excess;

@@ -45,7 +45,6 @@ static struct grants grants_of(const struct vxc_caller *caller)
     return grants;
 }
 
-/* A namespace, identified by id or by name. */
 struct namespace_ref {
     bool has_id;
     uint64_t id;
@@ -81,7 +80,7 @@ static void add_grant(struct vxc_levels *levels, const struct vxc_grant *grant)
 static struct vxc_levels base_levels(const struct vxc_caller *caller)
 {
     const struct vxc_gateway_options *o = &caller->gateway->options;
-    /* has_token needs no check: a valid token implies a nonzero user_index. */
+    /* A valid token implies a nonzero user_index, which excludes token users. */
     const bool is_generic_client =
         caller->user_index == 0 && caller->certificate != NULL && !o->require_auth &&
         caller->user != NULL && o->client_name != NULL && strcmp(caller->user, o->client_name) == 0;
@@ -136,7 +135,6 @@ static struct namespace_ref request_namespace(const struct vxc_caller *caller, b
     return ns;
 }
 
-/* Writes the error text for a denied request. */
 static void format_denial(const struct vxc_caller *caller, const struct vxc_message_schema *schema,
                           char *text, size_t size)
 {

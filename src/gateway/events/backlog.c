@@ -69,7 +69,6 @@ static uint64_t oldest_sequence(const struct vxc_gateway *g)
     return oldest;
 }
 
-/* Returns the reason to disconnect the watcher, or NULL. */
 static const char *disconnect_reason(struct vxc_caller *caller, bool slowest, uint64_t now_ms)
 {
     const struct vxc_gateway *g = caller->gateway;
@@ -114,8 +113,8 @@ static void disconnect_slow_watchers(struct vxc_gateway *g, uint64_t now_ms)
     g->backlog.checked_ms = now_ms;
 }
 
-/* A response cannot overtake events, because caches rely on that order. A watcher that is far
- * behind must lose either events or responses, and a resync is the smaller loss. */
+/* Responses cannot overtake events, because client caches rely on that order. So a lagging watcher
+ * either times out or skips events; a resync does less harm. */
 void vxc_backlog_check_calls(struct vxc_caller *caller, uint64_t now_ms)
 {
     const struct vxc_gateway *g = caller->gateway;
@@ -139,7 +138,8 @@ void vxc_backlog_check_calls(struct vxc_caller *caller, uint64_t now_ms)
         o->has_new_call = false;
         return;
     }
-    if (rate == 0 || !o->awaits_writable) { /* a pause of either process is not a slow link */
+    if (rate == 0 || !o->awaits_writable) {
+        /* restart the timer: a stalled client or server is not a slow link */
         o->call.since_ms = now_ms;
         return;
     }

@@ -60,7 +60,7 @@ void vxc_delivery_free(struct vxc_caller *caller)
         vxc_subscriber_free(o->subscriber);
         vxc_buffer_free(&o->replies);
         *o = (struct vxc_outbound){0};
-        /* A connection that loses replies is being closed, so it is not resumed. */
+        /* Clear the pause reason without resuming the connection: it is being closed. */
         caller->pause_reasons &= ~(unsigned)VXC_PAUSE_REPLIES;
     }
 }
@@ -194,8 +194,8 @@ static enum vxc_feed_status send_next(struct vxc_caller *caller, struct vxc_buff
         o->subscriber, has_replies ? vxc_load_u64(o->replies.data + o->replies_sent) : UINT64_MAX,
         &delivery);
 
-    /* The event was authorized at its index, but a registration list is built from the current
-     * state. */
+    /* A registration list is built from the current state, which the event's earlier identity may
+     * not read. */
     if (status == VXC_FEED_EVENT && o->predates_identity && delivery.as_list &&
         delivery.event->kind == VXC_WATCH_REGISTRATIONS) {
         *rv = VXC_EDENIED;
@@ -310,7 +310,7 @@ static bool deliver_to_ready(struct vxc_gateway *g)
     const struct vxc_feed_stats *feed = vxc_feed_stats(g->options.fsm);
     const size_t ready = feed->ready;
 
-    g->delivery.work = 0; /* this turn's replies had a separate work limit */
+    g->delivery.work = 0; /* work spent on this turn's replies does not count here */
     for (size_t i = 0; i < ready && feed->ready > 0 && work_left(g) > 0; i++) {
         struct vxc_caller *caller = vxc_feed_take_ready(g->options.fsm);
         const uint64_t share = vxc_max_u64(work_left(g) / (ready - i), CONNECTION_WORK_MIN);

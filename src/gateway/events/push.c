@@ -131,7 +131,7 @@ static bool omit_value(struct vxc_message *m)
     return true;
 }
 
-/* An event can be larger than the request that caused it, and must still be delivered. */
+/* An event can exceed the frame limit even if its request did not; values are then omitted. */
 static int frame_event(struct vxc_message *m, struct vxc_buffer *out)
 {
     int rv;
@@ -193,13 +193,13 @@ void vxc_push_trim(struct vxc_gateway *g)
     }
 }
 
-/* Distinguishes the encodings of one event: list, or detail level. The two never combine. */
+/* 1 for a full list, otherwise the detail level. No event has both. */
 static uint8_t form_of(const struct vxc_delivery *delivery)
 {
     return delivery->as_list ? 1 : (uint8_t)delivery->detail;
 }
 
-/* Events of one entry have consecutive slots; an event's forms are a third of a table apart. */
+/* One entry's events get consecutive slots; an event's encodings are a third of the cache apart. */
 static size_t slot_of(const struct vxc_delivery *delivery)
 {
     const uint64_t first = delivery->event->index * UINT64_C(0x9e3779b97f4a7c15) >> 40;

@@ -28,7 +28,6 @@ static struct vxc_slice truncated(struct vxc_slice text)
     return vxc_slice(text.data, (size_t)vxc_min_u64(text.size, VXC_PROCESS_TEXT_SIZE_MAX));
 }
 
-/* The address without its port. */
 static struct vxc_slice peer_host(const struct vxc_conn *conn)
 {
     const char *address = vxc_conn_address(conn);
@@ -79,8 +78,8 @@ void vxc_connection_stats_sample(struct vxc_connection_stats *stats, const struc
 
     stats->previous = stats->last;
     stats->last = now;
-    /* Any request after the first second would have taken a sample, so the connection has been
-     * idle. That time must not dilute the rate of its next requests. */
+    /* A sample this old means that the connection was idle: any request would have replaced it.
+     * Idle time must not dilute the rate of its next requests. */
     if (now_us >= stats->previous.time_us + 2 * (uint64_t)VXC_RATE_SAMPLE_US) {
         const uint64_t bytes_per_sample = (now.bytes - stats->previous.bytes) /
                                           ((now_us - stats->previous.time_us) / VXC_RATE_SAMPLE_US);

@@ -416,7 +416,6 @@ static void answer_lock_sync(struct vxc_caller *caller, uint32_t request_id,
     vxc_buffer_free(&lists[1]);
 }
 
-/* Answers a read of a single value, number or Boolean. */
 static void answer_simple(struct vxc_caller *caller, uint32_t request_id,
                           const struct vxc_message *m)
 {

@@ -139,7 +139,6 @@ static void fail_change(struct vxc_pending *r, int code, const char *text)
     finish_change(r, code, 0);
 }
 
-/* Replies with the number that save_number() stored. */
 static void answer_number(struct vxc_pending *r, uint64_t index, bool found)
 {
     struct vxc_message m = vxc_message_of(VXC_KIND_NUMBER_REPLY);
@@ -164,7 +163,7 @@ static void answer_done(struct vxc_pending *r, uint64_t index)
     finish_change(r, 0, index);
 }
 
-/* Takes the replica's response to a step. Fails the request, or returns true if a result will
+/* `rv` is the result of submitting a change's step to the replica. Returns true if a result will
  * follow. */
 static bool check_step(struct vxc_pending *r, int rv, const struct vxc_error *err)
 {
@@ -316,7 +315,8 @@ static void begin_remove(struct vxc_pending *r, uint64_t id)
     (void)check_step(r, vxc_replica_remove(g->options.replica, id, &r->proposal, &err), &err);
 }
 
-/* Needs the state format with the topology record, or discovery would undo the demotion. */
+/* Needs state format 5, which records the intended topology, or discovery would undo the
+ * demotion. */
 static void begin_demote(struct vxc_pending *r, uint64_t id)
 {
     struct vxc_gateway *g = r->caller->gateway;

@@ -5,8 +5,8 @@
 #include "fsm/expiry/expiry.h"
 #include "gateway/internal.h"
 
-/* A read that costs less than 1/N of a turn's work is not counted; socket read sizes limit such
- * reads. */
+/* Reads cheaper than a turn's work limit divided by this are not charged; socket read sizes limit
+ * their number. */
 enum { CHEAP_READS_PER_TURN = 1024 };
 
 /* True for reads that any node answers immediately: local ones, and stale reads of the state. */
@@ -85,7 +85,6 @@ static bool is_unbounded(const struct vxc_gateway *g, uint16_t op)
            vxc_fsm_query_may_await_count(g->options.fsm, op) || may_await_expiry(g, op);
 }
 
-/* The legacy protocol returns a multimap without paging. */
 static bool is_unpaged(uint16_t kind, uint16_t op)
 {
     return kind < VXC_KIND_ERROR_REPLY && (op == VXC_OP_MULTIMAP_GET || op == VXC_OP_MULTIMAP_SCAN);
@@ -129,8 +128,8 @@ static enum readiness prepare_long_read(struct vxc_caller *caller, uint16_t kind
     return readiness;
 }
 
-/* A read between two proposed writes cannot yield. So either its rows are prefetched now, or the
- * second write waits for it. */
+/* A read between two proposed writes cannot be postponed. So either its rows are prefetched now, or
+ * the second write waits for it. */
 static void prepare_between_writes(struct vxc_caller *caller, const struct vxc_message *m)
 {
     struct vxc_gateway *g = caller->gateway;
@@ -166,7 +165,8 @@ bool vxc_read_may_execute(struct vxc_caller *caller, uint16_t kind, struct vxc_s
     if (vxc_gateway_has_state(g) && !vxc_fsm_can_read(g->options.fsm, is_data)) {
         return false;
     }
-    /* A read followed by a proposed write cannot yield: it must see the state before that write. */
+    /* A read followed by a proposed write cannot be postponed: it must see the state before that
+     * write. */
     if (caller->proposed > 0) {
         return true;
     }
@@ -362,7 +362,8 @@ void vxc_rounds_on_frame(struct vxc_caller *caller, const struct vxc_frame *fram
     const uint64_t timeout_ms = caller->lease->timeout_ms;
     uint64_t round;
 
-    /* Responses keep their order, so a delayed pong would delay this request. */
+    /* Start an earlier ping's delayed ReadIndex round now, because this response must follow the
+     * pong. */
     if (caller->round_spacing_ms != 0 && caller->head != NULL) {
         (void)vxc_rounds_request(caller->gateway, 0,
                                  &round); /* on failure, the ping is refused too */

@@ -84,7 +84,7 @@ static int lock_info(struct vxc_slice name, struct vxc_slice record, struct vxc_
     info->session = vxc_reader_u64(&r);
     info->held = info->session != 0;
     info->token = vxc_reader_u64(&r);
-    (void)vxc_reader_u64(&r); /* ticket */
+    (void)vxc_reader_u64(&r); /* skips the ticket */
     info->since_ms = vxc_reader_u64(&r);
     info->waiting = vxc_reader_u32(&r);
     info->owner = owner_of(&r);
@@ -100,7 +100,7 @@ static int put_waiter(struct vxc_slice record, struct vxc_buffer *out)
     uint64_t due_ms;
 
     m.lock_waiter.session = vxc_reader_u64(&r);
-    (void)vxc_reader_u64(&r); /* ticket */
+    (void)vxc_reader_u64(&r); /* skips the ticket */
     m.lock_waiter.since_ms = vxc_reader_u64(&r);
     due_ms = vxc_reader_u64(&r);
     m.lock_waiter.wait_ms = due_ms == UINT64_MAX ? -1 : (int64_t)(due_ms - m.lock_waiter.since_ms);
@@ -190,7 +190,7 @@ static int registration_row(struct vxc_caller *caller, struct vxc_slice first,
 
     (void)caller;
     (void)scratch;
-    /* Encodes registration_info by hand, for speed: a list can have 200,000. */
+    /* Encodes registration_info by hand, for speed: a list can have 200,000 registrations. */
     rv = rv != 0 ? rv : vxc_buffer_put_u32(out, (uint32_t)second.size + 4);
     rv = rv != 0 ? rv : vxc_buffer_append(out, second.data, 8);
     return rv != 0 ? rv : vxc_buffer_put_bytes(out, vxc_slice(second.data + 8, second.size - 8));
@@ -244,7 +244,8 @@ static int namespace_row(struct vxc_caller *caller, struct vxc_slice first, stru
                : 0;
 }
 
-/* A list is stored as zero bytes if the user was created with the flag to keep it. */
+/* Reads grants, tokens or certificates. A user created with the flag to keep that list stores it as
+ * zero bytes. */
 static int read_user_list(struct vxc_reader *row, struct vxc_list *list)
 {
     const struct vxc_slice bytes = vxc_reader_bytes(row);

@@ -8,8 +8,8 @@
  * So that read executes before the write is applied, and both replies are buffered until the round
  * is confirmed. If no write follows or no round is needed, the read executes when it is answered.
  *
- * While an entry is paused, most reads cannot execute. They do so as soon as it completes, before
- * any later entry is applied.
+ * While a log entry is only partly applied, most reads cannot execute. They do so as soon as it
+ * completes, before any later entry is applied.
  *
  * Reads in front of a proposed write cannot yield to the work limit. A write therefore stays
  * unproposed in the connection's input if the reads in front of it could exceed that limit.
@@ -139,7 +139,6 @@ static void free_payload(struct vxc_pending *r)
     r->payload = NULL;
 }
 
-/* Returns an unlinked request to the pool. */
 static void recycle(struct vxc_pending *r)
 {
     struct vxc_caller *caller = r->caller;
@@ -303,7 +302,7 @@ static bool awaits_reclaim(const struct vxc_caller *caller, uint16_t kind, uint6
            vxc_replica_can_make_progress(g->options.replica) && !VXC_PLANTED(limit_ignores_marks);
 }
 
-/* False if the write must be put back. */
+/* False if the write must be retried later. */
 static bool prefetch_write(struct vxc_caller *caller, uint16_t kind, struct vxc_command *command)
 {
     if (caller->cold.is_prefetched || VXC_PLANTED(cold_write_is_proposed)) {
@@ -326,7 +325,8 @@ bool vxc_caller_admit_write(struct vxc_caller *caller, const struct vxc_message 
     struct vxc_command command;
     const char *ignored;
     const bool is_valid = vxc_route(m, &g->scratch, &command, &ignored) == 0;
-    /* A state sync, whose list is not built yet, and an invalid request count as growth. */
+    /* A legacy state sync, whose command is not built yet, and an invalid request are assumed to
+     * grow the state. */
     const enum vxc_write_class write_class =
         is_valid ? vxc_write_class_of(&command) : VXC_WRITE_GROWTH;
     uint64_t *held_size = &g->rounds.held_write_sizes[write_class];
@@ -375,15 +375,15 @@ static bool reads_state(const struct vxc_pending *r)
            (r->state == VXC_PENDING_WAITING && !vxc_pending_is_blocking(r->kind));
 }
 
-/* True for a request that is never answered because its caller is outdated. The client resends it
- * on its next connection. */
+/* True for a request that is never answered because its connection's user or certificate has
+ * changed. The client resends it on its next connection. */
 static bool is_dropped(const struct vxc_caller *caller, const struct vxc_pending *r)
 {
     return caller->is_outdated &&
            (r->state == VXC_PENDING_WAITING || r->state == VXC_PENDING_BEGUN);
 }
 
-/* `r` must not have begun. */
+/* `r` must still be waiting with its payload. */
 static bool awaits_user_change(const struct vxc_caller *caller, const struct vxc_pending *r)
 {
     struct vxc_message m;
@@ -583,8 +583,8 @@ void vxc_caller_drain(struct vxc_caller *caller)
 
 /* ---- proposals and results ---- */
 
-/* In a session, a refusal waits for a round. A deposed primary does not know whether a retried
- * write has been applied, and clients before 0.3.0 renew their lease with any response. */
+/* In a session, a refusal waits for a ReadIndex round. A deposed primary does not know whether a
+ * retried write has been applied, and clients before 0.3.0 renew their lease with any response. */
 void vxc_pending_refuse(struct vxc_pending *r, int code, const char *text)
 {
     int rv = 0;

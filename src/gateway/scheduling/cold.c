@@ -3,7 +3,8 @@
 #include "base/minmax.h"
 #include "gateway/internal.h"
 
-enum { RECENT_STALLS = 256 }; /* stalls averaged; covers several bursts of a 500 IOPS disk */
+/* number of recent stalls that are averaged; covers several bursts of a 500 IOPS disk */
+enum { RECENT_STALLS = 256 };
 
 static void enqueue(struct vxc_caller *caller)
 {

@@ -19,7 +19,8 @@ struct vxc_gateway;
 
 struct vxc_cold_share {
     uint64_t stalled_us; /* loop stall caused since the connection was last resumed */
-    bool is_prefetched;  /* the rows of the put-back write are prefetched */
+    /* the rows of the connection's next, postponed write have been prefetched */
+    bool is_prefetched;
     struct vxc_prefetch read, write;
     TAILQ_ENTRY(vxc_caller) paused_link; /* valid with VXC_PAUSE_COLD */
 };

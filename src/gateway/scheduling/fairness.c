@@ -9,7 +9,7 @@ enum {
     WRITE_OVERHEAD = 2 * VXC_PROPOSAL_OVERHEAD, /* queue bytes in addition to the request's size */
     /* A row can cost an LMDB page, so many small writes weigh more than their bytes. */
     ROW_WEIGHT = 1024,
-    FREE_BYTES_MAX = 32 * 1024, /* admitted between queue checks; few enough rows for any commit */
+    FREE_BYTES_MAX = 32 * 1024, /* admitted between write queue checks; their rows fit any commit */
     SCHEDULE_MS = 5, /* interval for checking paused connections while the queue is full */
 };
 

@@ -9,8 +9,8 @@
  * A client can request that its session expire soon after its connection closes, as happens when
  * its process is killed (close_grace_ms). This is not replicated: a new primary waits for the full
  * timeout, unless a resume repeats the request. The same holds for the earlier withdrawal of
- * registrations, the exemption of lock holders, and the marks in the node's info, from which other
- * clients learn of the close.
+ * registrations, the exemption of lock holders, and the close markers in the application node's
+ * info, from which other clients learn of the close.
  */
 #include "base/check.h"
 #include "base/memory.h"
@@ -21,7 +21,8 @@
 
 enum { CHECK_MS_MIN = 20, CHECK_MS_MAX = 1000 };
 _Static_assert(CHECK_MS_MAX < VXC_LEASE_PAUSE_MS, "an idle loop must not count as paused");
-/* The marks are white space, so that an info in JSON stays valid for clients that ignore them. */
+/* Close markers for an application node's info. They are white space, so that JSON stays valid for
+ * clients that ignore them. */
 enum { MARK_CLOSED = ' ', MARK_OUTLASTED = '\t' };
 
 /* Returns the time since the last turn if that is unusually long, otherwise 0. */
@@ -124,8 +125,8 @@ void vxc_lease_detach(struct vxc_caller *caller)
     }
 }
 
-/* Applies only to clients that park connections. Others do not expect this rule, and reset a
- * connection that they abandon. */
+/* Applies only to clients that keep abandoned connections open. Others reset them, and do not
+ * expect a resume to be refused as too old. */
 bool vxc_lease_supersedes(const struct vxc_lease *lease, const struct vxc_caller *caller)
 {
     return (caller->features & VXC_FEATURE_PARKING) != 0 && caller->serial < lease->serial_min &&
@@ -148,9 +149,9 @@ bool vxc_lease_may_have_applied(const struct vxc_pending *r)
                                                   .sequence = r->sequence});
 }
 
-/* Records when a live client that does not park connections may be about to close a silent one.
- * Such a client waits VXC_CLIENT_SILENCE_MS or a quarter of its timeout, and pings after a
- * third. */
+/* Records when a live client without VXC_FEATURE_PARKING may close its connection because the
+ * server seems silent. It waits VXC_CLIENT_SILENCE_MS or a quarter of its timeout, and pings after
+ * a third. */
 static void record_stall(struct vxc_lease *lease, uint64_t now_ms)
 {
     const struct vxc_caller *c = lease->callers;
@@ -227,8 +228,9 @@ void vxc_leases_restart(struct vxc_gateway *g)
     vxc_fsm_each_session(g->options.fsm, inherit_session, g);
 }
 
-/* Clients that share a slow processor advance in step, so all their hellos can precede the first
- * resume. Authenticated hellos therefore count as resumes, at most one per inherited session. */
+/* Like a resume, its announcement in an authenticated hello postpones the expiry of an earlier
+ * primary's sessions, at most once per session. Clients that share a slow processor may all send
+ * hellos before any resumes. */
 void vxc_leases_on_announcement(struct vxc_caller *caller)
 {
     struct vxc_gateway *g = caller->gateway;
@@ -286,8 +288,8 @@ static uint64_t deadline_after_close_ms(const struct vxc_lease *lease, uint32_t 
                        lease->stalled_ms != 0 ? lease->stalled_ms + VXC_LEASE_RECONNECT_MS : 0);
 }
 
-/* The earliest expiry of an inherited session, whose client may be queued for a handshake while
- * others resume. Each resumed session extends the wait once, and only with its secret. */
+/* The earliest expiry of an earlier primary's session, whose client may be queued for a handshake
+ * while others resume. Each valid resume postpones it once. */
 static uint64_t postponed_until_ms(const struct vxc_gateway *g, const struct vxc_lease *lease)
 {
     if (!lease->is_inherited || VXC_PLANTED(lease_expiry_not_postponed)) {
@@ -308,7 +310,7 @@ static void set_expiring(struct vxc_lease *lease, bool expiring)
     }
 }
 
-/* Proposes an expiry, withdrawal or mark. After a failure, the next lease check retries. */
+/* After a failure, the next lease check retries. */
 static bool propose_for_lease(struct vxc_gateway *g, struct vxc_lease *lease,
                               const struct vxc_command *command, char mark)
 {
@@ -335,9 +337,9 @@ static void propose_expiry(struct vxc_gateway *g, struct vxc_lease *lease, uint8
     }
 }
 
-/* Appends the mark to the info of the session's node. That is an ordinary write, so members and
- * clients of every release can apply it. It waits for the session's own writes, which may set the
- * info. */
+/* Appends a close marker to the info of the session's application node. That is an ordinary write,
+ * so members and clients of every release can apply it. It waits for the session's own writes,
+ * which may set the info. */
 static void propose_mark(struct vxc_gateway *g, struct vxc_lease *lease, char mark)
 {
     struct vxc_command command = {.op = VXC_OP_NODE_GET};
@@ -354,7 +356,7 @@ static void propose_mark(struct vxc_gateway *g, struct vxc_lease *lease, char ma
     command.key = view.node_id;
     vxc_fsm_query(g->options.fsm, &command, &node);
     if (node.code != 0 || node.value.size == 0) {
-        lease->grace.mark = mark; /* there is nothing to mark */
+        lease->grace.mark = mark; /* the application node has no info */
     } else if (vxc_buffer_append(&info, node.value.data, node.value.size) == 0 &&
                vxc_buffer_append(&info, &mark, 1) == 0) {
         command = (struct vxc_command){.op = VXC_OP_NODE_SET_INFO,
@@ -366,8 +368,8 @@ static void propose_mark(struct vxc_gateway *g, struct vxc_lease *lease, char ma
     vxc_buffer_free(&info);
 }
 
-/* Handles a result that left the session alive: it was marked, withdrawn or spared, or the command
- * failed. */
+/* Handles a lease command that left the session alive: it added a close marker, removed
+ * registrations, spared a lock holder, or failed. */
 static void on_session_survived(struct vxc_gateway *g, struct vxc_lease *lease,
                                 const struct vxc_pending *r, int code)
 {
@@ -396,7 +398,7 @@ void vxc_lease_on_result(struct vxc_gateway *g, struct vxc_pending *r,
         vxc_check(lease->unsettled.count > 0);
         lease->unsettled.count--;
         if (lease->unsettled.count == 0 && lease->closed_ms != 0) {
-            g->leases_due_ms = 0; /* a mark may be waiting for these writes */
+            g->leases_due_ms = 0; /* a close marker may be waiting for these writes */
         }
     } else if (lease != NULL && result->code != VXC_EUNKNOWN) {
         on_session_survived(g, lease, r, result->code);
@@ -405,7 +407,8 @@ void vxc_lease_on_result(struct vxc_gateway *g, struct vxc_pending *r,
     }
 }
 
-/* Proposes the expiry, withdrawal or mark that is due. Returns the ms until the next deadline. */
+/* Proposes any due expiry, registration removal or close marker. Returns the ms until the next
+ * deadline. */
 static uint64_t check_lease(struct vxc_gateway *g, struct vxc_lease *lease, uint64_t now_ms)
 {
     const struct vxc_grace grace = (vxc_gateway_features(g) & VXC_FEATURE_SHARED_LOCKS) != 0
@@ -437,7 +440,7 @@ static uint64_t check_lease(struct vxc_gateway *g, struct vxc_lease *lease, uint
     return UINT64_MAX;
 }
 
-/* Checks all leases. Returns the ms until the next check. */
+/* Returns the ms until the next check. */
 static uint64_t check_all_leases(struct vxc_gateway *g, uint64_t now_ms)
 {
     uint64_t next_ms = CHECK_MS_MAX;

@@ -23,8 +23,8 @@ void vxc_order_on_refusal(const struct vxc_pending *request, int code)
     }
 }
 
-/* A sequence number at or below the floor retries a queued acquire, which changes nothing and is
- * not a restart. */
+/* Refusals end when the client resends its oldest write, at floor + 1. Lower sequence numbers only
+ * repeat queued lock acquires, and always pass. */
 bool vxc_order_admits(struct vxc_caller *caller, const struct vxc_frame *frame)
 {
     if (!caller->awaits_restart || frame->sequence <= frame->floor) {

@@ -10,8 +10,8 @@ enum {
     /* A report stops querying the kernel for retransmissions after this many healthy connections.
      * Each query costs a system call, and only detects lost responses sooner. */
     TCP_CHECKS_MAX = 16,
-    /* A session counts as served for at most this long after a ping, so that rare pings do not
-     * delay a transfer. This is the default timeout's ping interval. */
+    /* A ping proves for at most this long that its client reaches the primary, so that rare pings
+     * do not delay a handover. This is the ping interval of the default session timeout. */
     PING_INTERVAL_MS_MAX = 2500,
 };
 
@@ -98,7 +98,8 @@ static bool insert_if_new(struct process_set *set, uint64_t id)
     return true;
 }
 
-/* The evidence of a served client does not expire while this node has paused its connection. */
+/* A client that reached the primary keeps counting as such while this node has paused its
+ * connection. */
 static bool has_expired(const struct vxc_caller *caller, uint64_t now_ms)
 {
     return now_ms >= caller->reach.until_ms &&

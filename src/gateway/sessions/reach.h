@@ -22,9 +22,10 @@ struct vxc_msg_hello;
 
 /* Whether one connection's client reaches the primary. */
 struct vxc_reach_evidence {
-    uint64_t process_id;       /* 0 = unknown */
-    uint64_t unreachable_term; /* term reported as unreachable; 0 = the client is served */
-    uint64_t until_ms;         /* when the evidence expires; 0 = the connection is not listed */
+    uint64_t process_id; /* 0 = unknown */
+    /* term whose primary the client reports as unreachable; 0 = the client reaches this primary */
+    uint64_t unreachable_term;
+    uint64_t until_ms; /* when the evidence expires; 0 = the connection is not listed */
     LIST_ENTRY(vxc_caller) link;
 };
 

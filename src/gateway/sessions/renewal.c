@@ -90,8 +90,8 @@ static bool is_silence_excused(struct vxc_caller *c, uint64_t now_ms)
     if (output_is_full(c)) {
         return acknowledged != before;
     }
-    /* The kernel of a stopped process also acknowledges, so a pause excuses silence only for a
-     * limited time. A live client reconnects in time. */
+    /* The kernel of a stopped process also acknowledges, so a paused connection keeps its lease
+     * without input only for a limited time. A live client reconnects in time. */
     if (accepts_renewals(c) &&
         now_ms - c->contact.received_ms > (uint64_t)VXC_PAUSE_LEASES_MAX * c->lease->timeout_ms) {
         return false;
@@ -118,7 +118,7 @@ static bool sample_contact(struct vxc_caller *c, uint64_t now_ms)
 
 /* ---- announced closes ---- */
 
-/* If this fails for lack of memory, the client only assumes a grace period needlessly. */
+/* Without memory for this event, the client merely assumes that a grace period starts. */
 static void put_closing(struct vxc_buffer *out)
 {
     const struct vxc_message m = vxc_message_of(VXC_KIND_EVENT_CLOSING);
@@ -171,8 +171,8 @@ static bool may_renew(const struct vxc_caller *c)
            (c->head->kind != VXC_KIND_HELLO && c->head->kind != VXC_KIND_SESSION_RESUME);
 }
 
-/* A renewal is built before its round begins, because the round proves nothing about later
- * times. */
+/* A renewal is built before its ReadIndex round begins, because the round proves nothing about
+ * later times. */
 static void prepare_renewal(struct vxc_caller *c, uint64_t now_ms)
 {
     const uint64_t contact_ms = c->lease != NULL ? vxc_lease_contact_ms(c->lease) : now_ms;
@@ -182,7 +182,8 @@ static void prepare_renewal(struct vxc_caller *c, uint64_t now_ms)
         .session = vxc_caller_session(c),
         .received_bytes = c->contact.received_bytes,
         .received_ms = c->contact.received_ms,
-        .contact_ms = vxc_min_u64(contact_ms, now_ms), /* a loop gap can put it in the future */
+        /* compensating for an event loop stall can put it in the future */
+        .contact_ms = vxc_min_u64(contact_ms, now_ms),
         .paused = !vxc_conn_is_reading(c->conn) && !output_is_full(c),
     };
 }
@@ -244,8 +245,8 @@ uint64_t vxc_renewals_turn(struct vxc_gateway *g, uint64_t now_ms)
     for (struct vxc_caller *c = LIST_FIRST(&g->renewals.callers); c != NULL;
          c = LIST_NEXT(c, renewals_link)) {
         wait_ms = vxc_min_u64(wait_ms, interval_ms(c));
-        /* The shortest interval drives this loop. Sampling after half of a caller's own interval
-         * keeps it from being late. */
+        /* This loop runs at the shortest interval of all connections. Sampling after half of each
+         * one's own interval avoids being late. */
         if (now_ms - c->contact.sampled_ms < interval_ms(c) / 2) {
             continue;
         }

@@ -32,9 +32,9 @@ uint64_t vxc_gateway_features(const struct vxc_gateway *g)
     return format < VXC_FORMAT_ORDER ? features - VXC_FEATURE_ORDER : features;
 }
 
-/* For rule 5 of the primary (docs/reference/leases.md), a connection dates from the first hello
- * that is answered as the primary. A client resumes only after that reply, so it had not abandoned
- * the connection by then. A later hello may have been delayed together with the resume. */
+/* A resume on an older connection is refused (docs/reference/leases.md). Age counts from the first
+ * hello answered as the primary: a client resumes only after that reply, so it had not abandoned
+ * the connection yet. A later hello may have been delayed together with the resume. */
 static void finalize_serial(struct vxc_caller *caller)
 {
     if ((!caller->is_serial_final || VXC_PLANTED(lease_dated_by_any_hello)) &&
@@ -374,7 +374,7 @@ void vxc_session_record_permitted(const struct vxc_caller *caller)
     struct vxc_lease *lease = caller->lease;
 
     vxc_free(lease->permitted_user);
-    /* if NULL, the resume gets a resync */
+    /* without memory, the resume gets a resync */
     lease->permitted_user = vxc_strdup(vxc_identity_name(caller));
     lease->permitted.after = vxc_max_u64(caller->user_index, caller->withheld_index);
     lease->permitted.until = caller->gateway->result_index;
@@ -406,7 +406,7 @@ static const char *find_forbidden_cached(struct vxc_caller *caller, struct vxc_l
         lease->permission_check.user_index != caller->user_index ||
         strcmp(lease->permission_check.user, user) != 0) {
         vxc_lease_clear_permission_check(lease);
-        lease->permission_check.user = vxc_strdup(user); /* if NULL, the check is repeated */
+        lease->permission_check.user = vxc_strdup(user); /* without memory, the check is repeated */
         lease->permission_check.user_index = caller->user_index;
         lease->permission_check.forbidden = vxc_permissions_find_forbidden(caller, lease->session);
     }

@@ -26,12 +26,14 @@ enum {
     /* the worker polls every twentieth of the backup interval, within these limits */
     POLL_MS_MIN = 50,
     POLL_MS_MAX = 30 * 1000,
-    UNREADY_MS = 1000,          /* longest poll interval while the node is not ready */
-    SCAN_MS = 60 * 1000,        /* directory scan interval; other members may write there */
-    RETRY_MS = 60 * 1000,       /* delay after a failure, at most the backup interval */
-    BLOCKED_MS_MIN = 30 * 1000, /* longer than a stalled reader can delay a snapshot */
-    FIRST_CHECK_MS = 2000,      /* how long startup waits for the directory check */
-    SHUTDOWN_WAIT_MS = 3000,    /* how long shutdown waits for the worker */
+    UNREADY_MS = 1000,    /* longest poll interval while the node is not ready */
+    SCAN_MS = 60 * 1000,  /* directory scan interval; other members may write there */
+    RETRY_MS = 60 * 1000, /* delay after a failure, at most the backup interval */
+    /* minimum wait before a blocked backup counts as failed; exceeds the delay that a stalled
+     * snapshot reader can cause */
+    BLOCKED_MS_MIN = 30 * 1000,
+    FIRST_CHECK_MS = 2000,   /* how long startup waits for the directory check */
+    SHUTDOWN_WAIT_MS = 3000, /* how long shutdown waits for the worker */
 };
 
 struct vxc_backups {
@@ -120,8 +122,9 @@ static bool remove_backups_for_space(struct vxc_backups *b, uint64_t bytes)
     return removed > 0;
 }
 
-/* On the data disk, the retained log is deleted before any backup is. Returns 0 if the next attempt
- * can start, VXC_EBUSY if it must wait for the log to shrink, or VXC_ENOSPC. */
+/* Frees space for a backup. If it shares the data disk, the retained Raft log is deleted before any
+ * backup is. Returns 0 if the next attempt can start, VXC_EBUSY if it must wait for the log to
+ * shrink, or VXC_ENOSPC. */
 static int reclaim_space(struct vxc_backups *b, uint64_t bytes)
 {
     struct vxc_node_stats stats;

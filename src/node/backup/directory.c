@@ -181,7 +181,8 @@ enum vxc_backup_kind vxc_backup_dir_classify(const struct vxc_backup_dir *direct
         kind = info->applied_index == file->index ? VXC_BACKUP_GOOD : VXC_BACKUP_CORRUPT;
         file->node_id = info->node_id;
     } else if (rv == VXC_ECORRUPT && !directory->history->is_restored) {
-        kind = VXC_BACKUP_CORRUPT; /* no other cluster shares the id in the file name */
+        /* the file must be ours: only restored clusters can share a cluster id */
+        kind = VXC_BACKUP_CORRUPT;
     }
     vxc_free(info);
     vxc_free(path);

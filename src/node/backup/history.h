@@ -24,7 +24,8 @@ int vxc_backup_history_add(struct vxc_backup_history *history, uint64_t node_id,
                            uint64_t incarnation);
 void vxc_backup_history_free(struct vxc_backup_history *history);
 
-/* False when in doubt: a file without an origin belongs to no restored cluster. */
+/* Whether this cluster made the snapshot. False for a restored cluster if the file does not record
+ * the data directory that it was saved from. */
 bool vxc_backup_history_contains(const struct vxc_backup_history *history,
                                  const struct vxc_snapshot_metadata *file);
 

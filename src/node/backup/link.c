@@ -119,7 +119,7 @@ void vxc_backup_link_log(struct vxc_backup_link *link, enum vxc_logged event, co
     struct log_event *log_event = vxc_malloc(sizeof *log_event + size);
 
     if (log_event == NULL) {
-        return; /* the status still reports the event */
+        return; /* only the log line is lost; the backup status still shows the event */
     }
     log_event->message = (struct vxc_mailbox_message){.handler = log_line};
     log_event->node = link->node;

@@ -17,7 +17,7 @@ struct attempt {
     struct vxc_backup_record *made;
     struct vxc_local_client *client;
     bool updates_record;
-    uint64_t renewed_ms; /* when the busy flag was last renewed */
+    uint64_t renewed_ms; /* when the replicated "backup in progress" flag was last renewed */
     struct vxc_download download;
     char *path;
     struct vxc_atomic_file file;
@@ -37,7 +37,8 @@ static void renew_busy_flag(struct attempt *w)
     }
 }
 
-/* A clock that was set back can repeat a name, and so can another restore of the same snapshot. */
+/* Chooses an unused file name. A name can repeat if the clock was set back, or if another cluster
+ * was restored from the same snapshot. */
 static void choose_name(const struct vxc_backup_job *m, struct vxc_backup_record *made,
                         char name[VXC_BACKUP_NAME_MAX])
 {
@@ -112,7 +113,7 @@ static int on_pause(void *data, unsigned ms, struct vxc_error *err)
 {
     struct attempt *w = data;
 
-    (void)err; /* the next call fails if the link is canceled */
+    (void)err; /* no error here: if the node is stopping, the next request fails */
     if (ms != 0) {
         vxc_backup_link_sleep(w->job->link, ms);
     }
@@ -184,7 +185,9 @@ int vxc_backup_make(struct vxc_backup_job *job, struct vxc_backup_record *made,
     if (w.updates_record && !atomic_load(&job->link->canceled)) {
         if (rv == 0) {
             (void)vxc_backup_record_write(w.client, job->directory->history->cluster_id, made,
-                                          NULL); /* on failure, the file itself is the record */
+                                          /* a failure is harmless: a directory scan also finds the
+                                           * backup */
+                                          NULL);
         }
         (void)vxc_backup_record_set_busy(w.client, false, NULL); /* on failure, the flag expires */
     }

@@ -39,7 +39,8 @@ bool vxc_backup_membership_has_voter(const struct vxc_backup_membership *m, uint
     return at >= 0 && m->configuration.members[at].role == VXC_MEMBER_VOTER;
 }
 
-/* The removed site may have reached indexes beyond those that the failover kept. */
+/* The index alone does not decide: a node that the failover removed may have made a backup at a
+ * higher index than the last one kept. */
 bool vxc_backup_predates_failover(const struct vxc_backup_membership *m, uint64_t node_id,
                                   uint64_t index)
 {

@@ -41,8 +41,8 @@ struct plan {
     uint64_t needed_bytes; /* free space that the next backup needs */
 };
 
-/* The number of periods that more frequent backups do not cover. Those always cover at least
- * one. */
+/* Of `periods` days or weeks, the number that need a file of their own, because the backups kept by
+ * a more frequent rule cover only `covered` of them (at least one). */
 static uint64_t further_periods(uint64_t periods, uint64_t covered)
 {
     return periods - vxc_min_u64(periods, vxc_max_u64(covered, 1));
@@ -75,7 +75,8 @@ static int compare_newest_first(const void *a, const void *b)
     return strcmp(right->file->name, left->file->name);
 }
 
-/* True if the period had no backup yet, and is within the limit. */
+/* Assigns a backup to day or week `number`. False if that already has one, or if enough periods are
+ * covered. */
 static bool claim_period(struct periods *periods, uint64_t number)
 {
     if (periods->count == periods->limit) {
@@ -112,8 +113,8 @@ static bool would_fit(const struct plan *plan)
                                       "a backup", NULL) == 0;
 }
 
-/* Expires the oldest files until the next backup fits, and returns how many. The newest keep_min
- * good ones that the policy keeps stay. */
+/* Returns how many files it expired. Spares the newest keep_min good backups that the policy
+ * keeps. */
 static size_t thin_out(struct plan *plan)
 {
     const uint64_t keep_min = plan->retention->policy.keep_min;

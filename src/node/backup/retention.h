@@ -25,8 +25,8 @@ struct vxc_backup_retention {
     const struct vxc_backup_dir *dir;
     struct vxc_backup_policy policy;
     uint64_t now_unix_ms;
-    /* Files beyond this index are not from this node's history, and are neither counted nor
-     * removed. */
+    /* Backups with a higher Raft index than this are not from this node's history, and are neither
+     * counted nor removed. */
     uint64_t index;
     const char *made; /* name of the backup that was just made and verified; NULL = none */
     const struct vxc_snapshot_progress *progress; /* of verification; may be NULL */

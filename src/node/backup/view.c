@@ -92,7 +92,8 @@ int vxc_backup_view_refresh(struct vxc_backup_view *s, struct vxc_error *err)
     if (!vxc_backup_membership_equals(&s->membership, &s->link->membership)) {
         s->membership = s->link->membership;
         s->wait_started_ms =
-            vxc_clock_now_ms(); /* if a backup is due now, the primary goes first */
+            /* restart the wait, so that the primary gets the first chance to make a due backup */
+            vxc_clock_now_ms();
         s->scanned_ms = 0;
     }
     s->is_ready = s->stats.primary_id != 0 && has_cluster_id(&s->stats) &&
@@ -106,8 +107,8 @@ int vxc_backup_view_refresh(struct vxc_backup_view *s, struct vxc_error *err)
     rv = has_record
              ? vxc_backup_record_read(client, s->stats.cluster_id, &s->recorded, &s->is_busy, err)
              : 0;
-    /* For this member's own backups, only the directory counts. The backups of a member that was
-     * removed or demoted may be lost, or out of the voters' reach. */
+    /* Ignore the replicated record of this member's own backup, for which the directory is checked,
+     * and that of a removed or demoted member, whose files may be lost or unreachable. */
     if (s->recorded.node_id == s->stats.node_id ||
         !vxc_backup_membership_has_voter(&s->membership, s->recorded.node_id)) {
         s->recorded = (struct vxc_backup_record){.unix_ms = 0};
@@ -149,8 +150,8 @@ void vxc_backup_view_record_backup(struct vxc_backup_view *s, const struct vxc_b
 uint64_t vxc_backup_view_wait_ms(const struct vxc_backup_view *s)
 {
     const struct vxc_backup_record *newest = newest_backup(s);
-    /* A cluster restored from a backup that predates the failover could reissue the new epoch's
-     * fencing tokens. */
+    /* A backup from before the last failover does not count: a cluster restored from it could
+     * reissue the new epoch's fencing tokens. */
     const bool is_outdated =
         vxc_backup_predates_failover(&s->membership, newest->node_id, newest->index);
     const struct vxc_backup_schedule schedule = {

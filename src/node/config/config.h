@@ -37,7 +37,7 @@ struct vxc_config {
 #include "node/config/options.def"
 #undef X
 
-    /* Not options. */
+    /* The remaining fields are not user options. */
     char *texts;                       /* owned: one allocation with all string values */
     uint8_t given_by[VXC_OPTIONS_MAX]; /* enum vxc_given_rank of each row of the table */
     bool lacks_unit[VXC_OPTIONS_MAX];  /* the option was given as digits only */

@@ -98,7 +98,8 @@ bool vxc_config_path_is_within(const char *path, const char *directory);
 
 enum vxc_given_rank { NOT_GIVEN, BY_SERVICE_LINK, BY_FILE, BY_ENVIRONMENT, BY_FLAG, BY_PROGRAM };
 
-/* For each option, the value from the highest-ranking source. Within one source, the last wins. */
+/* For each option, the unparsed value from the source with the highest precedence. Within one
+ * source, the last value wins. */
 struct vxc_given_options {
     struct {
         enum vxc_given_rank rank;

@@ -215,7 +215,8 @@ int vxc_given_apply_all(struct vxc_given_options *given, struct vxc_config *conf
     choose_initial_cluster_or_join(given);
     for (size_t i = 0; rv == 0 && i < vxc_option_count; i++) {
         rv = vxc_given_apply(given, &vxc_option_table[i], config, err);
-        if (rv != 0) { /* a collector continues with the default */
+        if (rv != 0) {
+            /* an error collector lets the validation continue, with the option's default */
             given->options[i].rank = NOT_GIVEN;
             config->given_by[i] = NOT_GIVEN;
         }

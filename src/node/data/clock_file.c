@@ -230,7 +230,9 @@ int vxc_clock_file_open(const struct vxc_identity *identity, struct vxc_loop *lo
     opened->fd = vxc_fork_safe_open(AT_FDCWD, path, O_RDWR | O_CREAT | O_NOFOLLOW | O_NONBLOCK);
     if (opened->fd >= 0) {
         (void)read_record(opened->fd, opened->incarnation, opened->life - 1, &opened->record);
-        write_record(opened); /* carry the record over, in case this start fails */
+        /* rewrite the record under this start's number, so that the next start accepts it even if
+         * this one fails */
+        write_record(opened);
     }
     *file = opened;
     return 0;

@@ -76,7 +76,8 @@ void vxc_node_forget_discarded_state(const struct vxc_node *n)
 
 int vxc_node_discard_cluster(struct vxc_node *n, struct vxc_error *err)
 {
-    /* "alone" is removed last: while it exists, the next start resumes the removal. */
+    /* The file "alone", which identifies a single-node founder, is removed last: while it exists,
+     * the next start resumes the removal. */
     static const char *const names[] = {"state", "log", "vote", "clock", "port", "node", "alone"};
 
     vxc_identity_remove_endpoint(&n->identity);

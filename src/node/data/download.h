@@ -24,7 +24,8 @@ struct vxc_download {
     uint64_t offset; /* bytes passed to `put` so far */
 };
 
-/* Can be repeated. VXC_ECORRUPT: the received bytes do not match the node's SHA-256. */
+/* Downloads one snapshot; may be called again for another. VXC_ECORRUPT: the received bytes do not
+ * match the node's SHA-256. */
 int vxc_download_run(struct vxc_download *download, enum vxc_snapshot_codec compression,
                      struct vxc_error *err);
 /* Updates `snapshot`. A blocking `put` must call this regularly, or the node drops the snapshot. */

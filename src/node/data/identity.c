@@ -117,8 +117,9 @@ static int rewrite_file(const struct vxc_identity *identity, const char *name, c
     return durable ? vxc_identity_flush(identity, err) : 0;
 }
 
-/* The files "endpoint" and "clean" never exist together. They are one file that is renamed, so that
- * no other program can take its block or inode. Returns whether the file existed. */
+/* Removes "endpoint" or "clean" by renaming it to "spare", which keeps its block and inode for the
+ * next one, even if the disk fills. The two never exist together. Returns whether the file
+ * existed. */
 static bool move_to_spare(const struct vxc_identity *identity, const char *name)
 {
     char path[1200];
@@ -237,7 +238,8 @@ uint64_t vxc_identity_new_incarnation(void)
     return incarnation;
 }
 
-/* Increments `life` in DIR/node. The node must send nothing before this is durable. */
+/* Increments the start count (`life`) in DIR/node. The node must send nothing before this is
+ * durable. */
 static int record_start(struct vxc_identity *identity, struct vxc_error *err)
 {
     uint8_t raw[NODE_FILE_SIZE];
@@ -518,7 +520,8 @@ int vxc_identity_write_endpoint(const struct vxc_identity *identity, const char 
     /* not flushed: obsolete after a crash */
     rv = write_from_spare(identity, "endpoint", line, false, err);
     if (rv == VXC_ENOSPC) {
-        /* The lock file already has a disk block. Clients need the address to delete data. */
+        /* Put the address into the lock file, which already has a disk block: clients need it to
+         * connect and free space. */
         (void)snprintf(pid_and_address, sizeof pid_and_address, "%ld\n%s", (long)getpid(), line);
         (void)overwrite(identity->lock_descriptor, pid_and_address,
                         strlen(pid_and_address)); /* the caller retries */

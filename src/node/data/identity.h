@@ -42,8 +42,8 @@ struct vxc_identity {
  * VXC_ECORRUPT; VXC_EINVAL for an LMDB directory or a subdirectory of a data directory. */
 int vxc_identity_open(const char *path, uint64_t node_id, struct vxc_identity *identity,
                       struct vxc_error *err);
-/* The two steps of vxc_identity_open(). After the first, node_id and incarnation are the
- * directory's, or 0 if it is fresh; the caller may then set them. */
+/* vxc_identity_open() in two steps: lock, then register the start. After the first, node_id and
+ * incarnation are the directory's, or 0 if it is new; the caller may then set them. */
 int vxc_identity_lock(const char *path, struct vxc_identity *identity, struct vxc_error *err);
 int vxc_identity_claim(struct vxc_identity *identity, uint64_t node_id, struct vxc_error *err);
 uint64_t vxc_identity_new_incarnation(void);

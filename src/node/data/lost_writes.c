@@ -21,7 +21,9 @@ enum {
     /* most copies are a few entries; a larger entry gets a larger segment */
     SEGMENT_BYTES_MIN = 256 * 1024,
     SEGMENTS_PER_COPY =
-        8,           /* segments per large copy, which limits the unused space to one or two */
+        /* a large copy is split into this many segments, so that at most one or two are unused
+         * space */
+    8,
     RETRY_MS = 1000, /* delay after a failure, because each attempt blocks the loop */
 };
 
@@ -213,8 +215,8 @@ int vxc_node_on_discard(void *data, uint64_t index, uint64_t epoch)
 
 /* ---- before installing a snapshot ---- */
 
-/* Each failover in the history records the last entry that it kept of an epoch. Only an entry of
- * that entry's term proves a common prefix, because that term's primary may have overwritten
+/* Each failover records the index and term of the last entry that it kept. Only a local entry with
+ * that term proves that the logs agree up to it, because that term's primary may have overwritten
  * entries of earlier terms. */
 uint64_t vxc_lost_writes_find_fork(const struct vxc_log *log, const struct vxc_fsm *history,
                                    uint64_t term)

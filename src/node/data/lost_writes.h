@@ -28,7 +28,7 @@ struct vxc_lost_writes {
     char name[96];
 };
 
-/* The replica's on_discard callback. */
+/* The replica's on_discard callback: saves the entries from `index` on before they are removed. */
 int vxc_node_on_discard(void *node, uint64_t index, uint64_t epoch);
 
 /* Saves the entries that are missing from the history of the snapshot in DATA/incoming, whose last

@@ -207,8 +207,8 @@ static int encode_entry(struct restore *restore, uint64_t stamp_ms, struct vxc_e
     return 0;
 }
 
-/* Each node's entry gets a distinct term, in id order. The vote starts in the highest of these
- * terms, uncast. */
+/* Each node's restore entry gets a distinct term, in id order. Every node starts in the highest of
+ * these terms, without having voted. */
 static int make_restore_entry(void *data, const struct vxc_log_base *base,
                               struct vxc_restore_entry **restore_entry, struct vxc_error *err)
 {

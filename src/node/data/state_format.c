@@ -68,7 +68,8 @@ void vxc_node_log_format(struct vxc_node *n)
                          vxc_format_oldest_release(format));
     }
     n->awaits_first_format = false;
-    /* The node keeps running: the quorum may already depend on it. */
+    /* The cluster has migrated beyond this node's limit. Only warn, because the quorum may already
+     * depend on this node. */
     if (held != 0 && format > held) {
         vxc_logger_event(&n->logger, VXC_LOGGED_STATE_FORMAT_NOT_HELD,
                          "held=%u format=%u; the cluster had already migrated: remove the option "

@@ -13,11 +13,11 @@
 
 struct vxc_node;
 
-/* The format at which the option holds this node; 0 if it permits the latest one. */
+/* The highest state format that the state-format option permits; 0 if it permits the latest one. */
 unsigned vxc_node_held_format(const struct vxc_node *node);
 
 /* Call once at startup, after the state is opened and before the Raft log is replayed. VXC_EINVAL
- * if the data is already newer than the held format. */
+ * if the data is already newer than the option permits. */
 int vxc_node_check_format(struct vxc_node *node, struct vxc_error *err);
 
 /* Called in each turn: logs a migration once it is applied or has arrived in a snapshot. The first

@@ -147,7 +147,7 @@ static const struct vxc_observation *find_node(const struct vxc_diagnosis *d, ui
 
 /* Every member responds to the primary, so the primary's view decides. Followers see only
  * connections, which stay open when a member hangs. Without a primary, a failed poll therefore
- * counts too, unless the observer has no route to the members. */
+ * counts too, unless the polling process has no route to the members. */
 bool vxc_diagnosis_is_lost(const struct vxc_diagnosis *d, uint64_t id)
 {
     const struct vxc_status_member *member = vxc_status_member(d->topology.source, id);
@@ -175,8 +175,8 @@ static bool follows_unpolled_primary(const struct vxc_diagnosis *d, const struct
     return primary != NULL && !primary->is_unreachable && (node == NULL || node->status == NULL);
 }
 
-/* True if a primary has responded, a follower is connected to one, or the observer's own node or a
- * majority knows one. */
+/* True if a primary has responded, a follower is connected to one, or the polling process's own
+ * node or a majority knows one. */
 static bool has_primary(const struct vxc_diagnosis *d)
 {
     size_t witnesses = 0;
@@ -243,7 +243,7 @@ static void apply_to_node(struct vxc_diagnosis *d, const struct vxc_rule *rule,
         apply_rule(d, rule, s);
     }
     if (rule->scope == VXC_PER_TENANT_LIMIT && node->is_local && s.status != NULL) {
-        /* first, because the local node knows the tenants' names */
+        /* before the other nodes, because only the local status has the tenants' names */
         apply_to_tenant_limits(d, rule, s.status);
     }
 }

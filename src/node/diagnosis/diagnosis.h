@@ -37,9 +37,11 @@ enum vxc_rule_scope {
 };
 
 enum {
-    VXC_RULE_READINESS = 1,  /* the node is not ready while the condition holds */
-    VXC_RULE_ON_PRIMARY = 2, /* only a warning on other nodes: the cluster works without them */
-    VXC_RULE_SPLIT = 4,      /* the nodes no longer form one cluster */
+    VXC_RULE_READINESS = 1, /* the node is not ready while the condition holds */
+    /* the rule's severity applies to the primary; on other nodes, which the cluster can spare, it
+     * is a warning */
+    VXC_RULE_ON_PRIMARY = 2,
+    VXC_RULE_SPLIT = 4, /* the nodes no longer form one cluster */
     /* the suggested command runs on a member's host, not against the endpoints */
     VXC_RULE_ON_HOST = 8,
 };
@@ -87,14 +89,14 @@ struct vxc_finding {
 };
 
 struct vxc_diagnosis {
-    /* Input. vxc_diagnose() appends the members that have no observation. */
+    /* Input. vxc_diagnose() appends the members that were not polled. */
     struct vxc_observation nodes[VXC_DIAGNOSIS_NODES_MAX];
     size_t node_count;
     int64_t now_ms; /* Unix time */
     /* Output. */
     struct vxc_topology topology;
-    bool has_primary;         /* even if the observer cannot reach it */
-    bool is_direct;           /* the observer reaches some member at its advertised address */
+    bool has_primary; /* even if the process that polled the statuses cannot reach it */
+    bool is_direct;   /* the polling process reaches some member at its advertised address */
     size_t lost, lost_voters; /* members that are unreachable for the cluster */
     /* For each node, its findings in a few words (the JSON field "trouble"). Released values must
      * not be reworded. */
@@ -114,10 +116,11 @@ bool vxc_diagnose_readiness(const struct vxc_status *status, int64_t now_ms, con
 const struct vxc_finding *vxc_diagnosis_find(const struct vxc_diagnosis *diagnosis,
                                              const char *rule);
 
-/* Whether the cluster, and not only the observer, has lost contact with the member. */
+/* Whether the cluster itself, and not only the polling process, has lost contact with the
+ * member. */
 bool vxc_diagnosis_is_lost(const struct vxc_diagnosis *diagnosis, uint64_t id);
 
-/* Whether the node is a member that only the observer cannot reach. */
+/* Whether the node is a member that the cluster reaches but the polling process does not. */
 bool vxc_diagnosis_is_not_polled(const struct vxc_diagnosis *diagnosis,
                                  const struct vxc_observation *node);
 

@@ -22,7 +22,8 @@ struct vxc_subject {
 /* Each ends with a row of zeros. */
 extern const struct vxc_rule vxc_cluster_rules[], vxc_site_rules[], vxc_node_rules[];
 
-/* Formats a text field of a finding. Returns true, so that it can end a condition. */
+/* Formats a text field of a finding. Always returns true, so that a rule can write `condition &&
+ * vxc_finding_format(...)`. */
 bool vxc_finding_format(char *text, size_t size, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 #define SET(field, ...) vxc_finding_format(field, sizeof(field), __VA_ARGS__)

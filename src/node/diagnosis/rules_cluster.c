@@ -176,7 +176,7 @@ static bool member_lost(const struct vxc_subject *s, struct vxc_finding *f)
     return vxc_diagnosis_is_lost(s->cluster, s->member->id) && SET(f->cause, "unreachable");
 }
 
-/* The member's findings are unknown, so the cluster cannot count as healthy. */
+/* The member's status could not be fetched, so the cluster cannot count as healthy. */
 static bool member_not_polled(const struct vxc_subject *s, struct vxc_finding *f)
 {
     const bool is_needed =

@@ -36,7 +36,7 @@ static bool is_reached(const struct vxc_status_usage *usage)
            usage->used + (is_quota(usage) ? VXC_HEALTH_WRITE_BYTES : 1) > usage->limit;
 }
 
-/* The primary's own admission decision, unless a more specific rule reports its cause. */
+/* Reports that the primary rejects writes, unless a more specific rule reports the cause. */
 static bool writes_rejected(const struct vxc_subject *s, struct vxc_finding *f)
 {
     for (size_t i = 0; i < VXC_STATUS_BOUNDS; i++) {
@@ -68,7 +68,7 @@ static bool memory_short(const struct vxc_subject *s, struct vxc_finding *f)
                is_impaired ? "; degraded: " : "", is_impaired ? n->impairment_cause : "");
 }
 
-/* The member's own report, unless a more specific rule has its cause. */
+/* Reports a member that declares itself impaired, unless a more specific rule reports the cause. */
 static bool impaired(const struct vxc_subject *s, struct vxc_finding *f)
 {
     const struct vxc_status *n = s->status;
@@ -167,10 +167,10 @@ static bool disk_low(const struct vxc_subject *s, struct vxc_finding *f)
                total >> 20);
 }
 
-/* A replacement starts empty, so it fits on a disk like that of the lost member. But any voter may
- * have to send the snapshot, and can reuse neither its log nor its free pages meanwhile. If either
- * side has an old release, the sender also writes the whole snapshot to its disk. A full disk has
- * its own finding. */
+/* Whether a disk is too small for replacing a member. The new member starts empty, so it fits on a
+ * disk like the old one's. But any voter may have to send it a snapshot, and can reuse neither its
+ * log nor its free pages meanwhile. If either side has an old release, the sender also writes the
+ * whole snapshot to its disk. A full disk has its own finding. */
 static bool replacement_blocked(const struct vxc_subject *s, struct vxc_finding *f)
 {
     const struct vxc_status *n = s->status;

@@ -20,8 +20,8 @@ static bool epoch_removed(const struct vxc_subject *s, struct vxc_finding *f)
                s->node->id, s->status->epoch, s->cluster->topology.epoch);
 }
 
-/* The node has promised a later epoch than the one in which its site became active. It ignores the
- * primary, and the site refuses another failover. */
+/* An incomplete failover has moved the node to a later epoch than the one in which its site is
+ * active. The node ignores the primary, and the site refuses another failover. */
 static bool is_stranded(const struct vxc_subject *s)
 {
     const struct vxc_topology *t = &s->cluster->topology;

@@ -12,14 +12,15 @@
 #define VXC_LAG_UNKNOWN UINT64_MAX
 
 enum {
-    VXC_HEALTH_BEHIND_ENTRIES = 10000, /* a busy cluster commits this many in a moment */
+    /* entries of lag that are tolerated, because a busy cluster commits this many in a moment */
+    VXC_HEALTH_BEHIND_ENTRIES = 10000,
     VXC_HEALTH_DISK_FREE_PERCENT = 10, /* below it, a volume fills up soon */
     VXC_HEALTH_BOUND_PERCENT = 85,     /* of a node limit; leaves time to raise it */
     VXC_HEALTH_TENANT_PERCENT = 90,    /* of a tenant limit, which needs no restart */
-    VXC_HEALTH_WRITE_BYTES = 1024,     /* of an ordinary write: a key and a small value */
-    VXC_HEALTH_WRITE_DELAY_MS = 3000,  /* longer than a leader election or a commit takes */
-    VXC_HEALTH_IMPAIRED_MS = 2000,     /* longer than a handover takes */
-    VXC_HEALTH_PAGING_MS = 30000,      /* longer than a change of the working set takes */
+    VXC_HEALTH_WRITE_BYTES = 1024, /* assumed bytes of an ordinary write: a key and a small value */
+    VXC_HEALTH_WRITE_DELAY_MS = 3000, /* longer than a leader election or a commit takes */
+    VXC_HEALTH_IMPAIRED_MS = 2000,    /* longer than a handover takes */
+    VXC_HEALTH_PAGING_MS = 30000,     /* longer than a change of the working set takes */
     /* a member lagging more than this plus an election timeout is catching up; as in
      * MemberStatus.java */
     VXC_HEALTH_STARTED_LAG_MS = 1000,
@@ -27,10 +28,13 @@ enum {
     VXC_HEALTH_CERTIFICATE_DAYS = 30,         /* enough for an operator who is away */
     VXC_HEALTH_CERTIFICATE_CRITICAL_DAYS = 3, /* covers a weekend */
     VXC_HEALTH_CORRUPTION_S = 24 * 3600,      /* a repair at night is still reported the next day */
-    VXC_HEALTH_BACKUP_INTERVALS = 3,          /* a single backup fails now and then */
+    /* backup intervals without a success that are tolerated, because a single backup may fail */
+    VXC_HEALTH_BACKUP_INTERVALS = 3,
     VXC_HEALTH_BACKUP_SPACE_PERCENT = 85, /* of the backup directory; leaves time to enlarge it */
     VXC_HEALTH_TRANSFER_PERCENT =
-        10, /* of the state: 10 MB/s of writes during a 100 MB/s transfer */
+        /* percent of the state's size that is written during a snapshot transfer: 10 MB/s at 100
+         * MB/s */
+    10,
     VXC_HEALTH_SKEW_NOTICE_MS = 2000, /* more than NTP's usual error */
     VXC_HEALTH_SKEW_MS = 60000,       /* logs can no longer be correlated */
 };

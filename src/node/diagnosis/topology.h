@@ -10,7 +10,7 @@ struct vxc_observation {
     const char *address;
     const struct vxc_status *status; /* NULL = no response */
     uint64_t age_ms;                 /* since the status was requested */
-    bool is_local;                   /* the observer runs in this node */
+    bool is_local;                   /* the polling code runs inside this node */
     bool is_indirect;                /* responded, but not at its advertised address */
     bool is_other_cluster;           /* the member's address leads to another cluster */
 };
@@ -41,8 +41,8 @@ struct vxc_topology {
  * ignored. */
 void vxc_topology_add(struct vxc_topology *topology, const char *site, uint64_t id, bool is_voter);
 
-/* Builds the topology from the most current member list. Lags are upper bounds that include each
- * observation's age. */
+/* Builds the topology from the most current member list. Lags are upper bounds that include the age
+ * of each status. */
 void vxc_topology_observe(const struct vxc_observation *nodes, size_t count,
                           struct vxc_topology *topology);
 

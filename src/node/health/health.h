@@ -66,7 +66,7 @@ struct vxc_health_paging {
 struct vxc_health_sample {
     const char *data;       /* the data directory */
     bool no_space;          /* at this moment */
-    bool is_limited_by_map; /* the state cannot use the free disk space */
+    bool is_limited_by_map; /* LMDB's map size, not the disk, limits the state */
     uint64_t
         no_space_total;    /* failed attempts to allocate space, including those between samples */
     uint64_t free_bytes;   /* of the volume, for this user */

@@ -29,7 +29,7 @@ struct vxc_health {
         struct vxc_episode episode;
         struct vxc_health_paging sample; /* taken at sampled_ms */
         uint64_t sampled_ms;
-        uint64_t until_ms; /* when the episode ends, unless there are more reads */
+        uint64_t until_ms; /* when the paging condition ends, unless there are more disk reads */
     } paging;
     struct vxc_episode write_delay;
     uint64_t commit_index; /* from the last sample */
@@ -51,7 +51,7 @@ void vxc_health_check_members(struct vxc_health *health, const struct vxc_health
 /* sites.c */
 void vxc_health_check_sites(struct vxc_health *health, const struct vxc_health_sample *sample,
                             uint64_t now_ms);
-/* True from site_behind until site_caught_up. `site` may be NULL. */
+/* True between the log events site_behind and site_caught_up. `site` may be NULL. */
 bool vxc_health_site_is_behind(const struct vxc_health *health, const char *site);
 /* paging.c */
 void vxc_health_check_paging(struct vxc_health *health, const struct vxc_health_paging *now,

@@ -6,7 +6,8 @@
 #include <inttypes.h>
 #include <string.h>
 
-/* Reorders the episodes to match the sample. Removed members are dropped without an event. */
+/* Reorders the members' debounced conditions to match the sample. Removed members are dropped
+ * without an event. */
 static void sync_membership(struct vxc_health *h, const struct vxc_health_sample *s)
 {
     struct vxc_health_peer peers[VXC_CONFIGURATION_MEMBERS_MAX] = {0};
@@ -53,7 +54,8 @@ static void check_lag(struct vxc_health *h, const struct vxc_health_sample *s,
         return; /* reported as silent; its lag is meaningless */
     }
     if (!e->reported && vxc_health_site_is_behind(h, m->site)) {
-        *e = (struct vxc_episode){0}; /* site_behind covers the site's members */
+        /* the event site_behind already reports the lag of this site's members */
+        *e = (struct vxc_episode){0};
         return;
     }
     switch (vxc_episode_update(e, vxc_health_is_behind(entries, m->lag_ms, m->is_voter), now_ms,

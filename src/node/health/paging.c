@@ -2,17 +2,24 @@
  * disk, and those pages displace others. While the page cache warms up, each read instead adds to
  * the resident pages, so neither a cold start nor a raised limit counts, however long it takes.
  *
- * Each read extends the episode a little. This averages out the bursts in which commits read.
+ * Each disk read makes the paging condition hold a little longer. This averages out the bursts in
+ * which commits read.
  */
 #include "node/health/internal.h"
 
 #include "base/minmax.h"
 
 enum {
-    READ_MS = 10,         /* extension per read, so that 100 per second sustain an episode */
-    STALL_FACTOR = 10,    /* stalling for a tenth of the loop's time also sustains an episode */
-    AHEAD_MS_MAX = 10000, /* spans the pause between two commits */
-    GROWTH_BYTES = 2048,  /* per read while the cache warms up: half of the smallest page */
+    /* ms by which a disk read extends the paging condition, so that 100 per second sustain it */
+    READ_MS = 10,
+    /* a loop that waits for disk reads a tenth of the time also sustains the paging condition */
+    STALL_FACTOR = 10,
+    /* most ms that the paging condition outlasts the last read; spans the pause between two
+     * commits */
+    AHEAD_MS_MAX = 10000,
+    /* resident growth per read that indicates a page cache still warming up: half of the smallest
+     * page */
+    GROWTH_BYTES = 2048,
 };
 
 /* The counters restart when a snapshot replaces the state. */

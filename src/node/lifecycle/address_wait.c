@@ -47,8 +47,8 @@ int vxc_node_await_addresses(struct vxc_node *n, uint64_t *wait_ms, struct vxc_e
         option = "admin";
         host = admin.host;
     }
-    /* vxcd avoids the code for a configuration error, after which a service manager would not
-     * restart it. */
+    /* On timeout, vxcd must not exit as for a configuration error, because a service manager would
+     * then not restart it. */
     if (now_ms >= n->start.deadline_ms) {
         return vxc_error_set(err, n->options.is_vxcd ? VXC_EIO : VXC_EADDRESS,
                              "cannot listen on %s: no network interface has this address; "

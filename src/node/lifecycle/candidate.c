@@ -88,7 +88,7 @@ static void on_frame(void *data, struct vxc_conn *conn, const struct vxc_frame *
     struct vxc_candidate *c = data;
 
     if (frame->kind == VXC_KIND_PEER_HELLO && c->listen_ms != 0) {
-        /* unauthenticated, so it may only delay founding */
+        /* this peer hello is unauthenticated, so it may only delay founding a cluster */
         c->listen_ms = VXC_DISCOVERY_LISTEN_MS_MAX;
     }
     if (frame->kind == VXC_KIND_PEER_DISCOVER && c->failure.code == 0) {
@@ -151,7 +151,8 @@ static void find_own_address(struct vxc_candidate *c, const struct vxc_discovery
     }
 }
 
-/* Reasons change quickly during a normal start, which needs no warnings. */
+/* Logs why discovery is waiting. Rate-limited, because the reason changes quickly during a normal
+ * start. */
 static void log_reason(struct vxc_candidate *c, uint64_t now_ms)
 {
     const bool is_new = strcmp(c->logged, c->formation.reason) != 0;
@@ -220,7 +221,8 @@ static int begin_rounds(struct vxc_candidate *c, struct vxc_error *err)
     if (rv != 0) {
         return rv;
     }
-    if (!n->advertised_is_guess) { /* a guess is the last resort, after the first round */
+    if (!n->advertised_is_guess) {
+        /* a guessed address is used only as a last resort, after the first discovery round */
         find_own_address(c, NULL, 0);
     }
     vxc_node_enter(n, VXC_STATE_DISCOVERING);

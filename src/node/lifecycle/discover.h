@@ -18,8 +18,8 @@ struct vxc_node;
 
 /* Determines whether a member reuses discovery responses from earlier rounds. */
 struct vxc_discovery_reuse {
-    uint64_t primary_id; /* at the start of the round; 0 = none, or silent */
-    uint64_t since_ms;   /* earlier responses are outdated */
+    uint64_t primary_id; /* the primary at the start of the discovery round; 0 = none, or silent */
+    uint64_t since_ms;   /* responses from before this time must not be reused */
     uint64_t recheck_ms; /* when to poll one address unconditionally; 0 = not scheduled */
     uint64_t rechecks;
     /* the address to recheck in the next round; "" = none */

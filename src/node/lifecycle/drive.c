@@ -246,7 +246,8 @@ void vxc_node_stop(struct vxc_node *n)
 {
     char path[1200];
 
-    if (atomic_load(&n->has_path)) { /* a start on another thread may not have set it yet */
+    if (atomic_load(&n->has_path)) {
+        /* vxc_node_start() on another thread may not have set identity.path yet */
         vxc_identity_path(&n->identity, "state", path);
         vxc_store_cancel_space_waits(path);
     }

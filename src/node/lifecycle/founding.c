@@ -154,7 +154,8 @@ static int check_list(const struct vxc_founding *f, const struct vxc_configurati
 
     vxc_member_ids_text(&f->stored.members, stored_ids);
     vxc_member_ids_text(listed, listed_ids);
-    /* Earlier releases let a restored cluster run with its old list, and it has to restart. */
+    /* Earlier releases let a restored cluster run with its old --initial-cluster, so such a cluster
+     * must still be able to restart. */
     if (f->restored_index != 0 &&
         (has_always_been_single(f) || f->stored.last_index <= f->restored_index)) {
         return reject_restored(f, stored_ids, listed_ids, err);

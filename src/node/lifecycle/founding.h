@@ -28,15 +28,17 @@ struct vxc_founding {
     bool is_repairing;       /* the state is lost */
     bool knows_peers;        /* DATA/peers is not empty */
     uint64_t restored_index; /* of the first entry after a restore; 0 = not restored */
-    uint64_t founded_s;      /* Unix time in DATA/alone; 0 = none */
+    /* Unix time at which the node founded a single-node cluster, from DATA/alone; 0 = none */
+    uint64_t founded_s;
 };
 
 struct vxc_founding_plan {
-    bool ignores_spec;    /* the stored membership takes precedence over `spec` */
-    bool awaits_cluster;  /* the node has no data yet from the cluster in --cluster-id */
-    bool awaits_peers;    /* the node listens for peers before it serves */
-    uint64_t probation_s; /* remaining; 0 = none */
-    uint64_t founded_s;   /* the value to store in DATA/alone */
+    bool ignores_spec;   /* the stored membership takes precedence over `spec` */
+    bool awaits_cluster; /* the node has no data yet from the cluster in --cluster-id */
+    bool awaits_peers;   /* the node listens for peers before it serves */
+    /* seconds for which the new single node still exits if a peer of another cluster contacts it */
+    uint64_t probation_s;
+    uint64_t founded_s; /* the value to store in DATA/alone */
 };
 
 /* The id of the node's cluster; NULL = it has none yet. */
@@ -51,8 +53,8 @@ bool vxc_founding_lists_members(const struct vxc_founding *f);
 bool vxc_founding_has_gained_peers(const struct vxc_founding *f);
 
 /* True if the log and the state must be deleted first. A founder that has neither voted nor
- * received an entry has promised nothing. It drops log entry 1 when the operator corrects the list,
- * or changes to --join or --cluster-id. */
+ * received an entry has made no commitment in Raft. It drops log entry 1 when the operator corrects
+ * the list, or changes to --join or --cluster-id. */
 bool vxc_founding_must_discard(const struct vxc_founding *f);
 
 /* VXC_EINVAL: the directory contradicts the options; VXC_EFOREIGN: it contradicts --cluster-id. */

@@ -326,7 +326,9 @@ static void begin_fetch(struct vxc_node *n)
                     id == NULL && vxc_founding_pinned_id(&n->founding, pinned) ? pinned : id);
 }
 
-/* Only a term of the current epoch distinguishes a neighbor's snapshot from a diverged one. */
+/* Whether the snapshot may come from a member of this site instead of the remote primary. The
+ * offered term must be of the current epoch; otherwise it cannot show that the member's snapshot
+ * has not diverged. */
 static bool may_fetch_in_site(const struct vxc_node *n)
 {
     struct vxc_replica_status status;

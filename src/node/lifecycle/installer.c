@@ -86,7 +86,8 @@ static enum vxc_installer_action continue_fetch(struct vxc_installer *i,
             return i->source.current == i->source.primary ? VXC_INSTALLER_RESTART
                                                           : VXC_INSTALLER_CANCEL;
         }
-        /* A late failure is expensive for the peer, so the pause is as long as the attempt. */
+        /* A fetch that fails late has cost the peer much work, so wait as long as the attempt took
+         * before retrying. */
         i->phase = VXC_INSTALLER_PENDING;
         i->due_ms = v->now_ms + vxc_max_u64(elapsed_ms, VXC_INSTALLER_RETRY_MS);
         return VXC_INSTALLER_DEFER;

@@ -15,7 +15,7 @@ static void check_storage(const struct vxc_lifecycle_view *v)
 
     vxc_check((v->log != NULL) == has_log);
     vxc_check((v->vote != NULL) == has_log);
-    /* A stopping node may have a state or not: it can be repairing, or diverge while it stops. */
+    /* A stopping node may lack a state machine: it can be repairing, or diverge while it stops. */
     vxc_check(is_shutting_down(v->state) ||
               (v->fsm != NULL) == (has_log && v->state != VXC_STATE_REPAIRING));
     vxc_check((v->replica != NULL) == (v->fsm != NULL && v->state != VXC_STATE_AWAITING_PEERS));
@@ -29,7 +29,8 @@ static void check_installer(const struct vxc_lifecycle_view *v)
     vxc_check(phase != VXC_INSTALLER_FETCHING || v->state == VXC_STATE_INSTALLING);
     /* A fetch that nothing waits for could be installed over a newer state. */
     vxc_check(v->state != VXC_STATE_SERVING || v->fetch == VXC_FETCH_NONE);
-    /* Otherwise the snapshot would leave a gap before the log. */
+    /* The snapshot for a repair must reach the start of the Raft log, or entries would be missing
+     * in between. */
     vxc_check(v->state != VXC_STATE_REPAIRING ||
               v->installer->index + 1 >= vxc_log_first_index(v->log));
 }

@@ -28,7 +28,8 @@ static bool is_stop_requested(const struct vxc_node *n)
 
 /* ---- replaying and serving ---- */
 
-/* Clients find the port closed until the node can serve them, unless it had to await peers. */
+/* Clients find the port closed until the node can serve them, unless it was opened earlier to
+ * listen for peers of an existing cluster. */
 static int serve(struct vxc_node *n, struct vxc_error *err)
 {
     int rv = vxc_node_bind_vote(n, err);
@@ -54,7 +55,8 @@ static int replay(struct vxc_node *n, uint64_t *wait_ms, struct vxc_error *err)
 
     *wait_ms = vxc_min_u64(vxc_replica_turn(n->replica), REPLAY_POLL_MS);
     if (vxc_replica_is_ready(n->replica)) {
-        /* A write left in flight would count as slow if the program drives the node late. */
+        /* Finish the log writes now: if the program drives the node much later, a write left in
+         * flight would count as a slow disk. */
         vxc_log_sync(n->log);
         vxc_replica_on_log(n->replica);
         n->recovered_index = vxc_fsm_applied_index(n->fsm);
@@ -128,7 +130,7 @@ static int await_peers(struct vxc_node *n, uint64_t *wait_ms, struct vxc_error *
     const uint64_t cluster_ms = vxc_cluster_turn(n->cluster);
     const struct vxc_error *refused = vxc_cluster_refused(n->cluster);
 
-    (void)vxc_gateway_end_turn(n->gateway); /* it sends only rejections */
+    (void)vxc_gateway_end_turn(n->gateway); /* the gateway only rejects requests in this state */
     vxc_listener_flush(n->listener);
     if (refused != NULL) {
         return vxc_error_set(err, refused->code, "%s: %s", n->options.data, refused->text);

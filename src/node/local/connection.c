@@ -155,7 +155,7 @@ static void on_message(struct vxc_mailbox_message *message)
         destroy(c);
     }
     if (is_closed) {
-        return; /* the owner may now free the connection; until it closes, only this thread can */
+        return; /* a closed connection may be freed by its owner at any time, so do not touch it */
     }
     if (!c->is_attached) {
         int rv = vxc_listener_attach(c->listener, &peer, &c->conn);

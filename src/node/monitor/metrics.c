@@ -158,7 +158,7 @@ static void put_members(struct vxc_buffer *out, const struct vxc_status *s)
         vxc_metrics_header(out, families[f][0], "gauge", families[f][1]);
         for (size_t i = 0; i < s->member_count; i++) {
             const struct vxc_status_member *m = &s->members[i];
-            /* In the order of the families; negative = not known. */
+            /* One value per metric family, in the order of their table; negative = not known. */
             const double values[] = {!m->is_unreachable, (double)m->silent_ms * 1e-3,
                                      (double)vxc_status_entries_behind(s, m->id),
                                      s->is_primary ? vxc_metrics_lag_seconds(m->lag_ms) : -1,

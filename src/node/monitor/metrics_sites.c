@@ -30,7 +30,7 @@ static void put_site_series(struct vxc_buffer *out, struct vxc_slice status, boo
 
         vxc_metrics_header(out, families[f][0], "gauge", families[f][1]);
         while (vxc_json_next(&sites, &key, &site)) {
-            /* In the order of the families; negative = not known. */
+            /* One value per metric family, in the order of their table; negative = not known. */
             const double values[] = {(double)vxc_json_get_integer(site, "members"),
                                      (double)vxc_json_get_integer(site, "voters"),
                                      vxc_json_member_is(site, "role", "\"active\""),

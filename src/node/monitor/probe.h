@@ -32,7 +32,7 @@ struct vxc_probe {
     uint64_t fresh_until_ms;
     double delay_s;                /* response time of the last request */
     struct vxc_buffer status;      /* the last response; empty = out of memory */
-    char wait[VXC_ERROR_TEXT_MAX]; /* see vxc_probe_set_wait() */
+    char wait[VXC_ERROR_TEXT_MAX]; /* what startup is waiting for; "" = nothing */
 };
 
 void vxc_probe_init(struct vxc_probe *probe, struct vxc_node *node);

@@ -101,7 +101,7 @@ static int create_in_this_process(void *data)
     return 0;
 }
 
-/* `taken` counts the ids that were found in use. */
+/* `taken` is the number of process ids that earlier attempts found in use in the lock file. */
 static int create_env(unsigned flags, int taken, struct creation *c)
 {
     if (HAS_SETPID && (flags & MDB_RDONLY) == 0) {
@@ -271,7 +271,8 @@ static int check_lock_file(MDB_env *env, bool is_writer)
                : 0;
 }
 
-/* Claims `pid` in the lock file: the first read locks its byte. EAGAIN if it is taken. */
+/* Registers `pid` in the lock file: LMDB's first read locks the byte at that offset. Returns EAGAIN
+ * if another process uses the same id. */
 static int claim_pid(MDB_env *env, pid_t pid, bool is_writer)
 {
     int rc;
@@ -279,7 +280,7 @@ static int claim_pid(MDB_env *env, pid_t pid, bool is_writer)
     if (has_reader_slots(env, pid)) {
         return EAGAIN; /* slots of a dead process, or one in another PID namespace */
     }
-    vxc_lmdb_clear_dead_readers(env); /* they may fill the table */
+    vxc_lmdb_clear_dead_readers(env); /* dead readers may fill the reader table */
     rc = check_lock_file(env, is_writer);
     return rc == EACCES ? EAGAIN : rc; /* fcntl() may return either */
 }

@@ -17,8 +17,9 @@
 
 enum {
     REPLACE_ATTEMPTS_MAX = 32, /* another program may create the file again each time */
-    /* A running program holds a lock for microseconds. Clients wait while the node reopens its
-     * state, so it replaces the file sooner than it would report a failure. */
+    /* How long to wait for a held lock before replacing the file. A running program holds one for
+     * microseconds. This is shorter than the timeout for reporting a failure, because clients wait
+     * while the node reopens its state. */
     REPLACE_AFTER_MS = 200,
     FAIL_AFTER_MS = 2000,
     WAIT_STEP_MS = 10,
@@ -140,8 +141,9 @@ static bool lock_first_byte(int fd, short type)
     return fcntl(fd, F_SETLK, &lock) == 0 || (errno != EACCES && errno != EAGAIN);
 }
 
-/* An unusable file is unlocked and tried again, because its users may be about to exit: those of
- * LMDB 0.9.31 leave destroyed mutexes (see vxc_lmdb_lock_preserve_mutexes()). */
+/* An incompatible lock file is unlocked and tried again, because the programs that use it may be
+ * about to exit. LMDB 0.9.31 makes it incompatible by destroying its mutexes on close (see
+ * vxc_lmdb_lock_preserve_mutexes()). */
 static int claim_file(const struct vxc_lmdb_lock *lock, int wait_ms)
 {
     int rc = VXC_LMDB_LOCK_HELD;

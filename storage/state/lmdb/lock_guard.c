@@ -66,7 +66,8 @@ static bool replace_mapping(struct guarded_lock *lock)
                   to_pointer(begin)) != MAP_FAILED;
 }
 
-/* Returns false if the address is not in a guarded lock file, or the disk has long had space. */
+/* Pauses before the faulting write is retried. Returns false if the address is not in a guarded
+ * lock file, or if the fault keeps recurring although the disk has space. */
 static bool wait_for_space(uintptr_t address)
 {
     const struct timespec pause = {.tv_nsec = RETRY_US * 1000};

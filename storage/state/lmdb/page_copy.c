@@ -8,8 +8,9 @@
 #include <string.h>
 
 enum {
-    DETAIL_BITS = 29,            /* enough for a page number: 2 TiB, twice the largest map */
-    RANK_PAGES = 16,             /* per entry of `ranks`; their notes fill a cache line */
+    DETAIL_BITS = 29, /* enough for a page number: 2 TiB, twice the largest map */
+    /* pages per entry of `ranks`; their entries in `page_infos` fill a cache line */
+    RANK_PAGES = 16,
     PROGRESS_BYTES = 256 * 1024, /* verified in about 150 us */
 };
 
@@ -18,8 +19,8 @@ enum page_role {
     ROLE_META,
     ROLE_BRANCH,     /* detail: its first child */
     ROLE_LEAF,       /* detail: see shorten_separator() */
-    ROLE_VALUE_HEAD, /* detail: the number of used bytes */
-    ROLE_VALUE_REST, /* detail: the number of used bytes */
+    ROLE_VALUE_HEAD, /* first overflow page of a value; `detail` holds the number of used bytes */
+    ROLE_VALUE_REST, /* later overflow page; `detail` holds the number of used bytes */
 };
 
 struct vxc_pages_note {
@@ -111,9 +112,9 @@ int vxc_pages_copy_note_value(struct vxc_pages_copy *copy, uint64_t first, const
     return rv;
 }
 
-/* A separator stays in its branch page when the row with that key is deleted. The next leaf's first
- * key, cut after the first differing byte, separates the same rows and is no longer. Returns (size
- * << 8 | last byte) of the cut key, or 0 if the separator is a prefix of `key`. */
+/* A separator key stays in its branch page after its row is deleted. It can be replaced by the next
+ * leaf's first `key`, cut after the first differing byte, which is never longer. Returns (size << 8
+ * | last byte) of the cut key, or 0 if the separator is a prefix of `key`. */
 static uint64_t shorten_separator(struct vxc_slice separator, struct vxc_slice key)
 {
     for (size_t i = 0; i < separator.size && i < key.size; i++) {

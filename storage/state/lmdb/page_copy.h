@@ -26,9 +26,11 @@ struct vxc_pages_copy {
     /* private */
     struct vxc_pages_progress progress;
     struct vxc_pages_note *notes; /* one per source page */
-    uint32_t *ranks;              /* for each group of notes, the copied pages before it */
-    uint64_t page_count;          /* pages in the copy */
-    uint64_t checksum;            /* sum over the pages walked, minus those copied */
+    /* for each group of RANK_PAGES source pages, the number of copied pages before it */
+    uint32_t *ranks;
+    uint64_t page_count; /* pages in the copy */
+    /* sum of the checksums of the verified pages, minus those of the copied pages */
+    uint64_t checksum;
 };
 
 /* VXC_ENOMEM, VXC_ETOOBIG, VXC_ECORRUPT. */
@@ -44,7 +46,7 @@ int vxc_pages_copy_page(struct vxc_pages_copy *copy, uint64_t number, const uint
 /* Accepts a copy that is all zeros. */
 void vxc_pages_copy_deinit(struct vxc_pages_copy *copy);
 
-/* Hooks for vxc_pages_walk(), which notes each live page after checking it. They fail only if the
+/* Hooks for vxc_pages_walk(), which records each live page after checking it. They fail only if the
  * progress callback does. */
 void vxc_pages_copy_begin_walk(struct vxc_pages_copy *copy);
 int vxc_pages_copy_note_branch(struct vxc_pages_copy *copy, uint64_t number, const uint8_t *page,
@@ -52,7 +54,7 @@ int vxc_pages_copy_note_branch(struct vxc_pages_copy *copy, uint64_t number, con
 /* `separator` is the lower bound of the leaf's keys. */
 int vxc_pages_copy_note_leaf(struct vxc_pages_copy *copy, uint64_t number, const uint8_t *page,
                              struct vxc_slice separator, struct vxc_error *err);
-/* Notes all overflow pages of a value of `size` bytes. */
+/* Records all overflow pages of a value of `size` bytes. */
 int vxc_pages_copy_note_value(struct vxc_pages_copy *copy, uint64_t first, const uint8_t *page,
                               uint32_t size, struct vxc_error *err);
 void vxc_pages_copy_end_walk(struct vxc_pages_copy *copy);

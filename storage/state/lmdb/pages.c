@@ -199,8 +199,10 @@ struct walk {
     uint64_t marked; /* count of seen pages */
     struct tree_walk trees[2 + VXC_LMDB_DATABASES_MAX]; /* free, main, named */
     size_t tree_count;
-    struct vxc_sweep leaves; /* notes: the lower and the upper bound */
-    struct vxc_sweep values; /* notes: the key and the value's size (u32) */
+    /* leaves to visit; the note of each holds its lower and upper key bound */
+    struct vxc_sweep leaves;
+    /* overflow values to visit; the note of each holds its key and size (u32) */
+    struct vxc_sweep values;
     struct vxc_error *err;
 };
 
@@ -220,7 +222,7 @@ static int page_corrupt(struct walk *w, uint64_t page, const char *what)
                          w->path, page * w->meta->page_size, page, what);
 }
 
-/* Marks `count` pages as seen, which may happen only once. `from` is the referring page. */
+/* Records `count` pages as seen; seeing one twice is corruption. `from` is the referring page. */
 static int mark_pages(struct walk *w, uint64_t first, uint64_t count, uint64_t from)
 {
     if (first < META_PAGES || first > w->meta->last_page ||
@@ -249,8 +251,8 @@ static uint64_t page_number_of(const struct walk *w, const uint8_t *page)
     return (uint64_t)(page - w->file.map) / w->meta->page_size;
 }
 
-/* Reads pages outside a sweep. A copy drops them after use, because each cached page would split a
- * later request in both of its passes. */
+/* Prefetches pages that do not go through a page queue. During a copy they are dropped after use,
+ * because a cached page would split one of the later large reads in two. */
 static void read_pages(struct walk *w, uint64_t first, uint64_t count)
 {
     const size_t size = (size_t)(count * w->meta->page_size);
@@ -263,7 +265,7 @@ static void read_pages(struct walk *w, uint64_t first, uint64_t count)
     }
 }
 
-/* Marks a page of a tree, without reading it. */
+/* Records a page of a tree as seen, without reading it. */
 static int claim_page(struct walk *w, uint64_t number, uint64_t from)
 {
     const int rv = mark_pages(w, number, 1, from);
@@ -320,7 +322,7 @@ static int compare_keys(const struct tree_walk *t, struct vxc_slice a, struct vx
     return vxc_slice_compare(a, b);
 }
 
-/* ---- sweep notes: keys are copied, because their page may be evicted before the visit ---- */
+/* ---- keys in page queue notes: copied, because their page may be evicted before the visit ---- */
 
 enum { NOTE_HEADER_SIZE = 3 }; /* index of the tree u8, key size u16 */
 
@@ -444,7 +446,8 @@ static int on_overflow(void *data, uint64_t first, const uint8_t *note)
     return visit_overflow(w, &w->trees[note[0]], key, first, vxc_load_u32(key.data + key.size));
 }
 
-/* Visits a row of leaf `number` whose value is in overflow pages, or queues it for a sweep. */
+/* Visits a row of leaf `number` whose value is in overflow pages, or queues it to be visited in
+ * file order. */
 static int visit_or_queue_overflow(struct walk *w, const struct tree_walk *t, const uint8_t *node,
                                    uint64_t number)
 {
@@ -538,8 +541,8 @@ static int on_leaf(void *data, uint64_t number, const uint8_t *note)
                       (struct bounds){lower, noted_key(lower.data + lower.size)});
 }
 
-/* Visits a leaf, or queues it for a sweep. Its lower bound is usually the previous leaf's last
- * note. */
+/* Visits a leaf, or queues it. Its lower bound is usually already in the notes, as the previous
+ * leaf's upper bound. */
 static int visit_or_queue_leaf(struct walk *w, struct tree_walk *t, uint64_t number,
                                struct bounds bounds)
 {
@@ -625,7 +628,8 @@ static int walk_all(struct walk *w)
         (struct tree_walk){.kind = KIND_MAIN, .tree = w->meta->main, .descriptor_page = meta_page};
     w->tree_count = 2;
     rv = walk_tree(w, &w->trees[0]);
-    w->file.credit_bytes += w->marked * w->meta->page_size; /* free pages may be read as gaps */
+    /* a large read may include free pages, so add them to the budget for gaps */
+    w->file.credit_bytes += w->marked * w->meta->page_size;
     for (size_t i = 1; rv == 0 && i < w->tree_count; i++) {
         rv = walk_tree(w, &w->trees[i]);
     }
@@ -643,8 +647,9 @@ static int walk_all(struct walk *w)
     return rv;
 }
 
-/* If the file fits in memory, nothing is read twice, so gaps and the kernel's read-ahead are free.
- * Otherwise the initial and the earned credit limit the walk to 1.35 times the file. */
+/* Sets the budget for reading unneeded pages between queued ones. If the file fits in memory,
+ * nothing is read twice, so they cost nothing. Otherwise the budget limits the total reads to 1.35
+ * times the file size. */
 static void plan_reads(struct walk *w, struct vxc_mapped_file file)
 {
     const struct vxc_page_cache cache = vxc_page_cache_measure();

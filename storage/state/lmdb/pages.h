@@ -79,7 +79,7 @@ struct vxc_pages_visitor {
     /* Whether the rows of a database must arrive in key order, and before those of databases with
      * greater names. That is slow for a large database. NULL = never. */
     bool (*needs_order)(void *data, struct vxc_slice database);
-    struct vxc_pages_copy *copy; /* prepared by the walk; may be NULL */
+    struct vxc_pages_copy *copy; /* the walk records each live page in it; may be NULL */
 };
 
 /* Walks all named databases. Maps the file unless `file` has a map of all of it. VXC_ECORRUPT with

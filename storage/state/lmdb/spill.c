@@ -5,10 +5,12 @@
 
 #include "base/check.h"
 
-/* In bytes. LMDB counts a put twice, so this exceeds its limit even with 32 KiB pages. */
+/* In bytes. LMDB estimates twice the size of a put, so this one exceeds its limit on modified pages
+ * and forces a spill, even with 32 KiB pages. */
 enum { OVERSIZED_PUT = INT32_MAX };
 
-/* LMDB spills first, and then rejects a put that would replace the record of a named database. */
+/* Forces a spill with a huge put. LMDB spills first, then rejects the put because it would replace
+ * a named database. */
 int vxc_lmdb_spill(MDB_txn *txn, const char *database)
 {
     MDB_val key = {strlen(database), (void *)(uintptr_t)database};

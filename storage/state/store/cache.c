@@ -22,7 +22,7 @@
 #include <sys/uio.h>
 
 enum {
-    ADVISE_MS = 1000,          /* between checks of the file size, the limit and the heaps */
+    ADVISE_MS = 1000, /* between checks whether the file still fits in the available memory */
     MARK_BYTES_MAX = 32 * 1024 /* per system call */
 };
 
@@ -37,7 +37,8 @@ static void advise_map(struct vxc_store *store)
     }
 }
 
-/* An offline tool has no working set, so its mapping keeps the advice of MDB_NORDAHEAD. */
+/* False for an offline tool, which serves no requests: its mapping keeps the advice of
+ * MDB_NORDAHEAD. */
 static bool has_working_set(const struct vxc_store *store)
 {
     return store->file.map != NULL && !store->options.read_only;

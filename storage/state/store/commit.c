@@ -120,7 +120,8 @@ static bool stayed_in_page(const struct commit *c, const void *old, const void *
     return (from < to ? to - from : from - to) < c->store->page_size;
 }
 
-/* A put that copies no page can still split one, which leaves pages half full at worst. */
+/* Estimates the pages that a put modifies. Even if it copies no page, it can split one, so its
+ * bytes count twice: pages are half full at worst. */
 static void count_put(struct commit *c, const struct vxc_store_change *change, bool copied)
 {
     const uint64_t size = VXC_ROW_CHECKSUM_SIZE + change->value.size;

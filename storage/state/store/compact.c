@@ -72,8 +72,9 @@ uint64_t vxc_store_file_bytes(const struct vxc_store *store)
     return vxc_lmdb_file_pages(store->env) * store->page_size;
 }
 
-/* On a nearly full disk, fewer free pages are worth a copy, and a busy store does not postpone it.
- * The Raft log cannot use them, and the few live pages may leave no run for a large value. */
+/* Whether the state is nearly empty while the disk is nearly full. Compaction then starts sooner,
+ * even if the store is busy: the Raft log cannot use free pages inside the file, and the few live
+ * pages may fragment them too much for a large value. */
 static bool is_emptied_on_full_disk(const struct vxc_store *store)
 {
     const uint64_t live = store->writer.live_bytes;
@@ -83,15 +84,17 @@ static bool is_emptied_on_full_disk(const struct vxc_store *store)
            vxc_capacity_of(store->path).free < FREE_BYTES_MIN;
 }
 
-/* Writes can reuse free pages, but not free disk space that the Raft log claims. If another program
- * has filled the disk, a compaction could leave an emptied state with no space at all. */
+/* Whether the state could grow again into half of the space that a compaction frees. Writes can
+ * reuse free pages, but not the free disk space that is kept for the Raft log. If another program
+ * has filled the disk, a compaction could therefore leave the state with no space at all. */
 static bool keeps_half_of_freed_space(const struct vxc_store *store)
 {
     return 2 * vxc_store_unmet_claim(store) + store->writer.live_bytes <=
            vxc_store_file_bytes(store);
 }
 
-/* A commit that rewrites every page leaves half of the file free, and the next needs that half. */
+/* More than half of the file must be free: a commit that rewrites every page leaves half of it
+ * free, and the next such commit needs that half. */
 static bool is_worth_compacting(const struct vxc_store *store)
 {
     const uint64_t live = store->writer.live_bytes;
@@ -102,8 +105,8 @@ static bool is_worth_compacting(const struct vxc_store *store)
 }
 
 /* Whether a reader prevents compaction. Another process would keep the deleted old file on disk,
- * where an operator cannot see it. A snapshot prevents the swap; unlike the loop's own reads, it
- * can fall several commits behind. */
+ * where an operator cannot see it. In this process, a snapshot prevents swapping the files; it is
+ * recognized by reading a state that is several commits old, which the loop thread never does. */
 static bool has_blocking_reader(const struct vxc_store *store)
 {
     const uint64_t own = vxc_lmdb_readers(store->env, store->env_pid).own_txnid;
@@ -133,7 +136,7 @@ static bool copy_fits_in_reserve(const struct vxc_store *store)
            size <= vxc_store_reserve_on_disk(store) + vxc_capacity_of(store->path).free;
 }
 
-/* May borrow the reserve, so vxc_store_regain_reserve() must follow. */
+/* May release the reserve, so vxc_store_restore_released_reserve() must follow. */
 static bool secure_space_for_copy(struct vxc_store *store)
 {
     return has_space_for_copy(store) ||

@@ -16,8 +16,9 @@
 #include "storage/state/lmdb/pages.h"
 
 enum {
-    HOLES_IGNORED = 8192,    /* pages; skipping this many costs about as much as the write */
-    COPY_BYTES_PER_STEP = 4, /* a compaction copies this much in the time of one search step */
+    HOLES_IGNORED = 8192, /* pages; skipping this many costs about as much as the write */
+    /* bytes that a compaction copies in the time that LMDB takes to skip one free page */
+    COPY_BYTES_PER_STEP = 4,
 };
 
 static int read_free_pages(const struct vxc_store *store, struct vxc_lmdb_free_set *set)

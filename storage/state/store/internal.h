@@ -63,7 +63,7 @@ struct vxc_store_writer {
     uint64_t paused_us;          /* total pauses of the running commit */
     bool garbage_left;
     uint64_t file_bytes; /* file size before the last commit attempt */
-    bool pages_released; /* release_pages() has nothing left for the failing commit */
+    bool pages_released; /* the failing commit has already made all possible pages reusable */
     /* The last commit replaced many pages. LMDB reuses them only after one more commit, so an empty
      * one precedes the next. The file then holds at most two versions of the state, not three. */
     bool freed_many_pages;
@@ -75,7 +75,7 @@ struct vxc_store_writer {
     uint64_t compact_pause_ms;
     bool is_compacting_for_commit; /* the pending commit requested the running compaction */
     struct vxc_store_holes holes;
-    struct vxc_read_ahead read_ahead; /* for reclaiming */
+    struct vxc_read_ahead read_ahead; /* for deleting the rows of cleared objects */
 };
 
 /* The state of a request to the loop thread to replace data.mdb with the compacted copy. */
@@ -87,7 +87,7 @@ struct vxc_store_watch {
     bool joinable; /* loop thread only */
     atomic_bool running, stopping;
     atomic_int tid;                       /* of the storage thread */
-    atomic_uint_least64_t progress_count; /* times that it saw progress */
+    atomic_uint_least64_t progress_count; /* how often the storage thread was seen to advance */
 };
 
 /* The free list as of one commit and one oldest reader (space.c). */
@@ -112,7 +112,7 @@ struct vxc_store {
     bool reading;
     struct vxc_store_cursor *idle_cursors;
     struct vxc_read_ahead read_ahead; /* shared by all cursors: a long scan opens one per turn */
-    uint64_t marked_page;             /* see vxc_store_mark_used() */
+    uint64_t marked_page;       /* the page that vxc_store_touch_cached_pages() touched last */
     struct vxc_store_meta meta; /* of the last collected commit; configuration in the buffer */
     struct vxc_buffer configuration;
     uint64_t digest;
@@ -128,7 +128,7 @@ struct vxc_store {
     atomic_bool expects_large_commit;
     atomic_bool marks_reads;        /* the map has MADV_RANDOM (cache.c) */
     atomic_bool reserve_lent;       /* a compaction is using the reserve's space */
-    _Atomic uint64_t claimed_bytes; /* see vxc_store_set_claimed(); UINT64_MAX = not set */
+    _Atomic uint64_t claimed_bytes; /* see vxc_store_set_keep_free_bytes(); UINT64_MAX = not set */
     struct vxc_store_writer writer;
     struct vxc_store_watch watch;
     atomic_uint_least64_t paced_until_us; /* monotonic; 0 = the commit is not paced */
@@ -192,7 +192,7 @@ struct vxc_store_reader vxc_store_oldest_reader(const struct vxc_store *store);
 
 /* ---- disk space (space.c) ---- */
 
-/* Detects whether an earlier run has grown the reserve. */
+/* Detects whether an earlier run has already preallocated the whole reserve. */
 void vxc_store_detect_reserve(struct vxc_store *store);
 /* Preallocates as much of the reserve as the disk has space for. Takes and returns the value of
  * allocated_bytes. Storage thread, or before it starts. */
@@ -201,8 +201,9 @@ uint64_t vxc_store_top_up_reserve(const struct vxc_store *store, uint64_t alloca
 uint64_t vxc_store_unmet_claim(const struct vxc_store *store);
 /* Bytes that are allocated past the last page. */
 uint64_t vxc_store_reserve_on_disk(const struct vxc_store *store);
-/* Lending releases the reserve's space for a compaction. Regaining preallocates a lent reserve
- * again, for the file then in use. Call both on the same thread, without the mutex. */
+/* The first function releases the reserve's disk space for a compaction. The second preallocates a
+ * released reserve again, for the file then in use. Call both on the same thread, without the
+ * mutex. */
 bool vxc_store_lend_reserve(struct vxc_store *store);
 void vxc_store_regain_reserve(struct vxc_store *store);
 /* Whether commits must wait for a long-running reader, to preserve half of the reserve. Storage
@@ -215,7 +216,6 @@ bool vxc_store_must_wait_for_reader(struct vxc_store *store);
 uint64_t vxc_store_live_bytes(const struct vxc_store *store, MDB_txn *txn);
 /* Bytes up to the last page that was ever used. */
 uint64_t vxc_store_file_bytes(const struct vxc_store *store);
-/* Removes an unfinished compacted copy. */
 void vxc_store_remove_partial_copy(const struct vxc_store *store);
 /* Compacts a mostly free file before the storage thread starts. Fails only if the state cannot be
  * reopened. */
@@ -279,12 +279,14 @@ void vxc_store_free_cursors(struct vxc_store *store);
 
 /* Sets `file` and the read-ahead for a new environment. The reader must be active. */
 void vxc_store_open_cache(struct vxc_store *store);
-/* Storage thread: adapts the map's advice to the file size and the available memory. */
+/* Storage thread: adapts the madvise() mode of the map to the file size and the available
+ * memory. */
 void vxc_store_update_advice(struct vxc_store *store);
 /* Storage thread: drops the pages that earlier commits have freed. Call it before a commit, when
  * the loop thread no longer reads them. */
 void vxc_store_drop_freed_pages(struct vxc_store *store);
-/* Loop thread: records with the kernel that a request has read this value from the map. */
+/* Loop thread: rereads a value through the file descriptor, so that the kernel counts its pages as
+ * recently used (see cache.c). */
 void vxc_store_mark_used(struct vxc_store *store, MDB_val value);
 
 /* ---- one commit (commit.c); these return LMDB codes ---- */
@@ -293,9 +295,7 @@ void vxc_store_mark_used(struct vxc_store *store, MDB_val value);
 void vxc_store_prepare_job(struct vxc_store_job *job);
 /* Writes the job's rows and meta, and reclaims some garbage, in one LMDB transaction. */
 int vxc_store_commit_job(struct vxc_store *store, struct vxc_store_job *job);
-/* Commits a transaction that only reclaims garbage. */
 int vxc_store_commit_reclaim(struct vxc_store *store);
-/* Commits the initial rows of an empty state. */
 int vxc_store_commit_initial_rows(struct vxc_store *store);
 
 /* ---- early writes of a large transaction (spill.c) ---- */

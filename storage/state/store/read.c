@@ -30,7 +30,8 @@ int vxc_store_begin_read(struct vxc_store *store, struct vxc_error *err)
     if (store->reading) {
         return 0;
     }
-    vxc_thread_unblock_sigbus(); /* the loop thread may be older than the lock guard */
+    /* the loop thread may have started before the SIGBUS handler of lock_guard.c was installed */
+    vxc_thread_unblock_sigbus();
     rc = store->reader == NULL ? vxc_lmdb_begin(store->env, MDB_RDONLY, &store->reader)
                                : mdb_txn_renew(store->reader);
     if (rc != 0) {

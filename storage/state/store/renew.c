@@ -44,7 +44,8 @@ bool vxc_store_wants_reopen(const struct vxc_store *store)
 
 void vxc_store_request_reopen(struct vxc_store *store)
 {
-    store->reopen_due = false; /* keeps the environment open */
+    /* so that the loop thread does not close the environment while it is being unmapped */
+    store->reopen_due = false;
     (void)pthread_mutex_unlock(&store->mutex);
     vxc_lmdb_unmap_pages(store->env, store->file);
     (void)pthread_mutex_lock(&store->mutex);

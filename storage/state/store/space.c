@@ -69,13 +69,15 @@ static bool allocate(int fd, uint64_t from, uint64_t to)
     return fallocate(fd, FALLOC_FL_KEEP_SIZE, (off_t)from, (off_t)(to - from)) == 0;
 }
 
-/* Space for the Raft log's next segment and the margins of src/consensus/policy/space.c. */
+/* Disk space that the state leaves free: for the Raft log's next segment, and the safety margins of
+ * src/consensus/policy/space.c. */
 static uint64_t default_claim(struct vxc_capacity disk)
 {
     return vxc_capacity_segment_bytes(disk) * 3 / 2 + VXC_DISK_FLOOR_BYTES;
 }
 
-/* Topping up from claimed space would let the state grow into it unnoticed. */
+/* The reserve must not take the space that is kept free for the Raft log, or the state would grow
+ * into that space unnoticed. */
 static uint64_t unclaimed_bytes(const struct vxc_store *store)
 {
     const struct vxc_capacity disk = vxc_capacity_of(store->path);
@@ -97,7 +99,8 @@ uint64_t vxc_store_unmet_claim(const struct vxc_store *store)
     return disk.total == 0 ? 0 : claimed - vxc_min_u64(claimed, disk.free);
 }
 
-/* With `ignores_claims`, it also takes the space that the log and the margins claim. */
+/* With `may_use_all_free_space`, it also takes the space that is normally kept free for the Raft
+ * log. */
 static uint64_t top_up(const struct vxc_store *store, uint64_t allocated, bool ignores_claims)
 {
     const uint64_t used = vxc_store_file_bytes(store);
@@ -176,9 +179,10 @@ static uint64_t oldest_reader_txnid(const struct vxc_store *store)
     return vxc_min_u64(readers.own_txnid, readers.other_txnid);
 }
 
-/* While a reader pins the free pages, every commit extends the file. Once the reader has ended,
- * the commit of all deletes since then needs consecutive pages for its list of freed ones, and only
- * the end of the file is sure to have them. */
+/* While a reader pins the free pages, every commit extends the file and uses up the reserve. Half
+ * of it must remain: after the reader has ended, the commit of the accumulated deletes needs
+ * consecutive pages to list the pages that it frees, and only the end of the file is sure to have
+ * them. */
 bool vxc_store_must_wait_for_reader(struct vxc_store *store)
 {
     const uint64_t used = vxc_store_file_bytes(store);

@@ -317,7 +317,8 @@ static void set_close_on_exec(MDB_env *env)
         int flags = fcntl(fd, F_GETFD);
 
         if (flags >= 0) {
-            (void)fcntl(fd, F_SETFD, flags | FD_CLOEXEC); /* LMDB sets it on its other files */
+            /* LMDB sets close-on-exec only on its other files */
+            (void)fcntl(fd, F_SETFD, flags | FD_CLOEXEC);
         }
     }
 }
@@ -375,7 +376,8 @@ static int load_and_start(struct vxc_store *store, struct vxc_error *err)
     store->stats.live_bytes = store->writer.live_bytes;
     store->stats.garbage_left = store->writer.garbage_left;
     if (!store->options.read_only) {
-        vxc_store_end_reads(store); /* an offline tool keeps its first view */
+        /* only for a writer: an offline tool keeps reading the commit that it opened */
+        vxc_store_end_reads(store);
         vxc_store_remove_partial_copy(store);
     }
     vxc_store_detect_reserve(store);

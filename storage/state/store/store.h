@@ -147,8 +147,8 @@ uint64_t vxc_store_progress(struct vxc_store *store);
 void vxc_store_watch(struct vxc_store *store);
 
 /* With true, the commit that is started next spreads its writes over at most
- * VXC_COMMIT_PACE_MS_MAX, so that they do not delay the Raft log. Pacing ends with false, or by
- * hurrying the commit or waiting for it. A synchronous store is never paced. */
+ * VXC_COMMIT_PACE_MS_MAX, so that they do not delay the Raft log. Pacing ends with false,
+ * vxc_store_expedite_commit() or vxc_store_wait(). A synchronous store is never paced. */
 void vxc_store_pace(struct vxc_store *store, bool paced);
 
 /* While true, LMDB keeps its page buffers: releasing them blocks the loop, and the next commit
@@ -215,9 +215,9 @@ struct vxc_store_space {
 };
 /* False for a store without a reserve, and on a file system that does not report its size. */
 bool vxc_store_space(struct vxc_store *store, struct vxc_store_space *space);
-/* Sets the free bytes of the file system that the state must leave to others. A compaction waits
- * while that claim would take most of the space it frees. Until this is called, the store assumes
- * the claim of a Raft log with two segments. */
+/* Sets the bytes of the file system that the state must leave free, mainly for the Raft log. A
+ * compaction waits while most of the space that it frees would be needed for that. The default
+ * suits a Raft log with two segments. */
 void vxc_store_set_claimed(struct vxc_store *store, uint64_t bytes);
 /* Preallocates the whole reserve from now on, in the background. */
 void vxc_store_grow_reserve(struct vxc_store *store);

@@ -72,7 +72,8 @@ static void clear_dead_readers(struct vxc_store *store)
 
 /* ---- jobs: called with the mutex held, which they release while they work ---- */
 
-/* Adapts the reserve and the advice to the size of the file: after a commit, and while idle. */
+/* Adapts the reserve and the map's madvise() mode to the file size: after a commit, and while
+ * idle. */
 static void maintain_file(struct vxc_store *store)
 {
     const bool was_due = store->reserve_due;

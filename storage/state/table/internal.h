@@ -101,7 +101,7 @@ struct vxc_index {
     size_t row_count;
     struct {
         uint32_t shard, bucket;
-    } hand; /* where the next sweep continues */
+    } hand; /* the bucket at which eviction continues */
     struct vxc_index_shard shards[VXC_INDEX_SHARDS];
 };
 
@@ -231,8 +231,8 @@ struct vxc_table {
     struct vxc_store *store; /* borrowed */
     uint64_t clean_bytes_max;
     struct vxc_index index;
-    /* Ring of the hashes of expected keys whose rows are not yet prefetched. The counters wrap
-     * around. */
+    /* Ring of the hashes of keys passed to vxc_table_prefetch_row(), whose rows are not yet
+     * prefetched. The counters wrap around. */
     uint64_t expected[VXC_TABLE_EXPECTED_MAX];
     unsigned expected_begin, expected_end;
     bool expects_more;       /* the last call was vxc_table_expect, not a get */
@@ -259,7 +259,8 @@ struct vxc_table {
     uint64_t stalled_us_total;
 };
 
-/* Measures stalls. Call it before and `after` each read of the store. */
+/* Measures the time spent waiting for the disk. Call it before and `after` each read of the
+ * store. */
 static inline void vxc_table_measure_stall(struct vxc_table *table, bool after)
 {
     const uint64_t us = table->meter.lap_us != NULL ? table->meter.lap_us(&table->meter, after) : 0;
@@ -272,7 +273,8 @@ static inline void vxc_table_measure_stall(struct vxc_table *table, bool after)
 /* Records the first failure of the store. */
 void vxc_table_latch_error(struct vxc_table *table, const struct vxc_error *err);
 
-/* Truncates the gaps that contain `key`, because a live row may now exist there. */
+/* Truncates the remembered empty ranges that contain `key`, because a live row may now exist
+ * there. */
 void vxc_table_gaps_truncate(struct vxc_table *table, enum vxc_database db, struct vxc_slice key);
 void vxc_table_scans_free(struct vxc_table *table);
 

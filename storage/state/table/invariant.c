@@ -49,7 +49,7 @@ static void check_batch_order(const struct vxc_table *table)
     vxc_check(table->committed == NULL || table->cleanup_position <= table->committed->count);
 }
 
-/* A scan would skip a live row in a gap. */
+/* Scans skip the ranges that they remember as empty, and would miss a live row there. */
 static void check_outside_gaps(const struct vxc_table *table, const struct vxc_row *row)
 {
     const struct vxc_table_gaps *gaps = &table->gaps[vxc_packed_database(vxc_row_key_of(row))];

@@ -30,7 +30,8 @@ struct vxc_table_scan {
     uintptr_t stored_page;  /* the page where the last stored row ends; 0 = none */
     struct vxc_row_key low; /* start of the current range without live rows, if low_known */
     bool low_known;
-    bool low_from_gap; /* `low` is from a known gap, which a single tombstone extends */
+    /* `low` is from a remembered empty range, which even a single tombstone may extend */
+    bool low_from_gap;
     /* a scan over whole objects skips elements of old generations */
     bool whole_objects;
     bool header_known;
@@ -41,7 +42,6 @@ struct vxc_table_scan {
     struct vxc_error err; /* set by a failed step; a field, so that steps need not initialize one */
 };
 
-/* One row of the merge. */
 struct candidate {
     struct vxc_slice key;
     struct vxc_slice body;
@@ -110,7 +110,7 @@ void vxc_table_gaps_truncate(struct vxc_table *table, enum vxc_database db, stru
         copy_key(&gap->high, key);
         if (vxc_slice_equal(vxc_row_key_slice(&gap->low), key)) {
             *gap = gaps->gaps[--gaps->count];
-            i--; /* recheck the gap that moved into this slot */
+            i--; /* recheck the range that moved into this slot */
         }
     }
 }
@@ -127,7 +127,7 @@ static void remember_gap(struct vxc_table *table, enum vxc_database db,
     if (gaps->gaps == NULL) {
         gaps->gaps = vxc_calloc(VXC_TABLE_GAPS, sizeof *gaps->gaps);
         if (gaps->gaps == NULL) {
-            return; /* gaps are only an optimization */
+            return; /* remembering empty ranges is only an optimization */
         }
     }
     gap = find_gap(gaps, vxc_row_key_slice(low));
@@ -144,7 +144,8 @@ static void remember_gap(struct vxc_table *table, enum vxc_database db,
 }
 
 /* Called when the scan reaches a live row or the end, `dead_rows` tombstones after scan->low. Scans
- * over whole objects record no gaps, because a later put of a header can revive their rows. */
+ * over whole objects remember no empty ranges, because a later put of a header can revive their
+ * rows. */
 static void note_gap(struct vxc_table_scan *scan, size_t dead_rows, struct vxc_slice high)
 {
     if (scan->low_known && !scan->whole_objects &&
@@ -164,8 +165,8 @@ static void begin_range_after(struct vxc_table_scan *scan, struct vxc_slice key)
     }
 }
 
-/* Moves the start of the scan past a known gap that contains it. Returns false if nothing is
- * left. */
+/* Moves the start of the scan past a remembered empty range that contains it. Returns false if
+ * nothing is left. */
 static bool skip_known_gap(struct vxc_table_scan *scan)
 {
     struct vxc_slice from = vxc_row_key_slice(&scan->from);
@@ -295,7 +296,8 @@ static void load_stored(struct vxc_table_scan *scan)
         return;
     }
     rv = vxc_store_cursor_next(scan->stored, &scan->stored_key, &scan->stored_body, &scan->err);
-    /* Reading the clock for every row would cost half as much as the scan. */
+    /* Disk waits are measured once per page: reading the clock for every row would slow the scan by
+     * half. */
     const uintptr_t page =
         rv != 0 ? 0
                 : ((uintptr_t)scan->stored_body.data + scan->stored_body.size - 1) / PAGE_SIZE_MIN;

@@ -13,12 +13,12 @@ struct vxc_stall_meter {
      * previous one if the thread has waited for the disk, and otherwise 0. */
     uint64_t (*lap_us)(struct vxc_stall_meter *meter, bool after);
 
-    /* private to the system's meter */
+    /* private to the meter that counts page faults */
     uint64_t lap_start_us;
     uint64_t faults;
 };
 
-/* Returns the calling thread's major page faults so far. The system's meter is based on them. */
+/* Returns the major page faults of the calling thread. */
 uint64_t vxc_stall_faults(void);
 struct vxc_stall_meter vxc_stall_meter_system(void);
 

@@ -174,7 +174,6 @@ static struct vxc_row *copy_stored(struct vxc_slice packed, struct vxc_slice key
     return row;
 }
 
-/* Adds a row from the store to the cache. */
 static void cache_row(struct vxc_table *table, struct vxc_row *row, uint64_t hash)
 {
     vxc_index_insert(&table->index, row, hash);
@@ -278,7 +277,8 @@ static void prefetch_oldest(struct vxc_table *table)
                            table->expected[table->expected_begin++ % VXC_TABLE_EXPECTED_MAX]);
 }
 
-/* The shards do not fit the first-level cache, so a key's bucket is fetched one call later. */
+/* A key's bucket is prefetched one call after its shard descriptor, which is usually not in the
+ * first-level cache. */
 static void prefetch_newest(struct vxc_table *table)
 {
     if (table->expects_more) {
@@ -309,7 +309,8 @@ int vxc_table_get(struct vxc_table *table, enum vxc_database db, struct vxc_slic
     struct vxc_row *row;
 
     if (!table->expects_more && table->expected_begin != table->expected_end) {
-        prefetch_oldest(table); /* the last expected keys have no later expect calls */
+        /* no more prefetch calls follow, so each get prefetches one of the remaining rows */
+        prefetch_oldest(table);
     }
     prefetch_newest(table);
     table->expects_more = false;

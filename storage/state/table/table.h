@@ -92,8 +92,8 @@ bool vxc_table_needs_cleanup(const struct vxc_table *table);
 void vxc_table_limit_cache(struct vxc_table *table, uint64_t clean_bytes_max);
 bool vxc_table_is_evicting(const struct vxc_table *table);
 
-/* Work done so far. One unit is about the cost of one row operation in memory. It depends only on
- * the calls, on what was cached and on the meter, so the simulator reproduces it. */
+/* The table counts its work in units of about one row operation in memory. The count depends only
+ * on the calls, on what was cached and on the stall meter, so the simulator reproduces it. */
 enum {
     VXC_WORK_UNIT_BYTES = 512,   /* copying this many bytes counts as one more unit */
     VXC_WORK_PER_STALLED_US = 2, /* a row operation takes about 0.5 us */

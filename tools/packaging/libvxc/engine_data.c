@@ -7,7 +7,7 @@
 extern const char *vxc_engine_progname;
 extern FILE *vxc_engine_stderr;
 
-const char *vxc_engine_progname = "libvxc"; /* the engine refuses to work if this is "unit-test" */
+const char *vxc_engine_progname = "libvxc"; /* libraft refuses to work if this is "unit-test" */
 FILE *vxc_engine_stderr;                    /* for traces, if the environment enables them */
 
 __attribute__((constructor)) static void init_engine_stderr(void)

@@ -60,7 +60,8 @@ int __wrap___open_nocancel(const char *path, int flags, ...)
     } else if (ends_with(path, "/C.UTF-8/LC_CTYPE")) {
         return open_embedded();
     } else if (ends_with(path, "/locale-archive") || ends_with(path, "/gconv-modules.cache")) {
-        errno = ENOENT; /* these files would take precedence; the UTF-8 converter is built in */
+        /* hide the host's files, which would take precedence; the UTF-8 converter is built in */
+        errno = ENOENT;
         return -1;
     }
     return __real___open_nocancel(path, flags, mode);

@@ -35,7 +35,8 @@ int __wrap_tgetent(char *buffer, const char *name)
     if (rc != 1) {
         const bool dumb = strcmp(name, "dumb") == 0;
         char *entry = dumb ? encode(vxc_dumb, vxc_dumb_end) : encode(vxc_xterm, vxc_xterm_end);
-        const char *before = getenv("TERMINFO"); /* glibc never frees a value */
+        /* stays valid: glibc never frees a replaced value */
+        const char *before = getenv("TERMINFO");
 
         if (entry != NULL && setenv("TERMINFO", entry, 1) == 0) {
             rc = __real_tgetent(buffer, dumb ? "dumb" : "xterm");

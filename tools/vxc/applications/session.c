@@ -29,8 +29,8 @@ static const char *const *session_columns(const struct vxc_out *out)
     return vxc_out_is_json(out) ? json : vxc_out_is_interactive(out) ? interactive : piped;
 }
 
-/* Finds the namespace to filter by; NULL = none. The server filters for all users except operators,
- * and older servers do not report a session's namespace. */
+/* Finds the namespace to filter by; NULL = none. Only operators need this: the server filters for
+ * other users. Older servers do not report a session's namespace. */
 static int find_filter(struct vxc_cli *cli, const char **filter)
 {
     uint64_t format = 0;

@@ -100,7 +100,8 @@ static void put_perf_data(struct vxc_buffer *out, const struct vxc_diagnosis *d)
     vxc_buffer_format(out, " sessions=%" PRId64 ";;;0", r.sessions);
 }
 
-/* Why the backup check has not passed, although it has no finding; NULL = it has passed. */
+/* Why the backup check cannot be shown as passed although it found no problem, for example because
+ * no backups are configured; NULL if it has passed. */
 static const char *backup_caveat(const struct vxc_diagnosis *d)
 {
     const char *caveat = "not configured on any reachable member (see vxcd --backup)";
@@ -246,7 +247,8 @@ static int check_node(struct vxc_cli *cli, bool checks_readiness)
     if (response.err.code == VXC_EDENIED) {
         return report_unknown(cli, response.err.text);
     }
-    /* These count as alive, because a restart fixes neither a certificate nor discovery. */
+    /* A node with a certificate error or still in discovery counts as alive, because a restart
+     * would not help it. */
     const bool is_alive =
         response.cause == VXC_FAILURE_CERTIFICATE || response.cause == VXC_FAILURE_DISCOVERING;
 

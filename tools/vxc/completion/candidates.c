@@ -10,7 +10,7 @@
 #include <stdlib.h>
 
 enum {
-    ARGUMENTS_MAX = 8, /* arguments stored as context */
+    ARGUMENTS_MAX = 8, /* preceding arguments that are remembered */
 };
 
 /* The parsed command line up to the word being completed. */
@@ -141,7 +141,8 @@ static const struct source *find_source(const char *subject, const char *word, s
     for (size_t i = 0; i < sizeof sources / sizeof sources[0]; i++) {
         const struct source *s = &sources[i];
 
-        /* The prefix match accepts "watch registrations"; NAME is for "watch map NAME". */
+        /* `subject` may be a plural, as in "watch registrations". The placeholder NAME, as in
+         * "watch map NAME", matches any source of that subject. */
         if (strncmp(subject, s->subject, strlen(s->subject)) == 0 &&
             ((strlen(s->placeholder) == size && memcmp(s->placeholder, word, size) == 0) ||
              (size == 4 && memcmp(word, "NAME", 4) == 0))) {
@@ -184,8 +185,8 @@ static void offer_contexts(const struct completion *p)
 
 /* ---- arguments ---- */
 
-/* Offers the candidates for one form of an argument: a literal ("map") or a placeholder ("MAP").
- * `names` are the preceding arguments that are not literals. */
+/* Offers the candidates for one alternative for an argument: a literal ("map") or a placeholder
+ * ("MAP"). `names` are the preceding arguments that are not literals. */
 static void offer_form(const struct completion *p, const char *subject, const char *const *names,
                        const char *form, size_t size)
 {

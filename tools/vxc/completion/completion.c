@@ -184,8 +184,8 @@ static int run_line(struct vxc_cli *cli)
         char *value = strchr(words[first], '=');
 
         *value++ = '\0';
-        /* These variables select the cluster and the user. A worker of vxc shell must not change
-         * its environment. */
+        /* Apply the line's VERTX_CLUSTER_* assignments, which select the cluster and the user; but
+         * not within vxc shell, where they would affect later commands. */
         if (cli->cache == NULL && strncmp(words[first], "VERTX_CLUSTER_", 14) == 0 &&
             setenv(words[first], value, 1) != 0) {
             return VXC_EXIT_DONE;

@@ -28,7 +28,8 @@ static bool is_query(const struct vxc_cli_command *command, const char *family)
     return false;
 }
 
-/* Whether a line being completed has options that change the environment. */
+/* Whether this is a tab completion request for a command line with TLS or token options, which vxc
+ * would export to its environment. */
 static bool completes_credential_option(const struct vxc_cli *cli)
 {
     for (int i = 0; strcmp(cli->family->name, "completion") == 0 && i < cli->argc; i++) {

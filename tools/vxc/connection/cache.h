@@ -32,7 +32,7 @@ struct vxc_client_cache {
     int inherited_count; /* number of leading options with values that come from the shell */
 };
 
-/* Called before each command. Empties the cache if the command taints the process. */
+/* Called before each command. Empties the cache if the command will change the process state. */
 void vxc_client_cache_begin_command(struct vxc_cli *cli);
 /* Gives the command a cached client, creating one if needed. Returns false if the command must
  * create its own. *rv is the result of the creation. */

@@ -134,7 +134,8 @@ const char *vxc_credentials_advice(const struct vxc_cli *cli, enum vxc_failure_c
 
 /* ---- options without effect ---- */
 
-/* The supervisor of `lock run` connects from a separate process. */
+/* Whether the command connected to a cluster. Data commands always count unless they read a
+ * snapshot, because `lock run` connects from a separate process. */
 static bool has_connected(const struct vxc_cli *cli)
 {
     return cli->endpoints[0] != '\0' ||

@@ -9,7 +9,8 @@ enum column {
     COLUMN_END,
     COLUMN_KEY,
     COLUMN_KEY_TYPE,
-    COLUMN_MEMBER, /* a set member; like a key, it is an argument of other commands */
+    /* a set member; printed like a key, so that it can be pasted into another command */
+    COLUMN_MEMBER,
     COLUMN_VALUE,
     COLUMN_VALUE_TYPE,
     COLUMN_TTL,

@@ -115,7 +115,8 @@ static int check_exists(struct vxc_cli *cli, bool must_be_visible, bool *namespa
     }
     cli->value[VXC_OPTION_NAMESPACE] = NULL; /* list from the default namespace */
     rv = find_namespace(cli, vxc_slice_of_string(name), &names, &found);
-    if (rv == 0 && !found && names.is_complete) { /* otherwise the server reports any denial */
+    if (rv == 0 && !found && names.is_complete) {
+        /* a list filtered by grants does not prove that the namespace is missing */
         report_missing(cli, name, &names);
         *namespace_missing = true;
     } else if (rv == 0 && !found && must_be_visible) {
@@ -126,7 +127,7 @@ static int check_exists(struct vxc_cli *cli, bool must_be_visible, bool *namespa
     }
     cli->value[VXC_OPTION_NAMESPACE] = name;
     vxc_reply_free(&cli->last_reply);
-    vxc_cli_release_client(cli); /* the next client's hello names the namespace */
+    vxc_cli_release_client(cli); /* so that the command reconnects, this time to the namespace */
     return rv;
 }
 

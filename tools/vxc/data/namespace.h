@@ -1,7 +1,7 @@
 /* Applies --namespace to a command without creating the namespace by accident.
  *
- * A server creates the namespace that a hello names, so a command that only reads or removes first
- * checks that it exists.
+ * A server creates a namespace when a client names it in the hello message of a connection. A
+ * command that only reads or removes therefore first checks that the namespace exists.
  */
 #ifndef VXC_TOOLS_VXC_DATA_NAMESPACE_H
 #define VXC_TOOLS_VXC_DATA_NAMESPACE_H
@@ -15,8 +15,8 @@ int vxc_namespace_enter(struct vxc_cli *cli, bool *namespace_missing);
 
 /* Like vxc_namespace_enter(), but always checks for existence. */
 int vxc_namespace_check(struct vxc_cli *cli, bool *namespace_missing);
-/* Like vxc_namespace_check(), but fails if the namespace is invisible to the user, because entering
- * could create it. */
+/* Like vxc_namespace_check(), but fails if the user's grants hide whether the namespace exists,
+ * because connecting to it could then create it. */
 int vxc_namespace_require(struct vxc_cli *cli, bool *namespace_missing);
 
 /* Whether the command only reads or removes, so that it must not create the namespace. */

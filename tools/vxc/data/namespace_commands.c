@@ -84,8 +84,9 @@ static int run_namespace_prune(struct vxc_cli *cli)
     return rv;
 }
 
-/* The request is sent from the default namespace, because a hello would create the named one.
- * Having a `run` function also makes a shell close its cached connections (connection/cache.h). */
+/* The request is sent from the default namespace, because connecting to the named one would create
+ * it. Having a `run` function also makes a shell close its cached connections
+ * (connection/cache.h). */
 static int run_namespace_remove(struct vxc_cli *cli)
 {
     struct vxc_request request = vxc_request(VXC_CALL_NAMESPACE_REMOVE);

@@ -92,7 +92,7 @@ static bool is_read_only(const struct vxc_txn *t)
     return true;
 }
 
-/* Evaluates the condition for an empty namespace, where every counter is 0. */
+/* In an empty namespace, every counter is 0. */
 static bool holds_when_empty(const struct vxc_condition_on *c)
 {
     const bool equal = c->target == VXC_CALL_COUNTER_GET && c->number == 0;

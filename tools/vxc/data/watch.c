@@ -175,7 +175,6 @@ static void put_event(struct watcher *w, const struct vxc_notice *n)
     put(w, "}\n");
 }
 
-/* Tracks the connection state for report_outage(). */
 static void note_connection(struct watcher *w, const struct vxc_notice *notice)
 {
     if (notice->type == VXC_NOTICE_DISCONNECTED) {
@@ -291,7 +290,7 @@ static int resolve_key(struct vxc_typed *typed, size_t kind, struct vxc_request 
     read.name = watch->name;
     *key = watch->key;
     typed->accepts_untagged = true;
-    typed->value_tag = typed->key_tag; /* the key of a set is its value */
+    typed->value_tag = typed->key_tag; /* in set requests, the watched key is passed as the value */
     if (typed->encodes) {
         rv = vxc_typed_encode(typed, &read, "");
     } else if (!vxc_out_is_interactive(&typed->cli->out) ||
@@ -396,7 +395,8 @@ static int run_watch(struct vxc_cli *cli)
     if (rv == 0) {
         rv = vxc_namespace_check(cli, &is_new);
     }
-    if (rv == 0 && is_new) { /* the session needs the namespace, even before the first write */
+    if (rv == 0 && is_new) {
+        /* a watch needs a session, so it creates a namespace that does not exist yet */
         vxc_cli_print_message(
             cli, "creating the namespace for this watch; it remains after the watch exits");
     }
@@ -415,7 +415,8 @@ static int run_watch(struct vxc_cli *cli)
         vxc_cli_print_message(cli, "watching %s", cli->argc > 1 ? cli->argv[1] : cli->argv[0]);
         rv = watch(&w, signals);
         cli->on_notice = NULL;
-        (void)vxc_client_session_close(cli->client); /* on failure, the lease expires */
+        /* if closing fails, the session expires anyway */
+        (void)vxc_client_session_close(cli->client);
     }
     vxc_typed_deinit(&typed);
     vxc_buffer_free(&w.output);

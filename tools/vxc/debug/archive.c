@@ -59,7 +59,8 @@ void vxc_archive_add(struct vxc_archive *archive, const char *name, struct vxc_s
     (void)snprintf(h.gid, sizeof h.gid, "%07o", 0u);
     (void)snprintf(h.size, sizeof h.size, "%011llo", (unsigned long long)bytes.size);
     (void)snprintf(h.mtime, sizeof h.mtime, "%011llo", (unsigned long long)time(NULL));
-    memset(h.checksum, ' ', sizeof h.checksum); /* the field is summed as spaces */
+    /* the tar checksum treats its own field as spaces */
+    memset(h.checksum, ' ', sizeof h.checksum);
     for (size_t i = 0; i < sizeof h; i++) {
         sum += ((const unsigned char *)&h)[i];
     }

@@ -81,7 +81,8 @@ static size_t value_size(const char *value)
     return size + (value[size] == '"');
 }
 
-/* Writes a value up to any key in it: a corruption error contains the key of the corrupt row. */
+/* Truncates the value where a user's key begins; a corruption error, for example, contains the key
+ * of the corrupt row. */
 static void put_value(const char *value, size_t size, FILE *out)
 {
     const size_t kept = vxc_redact_prefix_size(value, size);
@@ -233,7 +234,7 @@ static FILE *open_journal(const char *unit)
 
     if (name[strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789@:._-")] !=
         '\0') {
-        return NULL; /* it would need shell quoting; packaged units do not */
+        return NULL; /* the unit name would need shell quoting; those of our packages do not */
     }
     (void)snprintf(command, sizeof command,
                    "journalctl -q --no-pager -o cat -n 5000 -u %s 2>/dev/null", name);

@@ -173,7 +173,8 @@ static void write_config_file(struct options *o, int pid)
         (void)snprintf(path, sizeof path, "/proc/%d/cwd/%s", pid, o->config_path);
     }
     if (vxc_settings_read(path, &text, on_setting, o, &err) != 0) {
-        (void)fprintf(o->out, "cannot read the --config file\n"); /* err may quote a line */
+        /* omit the error text, which may quote a secret from the file */
+        (void)fprintf(o->out, "cannot read the --config file\n");
     }
     vxc_buffer_free(&text);
 }

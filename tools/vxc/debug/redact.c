@@ -4,8 +4,8 @@
 
 #include <string.h>
 
-/* Earlier releases write a key after this word, not as a field. Their lines remain in the log after
- * an upgrade, and their status is collected during one. */
+/* Earlier releases write a user's key after this word, not as a field. Such text can still occur in
+ * old log lines, and in the status of members that are not yet upgraded. */
 #define LEGACY_KEY_PREFIX "key "
 
 static size_t size_through_marker(const char *text, size_t size, const char *marker)

@@ -11,8 +11,8 @@
 /* Returns how many leading bytes of the text are free of keys; `size` if it contains none. */
 size_t vxc_redact_prefix_size(const char *text, size_t size);
 
-/* Replaces the rest of each string in the document, at any depth, from its first key on.
- * Returns false if memory runs out; the document must then not be written. */
+/* Redacts each string in the document, at any depth, from the first user key that it contains to
+ * its end. Returns false if memory runs out; the document must then not be written. */
 bool vxc_redact_json(json_t *document);
 
 #endif

@@ -111,7 +111,8 @@ static void check_response(struct vxc_doctor *d)
 {
     const bool has_responded = d->cause != VXC_FAILURE_OTHER && d->cause != VXC_FAILURE_DISCOVERING;
 
-    /* A load balancer without a backend fails the handshake too. */
+    /* A denial or a failed handshake shows that a node is running; except on a client host, where a
+     * load balancer without a backend fails the handshake too. */
     if (d->first_result.code == VXC_EDENIED || (has_responded && !d->is_client)) {
         return;
     }

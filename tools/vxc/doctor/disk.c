@@ -20,9 +20,9 @@
 
 enum {
     INSPECT_TIMEOUT_MS = 3000, /* a dead file server never responds */
-    DAY_S = 24 * 3600,         /* younger data gives no useful growth rate */
+    DAY_S = 24 * 3600,         /* data younger than a day gives no useful growth rate */
     DAYS_UNTIL_FULL_MIN = 14,  /* enough time to add disk space */
-    /* segments of free space; below that, writes can be rejected at any moment */
+    /* free space, in Raft log segments, below which writes can be rejected at any moment */
     CRITICAL_SEGMENTS = 4,
     USUAL_SEGMENTS = 4,      /* segments in a log that retains no old entries */
     FORECAST_DAYS_MAX = 730, /* from here on, the estimate is reported as "years" */
@@ -82,7 +82,8 @@ static int64_t data_age_s(int dir_fd)
                : 0;
 }
 
-/* The log beyond its usual segments, which the node releases when it needs the space. */
+/* Bytes by which the Raft log exceeds USUAL_SEGMENTS segments; the node releases them when it needs
+ * the space. */
 static uint64_t reclaimable_log_bytes(int dir_fd, uint64_t segment_bytes)
 {
     const int fd = openat(dir_fd, "log", O_RDONLY | O_DIRECTORY | O_CLOEXEC);

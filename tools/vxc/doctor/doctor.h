@@ -1,7 +1,7 @@
 /* vxc doctor: finds problems of this host and of the cluster that could harm a node.
  *
  * Each check reports a finding with a remedy (vxc_doctor_add_finding, vxc_doctor_advise), a pass
- * (vxc_doctor_add_passed), or that it could not run (vxc_doctor_add_unknown). Only harmful
+ * (vxc_doctor_add_passed), or that it could not run (vxc_doctor_add_inconclusive). Only harmful
  * conditions are findings.
  *
  * Anything that may hang, especially disk access, runs in a subprocess with a timeout

@@ -173,7 +173,7 @@ void vxc_doctor_check_flushes(struct vxc_doctor *d)
 
     if (result == VXC_SUBPROCESS_FAILED) {
         (void)snprintf(path, sizeof path, "%s/" FILE_NAME, d->data_dir);
-        (void)unlink(path); /* the subprocess could not; the file may not exist */
+        (void)unlink(path); /* the failed subprocess may have left its test file behind */
     }
     if (result == VXC_SUBPROCESS_DONE && output.size == sizeof f) {
         memcpy(&f, output.data, sizeof f);

@@ -9,8 +9,12 @@
 #include <sys/resource.h>
 
 enum {
-    THROTTLED_PERCENT = 5, /* of scheduling periods: about one heartbeat in 20 is delayed */
-    PERIODS_MIN = 600,     /* one minute, because startup may use the whole quota */
+    /* share of CPU scheduling periods that were throttled; at this level about one heartbeat in 20
+     * is delayed */
+    THROTTLED_PERCENT = 5,
+    /* scheduling periods (one minute) needed for a verdict, because startup may use the whole CPU
+     * quota */
+    PERIODS_MIN = 600,
 };
 
 #define FILES_NEEDED ((uint64_t)VXC_CONNECTIONS_MAX + VXC_DESCRIPTORS_RESERVED)

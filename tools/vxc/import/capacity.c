@@ -211,8 +211,9 @@ static bool on_limit(struct vxc_cli *cli, void *data, struct vxc_bytes name,
     return false;
 }
 
-/* Probes whether the disks of a quorum are full, which the status does not show. The primary treats
- * a transaction as growth even if its only put never runs. */
+/* Probes whether the disks of a quorum are full, which the status does not show. The probe is a
+ * transaction with a put in the branch that never runs: it changes nothing, but the primary rejects
+ * it like any write that needs space. */
 static bool rejects_growth(const struct vxc_import_input *input)
 {
     struct vxc_cli *cli = input->cli;
@@ -248,8 +249,8 @@ static int read_capacity(const struct vxc_import_input *input, struct capacity *
     c->disk = (struct resource){json_object_get(status, "disk_headroom_bytes") != NULL,
                                 vxc_status_number(status, "disk_headroom_bytes"), 0};
     json_decref(status);
-    /* A full disk accepts writes again only after net removals of the shortfall plus the
-     * hysteresis. */
+    /* A full disk accepts writes again only after the missing bytes (`shortfall`) plus a margin are
+     * freed. */
     if (vxc_cli_has(cli, VXC_OPTION_REPLACE) &&
         (shortfall > 0 ||
          (!exceeds(c->quota, (int64_t)input->name.size) && rejects_growth(input)))) {

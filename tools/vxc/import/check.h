@@ -23,8 +23,9 @@ void vxc_import_size_add(struct vxc_import_size *size, const struct vxc_import_i
  * over all validated lines. */
 int vxc_import_check_capacity(struct vxc_import_input *input, struct vxc_import_size at_most);
 
-/* After --replace has removed data, waits briefly until the primary has reclaimed the disk space. A
- * primary that has just rejected a write does not itself delay writes for reclamation. */
+/* After --replace has removed data, waits briefly until the primary has reclaimed the disk space.
+ * The client must wait because a primary that has just rejected a write does not delay further
+ * writes until the space is free. */
 int vxc_import_await_space(struct vxc_import_input *input, struct vxc_import_size at_most);
 
 /* ---- permission.c ---- */
@@ -32,13 +33,13 @@ int vxc_import_await_space(struct vxc_import_input *input, struct vxc_import_siz
 /* Checks the write permission for every object that the import writes or removes. */
 int vxc_import_check_permission(struct vxc_import_input *input);
 
-/* ---- suspects.c ---- */
+/* ---- lines without valid type tags ---- */
 
-/* Adds the line to `list`, which starts empty, if it is a suspect: its object's first line without
- * valid type tags. Returns whether it was added. Needs no connection. */
+/* Adds the line to `list`, which starts empty, if it is its object's first line without valid
+ * Vert.x type tags. Returns whether it was added. Needs no connection. */
 bool vxc_import_note_suspect(struct vxc_buffer *list, const struct vxc_import_input *input,
                              const struct vxc_entry_line *line);
-/* Samples the object of each suspect, and refuses or warns as typed/guard.h describes. */
+/* Samples each line's object, and refuses or warns as typed/guard.h describes. */
 int vxc_import_check_suspects(const struct vxc_buffer *list, const struct vxc_import_input *input);
 void vxc_import_free_suspects(struct vxc_buffer *list);
 

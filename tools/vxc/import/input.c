@@ -270,7 +270,8 @@ static int validate_pipe(struct vxc_import_input *in, void *data, vxc_import_lin
         if (in->size + COPY_SIZE > spool.size_max) {
             return fail_spool(in, spool.error);
         }
-        (void)poll(ready, 2, -1); /* after an interruption, neither is ready */
+        /* if poll() is interrupted, no descriptor is ready and the loop repeats */
+        (void)poll(ready, 2, -1);
         rv = ready[0].revents != 0 ? spool_chunk(in) : 0;
         rv = rv != 0 ? rv : process_buffered_lines(in, data, on_line);
     }

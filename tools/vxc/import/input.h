@@ -35,7 +35,8 @@ struct vxc_import_input {
     off_t start;  /* offset of the input in a regular file */
     struct vxc_disk_trickle spool_trickle;
     bool has_begun, has_ended;
-    struct vxc_buffer encoded; /* the current line after --type */
+    /* the current line, with its key and value encoded as --type requires */
+    struct vxc_buffer encoded;
     bool has_remedy;
     struct vxc_remedy remedy;
 };
@@ -54,8 +55,8 @@ int vxc_import_input_validate(struct vxc_import_input *input, void *data,
 /* Reads the input again. Not for streams. */
 int vxc_import_input_replay(struct vxc_import_input *input, void *data, vxc_import_line_cb on_line);
 
-/* For the last pass: rewind, then call vxc_import_input_next(), and read whenever no line is
- * buffered and lines.fd is readable. */
+/* Starts the final pass, which writes the data. Then call vxc_import_input_next() for each line,
+ * and vxc_import_input_read() whenever no line is buffered and lines.fd is readable. */
 int vxc_import_input_rewind(struct vxc_import_input *input);
 int vxc_import_input_read(struct vxc_import_input *input);
 /* line->object stays NULL if no complete line is buffered. Free the line in any case. */

@@ -3,7 +3,7 @@
 #include "tools/vxc/import/check.h"
 #include "tools/vxc/typed/guard.h"
 
-#define SUSPECTS_MAX 1000u /* objects; each costs a round trip */
+#define SUSPECTS_MAX 1000u /* one line per object; checking each object costs a round trip */
 
 struct suspect {
     int operation;

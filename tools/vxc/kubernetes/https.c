@@ -29,8 +29,8 @@ static int remaining_ms(const struct vxc_https_request *r)
     return (int)(r->deadline_ms - vxc_min_u64(r->deadline_ms, vxc_clock_now_ms()));
 }
 
-/* libevent tries only the first address of a name, and cannot use an existing connection. So it
- * gets the address that has just accepted one. */
+/* Finds a server address that accepts connections, by making a test connection. libevent itself
+ * tries only the first address of a host name, and cannot take over an existing connection. */
 static int find_address(const struct vxc_https_request *r, char host[NI_MAXHOST],
                         struct vxc_error *err)
 {
@@ -89,7 +89,7 @@ static bool add_header(struct evhttp_request *to, const char *name, const char *
 static bool fill_request(struct evhttp_request *out, const struct vxc_https_request *r)
 {
     char host[VXC_ENDPOINT_TEXT_SIZE];
-    char length[24]; /* libevent adds none for PATCH */
+    char length[24]; /* Content-Length, which libevent does not add for PATCH */
     char *bearer = vxc_format("Bearer %s", r->token);
     bool is_filled;
 
@@ -170,7 +170,8 @@ int vxc_https_exchange(const struct vxc_https_request *r, struct vxc_http_respon
             x.base, NULL, stream, host, (uint16_t)strtoul(r->server->port, NULL, 10));
     }
     if (connection == NULL || !send_and_wait(&x, connection, r)) {
-        rv = vxc_error_set(err, VXC_ENOMEM, "out of memory"); /* the command exits */
+        /* nothing is freed, because the command exits */
+        rv = vxc_error_set(err, VXC_ENOMEM, "out of memory");
     } else if (response->status == 0) {
         rv = explain_failure(&x, tls, err);
     }

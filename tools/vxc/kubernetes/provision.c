@@ -9,7 +9,8 @@
 #include <openssl/sha.h>
 #include <string.h>
 
-enum { RANDOM_SIZE = 32, HEX_SIZE = 2 * RANDOM_SIZE + 1 }; /* bytes; also of a SHA-256 digest */
+/* bytes of a random value, and of a SHA-256 digest */
+enum { RANDOM_SIZE = 32, HEX_SIZE = 2 * RANDOM_SIZE + 1 };
 
 static const char issuer_key[] = "vertx-cluster/issuer";
 static const char subject_key[] = "vertx-cluster/subject";
@@ -216,7 +217,8 @@ static int plan_authority(struct provision *p, const char *name)
     return rv;
 }
 
-/* Pods see new files at different times, so the old and new certificates must trust each other. */
+/* During a CA rotation, pods see the new files at different times, so the old and new certificates
+ * must trust each other. */
 static int check_rotation(struct provision *p, const char *name, const json_t *node)
 {
     const struct vxc_buffer *issuer = &p->issuer.certificate;
@@ -345,7 +347,8 @@ static int plan_all(struct provision *p)
         rv = check_name(p, name);
         rv = rv != 0 ? rv : plan_authority(p, name);
     }
-    /* The nodes' Secret is last, so that check_rotation() sees only completed steps. */
+    /* The nodes' Secret is written last, because check_rotation() takes its contents as proof that
+     * the previous rotation step is complete. */
     rv = rv != 0 ? rv : plan_certificates(p, p->certificates, false);
     return rv != 0 ? rv : plan_certificates(p, p->node, true);
 }
@@ -395,7 +398,8 @@ int vxc_provision_run(struct vxc_cli *cli)
                           : read_plan(&p, cli, plan);
 
     rv = rv != 0 ? rv : reconcile(&p, cli);
-    /* The conflicting write may be another Job's CA, which invalidates the remaining writes. */
+    /* After a conflict, plan again: a concurrent Job may have created a different CA, which
+     * invalidates the remaining writes. */
     for (unsigned attempt = 0;
          rv == VXC_ECONFLICT && vxc_secrets_back_off(&p.secrets, attempt, 0, &p.err); attempt++) {
         rv = reconcile(&p, cli);

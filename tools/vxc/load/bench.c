@@ -248,7 +248,8 @@ static int run_load(struct vxc_cli *cli, struct vxc_load_options *options,
                     struct vxc_load_report *result)
 {
     struct vxc_error err = {0};
-    char endpoint[VXC_ERROR_TEXT_MAX]; /* a copy, because a reconnect changes the client's */
+    /* a copy, because a reconnect changes the client's endpoint */
+    char endpoint[VXC_ERROR_TEXT_MAX];
     int rv;
 
     (void)snprintf(endpoint, sizeof endpoint, "%s", options->endpoint);

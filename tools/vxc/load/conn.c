@@ -277,8 +277,8 @@ static int process_frames(struct load *l, struct load_conn *c, struct vxc_slice 
     return rv;
 }
 
-/* Handles `size` new bytes in the shared buffer, which follow a gap for this connection's partial
- * frame. */
+/* Handles `size` bytes just read into the shared buffer. Space is reserved before them, so that
+ * this connection's incomplete frame can be prepended. */
 static int process_input(struct load *l, struct load_conn *c, size_t size)
 {
     const size_t kept = c->partial_frame.size;

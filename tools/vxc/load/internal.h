@@ -73,7 +73,7 @@ struct load {
     unsigned window, window_max;
     uint64_t issued, answered; /* requests in this phase */
     uint64_t began_ns, end_ns; /* of the measurement; UINT64_MAX = no time limit */
-    uint64_t now_ns;           /* when the connection's turn began */
+    uint64_t now_ns;           /* when serving the current connection began */
     uint64_t last_receive_ns;
     uint64_t last_success_ns; /* time of the last turn with a successful operation */
     uint64_t second_end_ns;   /* end of the second being counted */

@@ -13,7 +13,6 @@
 #define FILL_WINDOW_MAX 256u            /* requests in flight per connection */
 #define SECOND_NS       1000000000ull
 
-/* Requests in flight per connection while the map is filled. */
 static unsigned fill_window(const struct vxc_load_options *options)
 {
     const uint64_t round_bytes =

@@ -218,7 +218,6 @@ static void append_lock_request(const struct vxc_load_ops *ops, unsigned connect
     (void)vxc_frame_finish(out, at);  /* cannot fail for so small a frame */
 }
 
-/* Returns the operation of a connection's `nth` request. */
 static enum vxc_load_op op_of(const struct vxc_load_ops *ops, unsigned connection, uint64_t nth)
 {
     uint64_t decile;

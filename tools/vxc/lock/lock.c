@@ -25,7 +25,6 @@ static uint64_t age_of(uint64_t since_ms, uint64_t now_ms)
     return now_ms - vxc_min_u64(since_ms, now_ms);
 }
 
-/* Reads the cluster time if the output needs it. */
 static int read_time(struct vxc_cli *cli, uint64_t *now_ms)
 {
     *now_ms = 0;
@@ -227,7 +226,8 @@ static int run_acquire(struct vxc_cli *cli)
     if (rv == 0) {
         rv = vxc_lock_wait_acquire(cli, &wait, cli->argv[0], signals);
         if (rv != 0 && cli->client != NULL) {
-            (void)vxc_client_session_close(cli->client); /* on failure, its lease expires */
+            /* if closing fails, the session expires anyway */
+            (void)vxc_client_session_close(cli->client);
         }
     }
     if (rv != 0) {

@@ -23,9 +23,9 @@ struct front {
     int signals;
     struct vxc_descendants_spared spared; /* children that predate the supervisor */
     bool is_subreaper;                    /* adopts the supervisor's orphans */
-    bool sigterm_sent;         /* to the command, because the supervisor is unresponsive */
-    bool interrupted;          /* by Ctrl-C */
-    int quit_signal;           /* a terminating signal received before the lock; 0 = none */
+    bool sigterm_sent; /* to the command, because the supervisor is unresponsive */
+    bool interrupted;  /* by Ctrl-C */
+    int quit_signal;   /* a terminating signal received before the lock was acquired; 0 = none */
     uint64_t quit_deadline_ms; /* by then the supervisor must have left the lock's queue */
 };
 
@@ -81,7 +81,8 @@ static void forward_signals(struct front *f)
                                                               : VXC_LOCK_SENT_TO_FRONT};
         f->interrupted = f->interrupted || (number == SIGINT && by_terminal);
         if (number == SIGTSTP && !running) {
-            suspend_self(f); /* once the command runs, the supervisor stops us with it */
+            /* not running yet; later the supervisor suspends this process when the command stops */
+            suspend_self(f);
         } else if (number != SIGCHLD && (running || number != SIGCONT) &&
                    !(by_terminal && vxc_cli_signal_is_ignored(number))) { /* as under nohup */
             (void)sigqueue(f->supervisor, number, sender); /* fails only if it has just exited */
@@ -156,7 +157,8 @@ static int check_supervisor(struct front *f)
     const uint64_t sigterm_at_ms = (atomic_load(&f->shared->lost_at_ms) + expiry_ms) / 2;
     struct vxc_descendants_result signal_result;
 
-    if (expiry_ms == 0 && f->quit_signal != 0) { /* it may be blocked on an unresponsive server */
+    if (expiry_ms == 0 && f->quit_signal != 0) {
+        /* the supervisor may be blocked on an unresponsive server */
         if (now_ms >= f->quit_deadline_ms) {
             (void)kill(f->supervisor, SIGKILL); /* fails only if it has just exited */
             return -1;
@@ -234,13 +236,14 @@ int vxc_run_lock_run(struct vxc_cli *cli)
     rv = open_signal_fd(&f, &inherited);
     if (rv == 0) {
         (void)fflush(NULL); /* or the child would repeat buffered output */
-        /* Adopt orphans only if they can be distinguished from the children to spare. */
+        /* Adopt the command's orphans only if they can be distinguished from this process's earlier
+         * children, which must not be killed. */
         f.is_subreaper = !has_children() || vxc_descendants_spare(getpid(), &f.spared);
         (void)prctl(PR_SET_CHILD_SUBREAPER, f.is_subreaper ? 1 : 0); /* supported since Linux 3.4 */
         f.supervisor = fork();
         if (f.supervisor == 0) {
             (void)close(f.signals);
-            if (cli->client != NULL) { /* the existing client belongs to the front */
+            if (cli->client != NULL) { /* the inherited client belongs to the parent process */
                 vxc_client_abandon(cli->client);
                 cli->client = NULL;
             }

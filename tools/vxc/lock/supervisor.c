@@ -32,7 +32,7 @@ struct supervisor {
     bool session_lost;
     char loss_reason[VXC_ERROR_TEXT_MAX]; /* why the session was lost; "" = unknown */
 
-    bool command_exited; /* with `status` */
+    bool command_exited; /* `status` is then its exit status */
     int status;
     bool command_stopped; /* by a signal, such as Ctrl-Z */
     bool childless;       /* all of the command's processes have exited */
@@ -68,7 +68,8 @@ _Noreturn static void exec_command(const struct vxc_cli *cli, int gate, pid_t su
     uint64_t token;
     char text[24];
 
-    /* Die with the supervisor, without relying on the front, which may have been killed too. */
+    /* Die with the supervisor, without relying on the original vxc process, which may have been
+     * killed too. */
     if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != supervisor ||
         read(gate, &token, sizeof token) != (ssize_t)sizeof token) {
         _exit(VXC_EXIT_CANNOT_RUN); /* the lock was not acquired */
@@ -106,7 +107,8 @@ static int fork_command(struct supervisor *s, const sigset_t *inherited, int *ga
                           : vxc_cli_fail(s->cli, VXC_EXIT_CANNOT_RUN, "fork: %s", strerror(error));
 }
 
-/* Stops the front along with the command, so that the calling shell takes the terminal back. */
+/* Suspends the original vxc process along with the command, so that the calling shell takes the
+ * terminal back. */
 static void mirror_stop(struct supervisor *s)
 {
     siginfo_t info = {0};
@@ -161,7 +163,8 @@ static void on_notice(void *data, const struct vxc_notice *notice)
     }
 }
 
-/* The last tenth of the lease covers clock drift and the exit of the command. */
+/* The lock counts as lost a tenth of the lease early, to allow for clock drift and for the command
+ * to exit. */
 static uint64_t lost_at_ms(const struct supervisor *s)
 {
     return s->contact_ms + s->lease_ms - s->lease_ms / 10;
@@ -196,8 +199,8 @@ static void schedule_termination(struct supervisor *s, uint64_t sigterm_at_ms,
     s->sigkill_at_ms = sigkill_at_ms < s->sigkill_at_ms ? sigkill_at_ms : s->sigkill_at_ms;
 }
 
-/* Schedules termination if the lock is lost, the front was killed, or the command has exited and
- * left processes behind. */
+/* Schedules termination if the lock is lost, the original vxc process was killed, or the command
+ * has exited and left processes behind. */
 static void check_termination(struct supervisor *s, uint64_t now_ms)
 {
     s->session_lost = s->session_lost || vxc_client_session(s->cli->client) == 0;
@@ -362,9 +365,10 @@ static bool is_loopback_address(const char *address)
            vxc_host_is_loopback(endpoint.host);
 }
 
-/* A session whose handle was taken has no grace period, so the command can rely on the whole lease
- * even if a proxy closes the connection. If this process is killed, the front closes the session.
- * The response to the read shows that the server has received the change. */
+/* Exporting a session's handle disables its grace period, so the command can rely on the whole
+ * lease even if a proxy closes the connection. If this process is killed, its parent closes the
+ * session with the handle. The response to a following read shows that the server has received the
+ * change. */
 static int disable_grace(struct supervisor *s)
 {
     struct vxc_client *client = s->cli->client;
@@ -398,10 +402,11 @@ static int start_and_supervise(struct supervisor *s, const struct vxc_lock_wait 
     s->contact_ms = vxc_lock_now_ms(s->shared);
     update_lease_deadlines(s);
     atomic_store(&s->shared->command_pid, s->command);
-    (void)kill(s->front, SIGCHLD); /* wakes the front to reread the shared memory */
+    (void)kill(s->front, SIGCHLD); /* wakes the parent to reread the shared memory */
     vxc_cli_print_verbose(s->cli, "fencing token %" PRIu64, wait->token);
     if (atomic_load(&s->shared->front_stopped)) {
-        (void)kill(s->command, SIGSTOP); /* it is continued together with the front */
+        /* the shell continues it together with the suspended vxc process */
+        (void)kill(s->command, SIGSTOP);
     }
     /* Fails only if that process was killed, which waitpid() reports. */
     (void)send(gate, &wait->token, sizeof wait->token, MSG_NOSIGNAL);

@@ -18,7 +18,8 @@
 #include <signal.h>
 #include <stdatomic.h>
 
-/* Memory shared by the front and the supervisor. Times are from vxc_lock_now_ms(). */
+/* Memory shared by the front (the original vxc process) and its child, the supervisor. Times are
+ * from vxc_lock_now_ms(). */
 struct vxc_lock_shared {
     _Atomic bool server_is_local;      /* the server is on this host, and is suspended with it */
     struct vxc_session_handle session; /* the lock's session; valid once `command_pid` is set */
@@ -26,11 +27,13 @@ struct vxc_lock_shared {
     _Atomic int killed_by;             /* the signal that killed the command, or 0 */
     _Atomic uint64_t lost_at_ms;       /* without a renewal by then, the lock is treated as lost */
     _Atomic uint64_t expiry_ms;        /* without a renewal by then, the command is killed */
-    _Atomic bool front_stopped;        /* by Ctrl-Z, while waiting for the lock */
-    _Atomic bool lock_lost;            /* the supervisor is terminating the command */
+    /* the original vxc process was suspended by Ctrl-Z while waiting for the lock */
+    _Atomic bool front_stopped;
+    _Atomic bool lock_lost; /* the supervisor is terminating the command */
 };
 
-/* Accompanies each signal that the front forwards: whether the command has received it too. */
+/* Accompanies each signal that the original vxc process forwards to the supervisor: whether the
+ * command has received it too. */
 enum vxc_lock_signal_target {
     VXC_LOCK_SENT_TO_FRONT = 1,
     VXC_LOCK_SENT_TO_GROUP = 2 /* by the terminal */

@@ -21,7 +21,9 @@
 enum {
     POLL_MS = 200,
     RESPONSE_TIMEOUT_MS = 1000,
-    CAUGHT_UP_LAG_MS = 1000, /* a distant standby under load never reaches the primary's index */
+    /* a smaller lag counts as caught up, because a distant standby under load never reaches the
+     * primary's index */
+    CAUGHT_UP_LAG_MS = 1000,
 };
 
 /* ---- the start command ---- */
@@ -94,8 +96,9 @@ struct shared_settings {
     bool tls;
     bool require_auth;
     char admin_name[VXC_USER_NAME_SIZE_MAX + 1]; /* "" = the default */
-    uint64_t held_format;                        /* 0 = none */
-    char pinned_id[VXC_CLUSTER_ID_TEXT_SIZE];    /* "" = none */
+    uint64_t held_format; /* the state format at which the cluster is held; 0 = none */
+    /* the cluster id that the members' configuration pins; "" = none */
+    char pinned_id[VXC_CLUSTER_ID_TEXT_SIZE];
 };
 
 static struct shared_settings read_shared_settings(struct vxc_cli *cli)

@@ -22,7 +22,8 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 
-#define ANNOUNCEMENT "vxc member await-stop " /* followed by the start id */
+/* session name that announces a stop; followed by the node's start id */
+#define ANNOUNCEMENT "vxc member await-stop "
 
 enum {
     POLL_MS = 500,
@@ -36,7 +37,8 @@ enum {
 struct cluster_view {
     struct vxc_status_poll status_poll;
     const struct vxc_status_poll_row *own; /* the endpoint's row */
-    /* By row: the log index of the node's first announcement; 0 = none. */
+    /* For each row of the poll: the log index at which the node's stop was first announced; 0 = not
+     * announced. */
     uint64_t announced[VXC_STATUS_POLL_MAX];
 };
 
@@ -58,7 +60,8 @@ static void note_announcement(struct cluster_view *s, const struct vxc_session_r
     }
 }
 
-/* An operator sees the sessions of all namespaces, but other tenants must have no influence. */
+/* Reads only sessions of the command's namespace, so that other tenants cannot fake an
+ * announcement. */
 static int read_announcements(struct vxc_cli *cli, struct cluster_view *s)
 {
     const char *name = cli->value[VXC_OPTION_NAMESPACE];
@@ -86,7 +89,7 @@ static int read_announcements(struct vxc_cli *cli, struct cluster_view *s)
     return rv;
 }
 
-/* Announces before it reads, so that of two concurrent commands at least one sees the other. */
+/* Announces first, so that of two concurrent commands at least one sees the other. */
 static int exchange_announcements(struct vxc_cli *cli, struct cluster_view *s)
 {
     char name[sizeof ANNOUNCEMENT + VXC_STATUS_WORD_SIZE];
@@ -116,7 +119,6 @@ static bool is_other_voter(const struct vxc_status *own, const struct vxc_status
     return member->is_voter && member->id != own->node_id;
 }
 
-/* Whether the node is one of several voters. */
 static bool shares_quorum(const struct vxc_status *own)
 {
     const struct vxc_status_member *self = vxc_status_member(own, own->node_id);
@@ -128,7 +130,7 @@ static bool shares_quorum(const struct vxc_status *own)
     return has_other && self != NULL && self->is_voter;
 }
 
-/* Whether every other voter is down or about to stop, so that waiting would preserve nothing. */
+/* A voter that is down counts as stopping. If all are, waiting would preserve nothing. */
 static bool is_shutdown(const struct cluster_view *s)
 {
     const struct vxc_status *own = s->own->parsed;
@@ -157,8 +159,9 @@ static const char *wait_reason(const struct cluster_view *s, const struct vxc_st
     const uint64_t other_position = s->announced[row - s->status_poll.rows];
     const uint64_t own_position = s->announced[s->own - s->status_poll.rows];
 
-    /* A lagging node skips the queue, because the earlier node is waiting for it. A node whose
-     * announcement has expired comes last. */
+    /* Nodes stop in the order of their announcements, and one whose announcement has expired comes
+     * last. A lagging node need not wait for an earlier one, which is itself waiting for that node
+     * to catch up. */
     return other_position != 0 && (own_position == 0 || other_position < own_position) &&
                    vxc_checks_in_sync(s->own->parsed, why)
                ? "it is being stopped first"
@@ -297,7 +300,8 @@ int vxc_run_member_await_stop(struct vxc_cli *cli)
     vxc_client_close_grace(cli->client, 0);
     rv = await_turn(cli, wait_ms, signals);
     if (rv != VXC_EXIT_DONE && vxc_client_session(cli->client) != 0) {
-        (void)vxc_client_session_close(cli->client); /* on failure, the lease expires */
+        /* if closing fails, the session expires anyway */
+        (void)vxc_client_session_close(cli->client);
     }
     return rv;
 }

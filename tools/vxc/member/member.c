@@ -59,8 +59,9 @@ int vxc_member_change(struct vxc_cli *cli, const struct vxc_request *request,
     return rv == VXC_OK ? 0 : vxc_member_fail_change(cli, rv, reply->message);
 }
 
-/* Whether the primary still counts the member as reachable although it may have failed more than
- * `within_ms` ago. The lag is preferred, because a message already in flight does not reduce it. */
+/* Whether the primary still counts the member as reachable, although the member has shown no sign
+ * of life in the last `within_ms`. This uses the replication lag if known, rather than the time
+ * since the last message, because that message may have been in flight when the member failed. */
 static bool is_in_doubt(const struct vxc_member *member, uint64_t within_ms, uint64_t election_ms)
 {
     return member->silent_ms >= 0 && (uint64_t)member->silent_ms <= election_ms &&
@@ -73,7 +74,7 @@ void vxc_member_await_contact(struct vxc_cli *cli, uint64_t ignored_id)
     json_t *status =
         vxc_poll_once_request(cli, vxc_client_endpoint(cli->client), VXC_STATUS_POLL_MS, NULL);
     const uint64_t election_ms = vxc_status_election_ms(status);
-    /* After this time, a member that is still in doubt is running but lagging. */
+    /* After this time, a member that still has not caught up is running but lagging. */
     const uint64_t limit_ms = vxc_min_u64(2 * election_ms, cli->timeout_ms);
     const bool primary_checks = json_object_get(status, "topology") != NULL;
     struct vxc_members members;

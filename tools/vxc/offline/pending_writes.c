@@ -17,8 +17,9 @@ struct pending_wait {
     bool has_node;
 };
 
-/* Releases up to 0.2.0 use only flock(), and the portable node only a record lock. No node runs on
- * a file system without locks. */
+/* Takes both kinds of lock, because releases up to 0.2.0 use only flock(), and the portable node
+ * only an fcntl() record lock. A file system without locks counts as success, because no node can
+ * run there. */
 bool vxc_share_directory_lock(int fd)
 {
     const struct flock shared = {.l_type = F_RDLCK, .l_whence = SEEK_SET};

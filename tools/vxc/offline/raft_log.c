@@ -36,7 +36,7 @@ struct offline_reader {
     struct vxc_dump_filter *filter;
     const char *data;
     char log_path[1024];
-    /* restored but never started: skip the last entry, the restore entry */
+    /* restored but never started: skip the last log entry, which the restore wrote */
     bool has_pending_restore;
     bool only_writes; /* omit internal entries and commands */
     bool verified;
@@ -107,7 +107,7 @@ static int verify_state(struct offline_reader *o)
     return rv;
 }
 
-/* An installation replaces the state before the log, whose entries may contradict the new state. */
+/* Installing a snapshot replaces the state before the log, so the two may contradict each other. */
 static int check_no_installation(struct offline_reader *o)
 {
     char path[PATH_MAX];
@@ -174,8 +174,8 @@ static int replay(struct offline_reader *o)
     return VXC_OK;
 }
 
-/* A node drops only entries that its state contains. So a gap is corruption only if the state has
- * not advanced when it is opened again. */
+/* Reports entries missing from both state and log. A running node may just have compacted them, so
+ * this is corruption only if the next attempt misses the same entry. */
 static int fail_gap(struct offline_reader *o)
 {
     const uint64_t applied_index = vxc_fsm_applied_index(o->fsm);

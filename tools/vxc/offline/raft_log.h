@@ -6,8 +6,9 @@
 
 struct vxc_log_listing {
     uint64_t first_index, last_index, last_term; /* extent of the log */
-    uint64_t term_at_start; /* term of the entry `after`; 0 if not in the log */
-    uint64_t count;         /* commands that were printed */
+    /* term of the entry after which the listing starts; 0 if that entry is not in the log */
+    uint64_t term_at_start;
+    uint64_t count; /* commands that were printed */
 };
 
 /* Fails unless `data` is a data directory. Returns 0, or an exit status after a message. */

@@ -72,7 +72,8 @@ static bool is_missing(const char *data, const char *name)
     return access(path, F_OK) != 0 && errno == ENOENT;
 }
 
-/* Opening the state would create a lock file that the node does not use. */
+/* Whether a node runs without lock.mdb; it would then ignore the lock file that a reader
+ * creates. */
 static bool node_lacks_lock_file(const char *data)
 {
     for (int waited_ms = 0; waited_ms < LOCK_FILE_WAIT_MS; waited_ms += LOCK_FILE_POLL_MS) {

@@ -7,8 +7,9 @@
 #include "storage/state/inspection.h"
 #include "storage/state/store/store.h"
 
-/* VXC_ELOCKED if a running node would not preserve the view. While the view is open, a crash that
- * follows its invalidation prints the error of vxc_state_view_check() and exits with status 5. */
+/* VXC_ELOCKED if a running node could overwrite the view's pages. If an open view is invalidated
+ * and reading it crashes, the process prints the error of vxc_state_view_check() and exits with
+ * status 5. */
 int vxc_state_view_open(const char *data, struct vxc_inspection **view, struct vxc_error *err);
 
 /* A read-only store, which must be closed before the view. Verify the state first. */

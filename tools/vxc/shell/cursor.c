@@ -9,7 +9,7 @@
 
 enum { CHOICES_MAX = 1000 };
 
-/* ---- choices ---- */
+/* ---- completions ---- */
 
 /* Adds the text if it starts with `word`. */
 static void add_choice(struct vxc_choices *choices, const char *text, size_t size, const char *word)
@@ -22,7 +22,7 @@ static void add_choice(struct vxc_choices *choices, const char *text, size_t siz
     }
     list = realloc(choices->list, (choices->count + 2) * sizeof *list);
     if (list == NULL) {
-        return; /* the choice is dropped */
+        return; /* the completion is dropped */
     }
     choices->list = list;
     list[choices->count] = strndup(text, size);

@@ -190,7 +190,7 @@ static size_t common_prefix_size(const struct vxc_choices *choices)
     return size;
 }
 
-/* Prints the choices in columns below the line. */
+/* Prints the completions in columns below the line. */
 static void list_choices(const struct vxc_choices *choices)
 {
     enum { LINES_MAX = 20 };
@@ -372,7 +372,8 @@ enum vxc_line_result vxc_line_read(struct vxc_line *line, const char *prompt, co
     line->prompt = prompt;
     line->canceled = false;
     (void)signal(SIGTSTP, SIG_IGN); /* no command is running for Ctrl-Z to stop */
-    /* Enter raw mode before showing the prompt, so that the editor also gets an immediate key. */
+    /* Enter raw mode before showing the prompt, so that a key typed right after it reaches the
+     * editor. */
     (void)el_set(line->edit, EL_PREP_TERM, 1);
     typed = el_gets(line->edit, &count);
     (void)signal(SIGTSTP, SIG_DFL);

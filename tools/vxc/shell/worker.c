@@ -276,7 +276,8 @@ static int await_response(struct vxc_worker *worker)
 
     for (;;) {
         struct pollfd poller = {.fd = worker->socket, .events = POLLIN};
-        const int ready = poll(&poller, 1, 100); /* its children may hold the socket open */
+        /* with a timeout: if the worker dies, its children may keep the socket open */
+        const int ready = poll(&poller, 1, 100);
         const int number = shell_signal;
         if (number != forwarded && (number == SIGTERM || number == SIGHUP)) {
             (void)kill(worker->pid, number);

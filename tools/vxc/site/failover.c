@@ -7,7 +7,8 @@
 
 #include <inttypes.h>
 
-enum { HOLD_ELECTION_TIMEOUTS = 8 }; /* the longest that a node holds the request */
+/* the longest that a node delays its response to a failover request, in election timeouts */
+enum { HOLD_ELECTION_TIMEOUTS = 8 };
 
 struct failover {
     struct vxc_cli *cli;

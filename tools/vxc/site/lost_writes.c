@@ -13,7 +13,7 @@ struct saved_logs {
     int status;     /* exit status, after all are listed */
 };
 
-/* Finds the last entry that the new epoch kept; term 0 = unknown. */
+/* Finds the last entry that the failover kept; term 0 = unknown. */
 static int find_start(struct vxc_cli *cli, const char *data, uint64_t *index, uint64_t *term)
 {
     struct vxc_fence fence;
@@ -151,7 +151,8 @@ int vxc_run_site_lost_writes(struct vxc_cli *cli)
     }
     vxc_offline_begin_entries(cli);
     rv = list_saved(cli, data, &saved_logs);
-    /* A node that has saved entries follows the new epoch, unless a later failover fenced it. */
+    /* A node that has saved its discarded entries has joined the new epoch, so its own log holds no
+     * lost writes, unless a later failover removed (fenced) the node. */
     const bool lists_log =
         saved_logs.count == 0 || vxc_fence_read(data, &fence, &err) != VXC_ENOTFOUND;
     if (lists_log) {

@@ -9,7 +9,8 @@
 #include <inttypes.h>
 
 enum {
-    RETRY_MS = 50,  /* between attempts: writes cross the WAN until the last step is done */
+    /* between attempts; short, because writes cross the WAN until the switchover is complete */
+    RETRY_MS = 50,
     SITES_SAFE = 3, /* voting sites needed to survive the loss of one */
 };
 
@@ -24,8 +25,7 @@ struct switchover {
 
 /* ---- before the first step ---- */
 
-/* Formats the warning about fewer voters. Returns false if the site has enough members to replace
- * all voters. */
+/* Returns false if the site has enough members to replace all voters. */
 static bool describe_fewer_voters(const struct switchover *s, const struct vxc_site *site,
                                   char *text, size_t size)
 {
@@ -131,8 +131,8 @@ static bool is_transient(const struct switchover *s, int code)
     }
 }
 
-/* Called only after the first step, which the server refuses if a member predates sites. Such a
- * member would be counted in the wrong site. */
+/* Called only after the first step, whose success proves that no member is too old to report its
+ * site. */
 static void warn_of_fewer_voters(const struct switchover *s)
 {
     const struct vxc_site *site = vxc_topology_find(&s->before, s->target);

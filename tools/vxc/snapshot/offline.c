@@ -203,8 +203,8 @@ static int copy_state(struct vxc_offline_save *w, int from)
                                      : copy_bytes(w, from, (uint64_t)status.st_size);
 }
 
-/* Opens the state without a copy, unless entries must be applied to it. The directory then stays
- * locked until the snapshot is written, so streams are excluded: their reader could stall. A
+/* Returns false if log entries must be applied, or if the output is a stream: the directory stays
+ * locked until the snapshot is written, and a stream's reader could stall. Opening through a
  * symbolic link keeps LMDB's lock file out of the directory. */
 static bool open_in_place(struct vxc_offline_save *w, int fd)
 {

@@ -250,8 +250,8 @@ static int fail(struct restore *r, int code)
     return status;
 }
 
-/* A member runs without initial-cluster once its cluster exists. Restoring each member from such a
- * configuration would create one single-node cluster per member. */
+/* Running members do not need initial-cluster, so their configurations may lack it. Each member
+ * restored without it would form its own single-node cluster. */
 static int check_members(const struct restore *r, const struct vxc_snapshot_metadata *info)
 {
     const struct vxc_restore_target *t = &r->target;

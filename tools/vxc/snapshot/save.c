@@ -67,7 +67,6 @@ static void on_reply(void *data, const struct vxc_reply *reply)
     s->awaited = NULL;
 }
 
-/* Unlike vxc_client_call(), this notices a signal. */
 static int call(void *data, const struct vxc_request *request, struct vxc_bytes *value,
                 struct vxc_error *err)
 {
@@ -147,8 +146,9 @@ static int download(struct save *s, enum vxc_snapshot_codec compression)
     return vxc_download_run(&s->download, compression, &s->err);
 }
 
-/* The node discards a snapshot when the connection closes. The save then restarts, unless it has
- * written to a stream, or has not passed its farthest offset within the timeout. */
+/* The node discards a snapshot when the connection closes, so the download then restarts. It fails
+ * instead if bytes have already gone to a stream, or if no attempt has gotten further than the
+ * earlier ones within the timeout. */
 static int download_with_restarts(struct save *s, enum vxc_snapshot_codec compression)
 {
     uint64_t farthest = 0;

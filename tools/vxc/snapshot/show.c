@@ -178,7 +178,7 @@ static int resolve_nothing(void *data, enum vxc_database db, uint64_t object_id,
     (void)db;
     (void)object_id;
     (void)body;
-    return VXC_ENOTFOUND; /* header rows need no other row */
+    return VXC_ENOTFOUND; /* describing an object's header row needs no lookup of another row */
 }
 
 json_t *vxc_snapshot_describe_header(enum vxc_database db, uint64_t id, struct vxc_slice body)

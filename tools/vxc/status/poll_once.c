@@ -6,8 +6,8 @@
 
 /* ---- identity ---- */
 
-/* Merges the rows of a node that has two addresses. The id that a node reports takes precedence
- * over the member list, and the address in the member list over an endpoint. */
+/* A node may have two addresses. The id that a node reports takes precedence over the member list,
+ * and the address in the member list over an endpoint. */
 static void merge_aliases(struct vxc_status_poll *status_poll)
 {
     for (size_t i = 0; i < status_poll->count;) {
@@ -150,7 +150,9 @@ json_t *vxc_poll_once_request(struct vxc_cli *cli, const char *address, uint64_t
 
 /* ---- discovering members ---- */
 
-enum { REFRESH_ROUNDS = 2 }; /* all nodes, then the near ones whose status aged meanwhile */
+/* round 1 polls all responding nodes; round 2 those whose response aged while slower nodes
+ * responded */
+enum { REFRESH_ROUNDS = 2 };
 
 /* Polls a member unless it has a row already. */
 static int add_member(struct vxc_status_poll *status_poll, const json_t *member)
@@ -219,7 +221,6 @@ int vxc_poll_once_discover(struct vxc_cli *cli, uint64_t timeout_ms,
     return rv == VXC_OK ? 0 : vxc_cli_fail_code(cli, rv, "");
 }
 
-/* Whether the response is older than its round-trip time. */
 static bool is_outdated(const struct vxc_status_poll_row *row, uint64_t now_ms)
 {
     return now_ms - row->responded_ms > row->responded_ms - row->requested_ms;

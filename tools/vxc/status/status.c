@@ -347,7 +347,7 @@ static json_t *checkpoint_json(const struct checkpoint *c)
 
 /* ---- the status command ---- */
 
-/* Requests the status of the first reachable node, retrying until --timeout. */
+/* Retries until --timeout. */
 static int request_first_status(struct vxc_cli *cli, json_t **status)
 {
     const struct vxc_request request = vxc_request(VXC_CALL_STATUS);

@@ -205,7 +205,7 @@ static int put_own_options(struct vxc_buffer *out, const struct vxc_cli *cli)
 int vxc_start_put_own_command(struct vxc_buffer *out, const struct vxc_cli *cli, const char *input)
 {
     const int kept = cli->argc - (input != NULL && cli->argc > 0);
-    bool needs_separator = false; /* "--", which all options must precede */
+    bool needs_separator = false; /* "--" is needed if an argument looks like an option */
     int rv = put_text(out, "vxc");
 
     for (int i = 0; i < kept; i++) {

@@ -44,7 +44,6 @@ static int put_escaped(struct vxc_buffer *out, const uint8_t *p, size_t size, ui
     return rv;
 }
 
-/* Whether the character needs no escaping. */
 static bool is_plain(struct vxc_slice bytes, size_t at, uint32_t point, bool is_multiline,
                      enum vxc_text_escapes escapes)
 {
@@ -250,7 +249,8 @@ int vxc_text_i64(const char *text, int64_t *number)
 const char *vxc_text_suggest(const char *word, const char *const *words, size_t count)
 {
     const size_t size = strlen(word);
-    size_t nearest = size <= 3 ? 2 : size / 2 < 3 ? size / 2 + 1 : 4; /* exclusive distance limit */
+    /* a suggestion's edit distance must be below this */
+    size_t nearest = size <= 3 ? 2 : size / 2 < 3 ? size / 2 + 1 : 4;
     const char *found = NULL;
 
     for (size_t i = 0; i < count; i++) {

@@ -323,7 +323,7 @@ static void get_member_names(char field, const struct vxc_family *family, int op
     case 'D':
         names[0] = "expected";
         break;
-    default: /* 'd' */
+    default: /* field 'd': a number */
         names[0] = operation == VXC_CALL_COUNTER_ADD ? "delta" : "value";
         break;
     }
@@ -343,7 +343,7 @@ static int read_field(struct vxc_txn *t, struct element_ref at, const json_t *ob
         return require_bytes(t, at, object, name, &call->expected);
     case 'D':
         return require_number(t, at, object, name, &call->expected_number);
-    default: /* 'd' */
+    default: /* field 'd': a number */
         return require_number(t, at, object, name, &call->number);
     }
 }

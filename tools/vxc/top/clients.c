@@ -60,7 +60,8 @@ static int by_process(const void *left, const void *right)
     order = order != 0 ? order : vxc_slice_compare(a->program, b->program);
     order = order != 0 ? order : descending(a->pid, b->pid);
     order = order != 0 ? order : vxc_slice_compare(a->user, b->user);
-    if (order == 0 && a->host.size == 0) { /* without a hello, only the address is known */
+    if (order == 0 && a->host.size == 0) {
+        /* a client that has not identified itself is known only by its address */
         order = vxc_slice_compare(a->address, b->address);
     }
     return order != 0 ? order : vxc_slice_compare(a->namespace_name, b->namespace_name);

@@ -12,7 +12,7 @@ enum { REQUEST_TIMEOUT_MS = 2000, PAGE_ROWS = 1000 };
 
 enum step {
     STEP_NONE,
-    STEP_FIND_NAMESPACE, /* check that the namespace exists; entering would create it */
+    STEP_FIND_NAMESPACE, /* check that the namespace exists; connecting to it would create it */
     STEP_SESSIONS,       /* also shows whether any lock has waiters */
     STEP_LOCKS,
     STEP_OWN_LOCKS, /* servers before 0.5.0 list only the client's own namespace */

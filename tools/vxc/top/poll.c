@@ -61,7 +61,8 @@ static bool record_status(const struct vxc_top_monitor *monitor, struct vxc_stat
     json_decref(h->previous);
     h->previous = h->latest;
     h->latest = json_incref(m->status);
-    /* Our own requests are not load. A node counts a response after building the status in it. */
+    /* Count the responses to vxc top's own requests, to subtract them from the rates. A status does
+     * not yet count the response that carries it. */
     h->own_at_previous = h->own_at_latest;
     h->own_at_latest = h->own_responses + (m->parsed->is_primary ? monitor->list_responses : 0);
     h->own_responses = m->responses;
@@ -86,7 +87,7 @@ static void remove_duplicate(struct vxc_status_poll *status_poll, size_t at)
     }
 }
 
-/* The row with the most current member list; NULL if no node responds. */
+/* NULL if no node responds. */
 static const struct vxc_status_poll_row *source_row(const struct vxc_top_monitor *monitor)
 {
     for (size_t i = 0; i < monitor->status_poll.count; i++) {
@@ -105,7 +106,8 @@ const struct vxc_status_poll_row *vxc_top_primary(const struct vxc_top_monitor *
     return source != NULL && source->parsed->is_primary ? source : NULL;
 }
 
-/* A node of another cluster or of an old epoch stays, so that its findings are shown. */
+/* A node of another cluster or of an old epoch does not count as removed, so that its findings are
+ * shown. */
 static bool was_removed(const struct vxc_status_poll_row *m, const struct vxc_status *best)
 {
     return m->id != 0 && m->parsed != best && vxc_status_member(best, m->id) == NULL &&
@@ -126,8 +128,8 @@ static struct vxc_status_poll_row *find_row(struct vxc_status_poll *status_poll,
 }
 
 /* Adds or updates a member's row. A member that has moved is polled at its new address, unless it
- * still responds at the old one. A forwarded port is kept if no advertised address is known to be
- * reachable. */
+ * still responds at the old one. A member reached through a forwarded port keeps that address if no
+ * advertised address is known to be reachable. */
 static void track_member(struct vxc_top_monitor *monitor, uint64_t id, const char *address)
 {
     struct vxc_status_poll *status_poll = &monitor->status_poll;
@@ -136,8 +138,7 @@ static void track_member(struct vxc_top_monitor *monitor, uint64_t id, const cha
     if (m == NULL) {
         m = vxc_status_poll_add(status_poll, id, address);
         if (m != NULL) {
-            (void)vxc_status_poll_request(status_poll,
-                                          m); /* the row records a failure, here and below */
+            (void)vxc_status_poll_request(status_poll, m); /* errors are recorded in the row */
         }
         return;
     }

@@ -359,7 +359,7 @@ void vxc_top_draw(const struct vxc_top_view *view, struct vxc_top_frame *frame)
         draw_sessions(view, frame, SIZE_MAX);
         return;
     }
-    /* Each table leaves up to a third of the lines to each later one. */
+    /* Each table leaves up to a third of the screen lines for each table below it. */
     const size_t third = lines_left(frame, keys) / 3;
     const size_t for_sessions = lines_wanted(page->sessions_count, third);
 

@@ -30,7 +30,6 @@ static const struct {
     [VXC_ENTRY_OF_COUNTERS] = {.list_call = VXC_CALL_COUNTER_LIST, .list_op = VXC_OP_COUNTER_LIST},
 };
 
-/* One list or scan in progress. */
 struct walk {
     struct vxc_source *source;
     enum vxc_entry_kind kind;
@@ -127,7 +126,8 @@ int vxc_source_require(struct vxc_source *s, enum vxc_entry_kind kind, struct vx
 bool vxc_source_next_prefix(const struct vxc_cli *cli, bool for_keys, unsigned *position,
                             struct vxc_buffer *prefix)
 {
-    /* The tags of readable payloads, in key order. The first pass has no tag. */
+    /* The type tags of keys that are stored as text, in key order. The leading NUL stands for the
+     * prefix without a tag. */
     static const char tags[] = "\0BabdfhijlUsty";
     const char *text = cli->value[VXC_OPTION_PREFIX] != NULL ? cli->value[VXC_OPTION_PREFIX] : "";
     const bool is_decoded = for_keys && (cli->out.terminal || vxc_cli_has(cli, VXC_OPTION_TYPE));

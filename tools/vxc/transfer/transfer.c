@@ -63,18 +63,18 @@ struct import {
     struct vxc_import_input input;
     struct vxc_import_size size_at_most; /* of the validated lines */
     struct vxc_typed typed;
-    struct vxc_buffer suspects; /* see import/check.h */
+    struct vxc_buffer suspects; /* lines without valid type tags (import/check.h) */
     uint64_t pipeline;
     int acked_fd; /* -1 = none */
     struct vxc_buffer acked;
-    struct entry *in_flight; /* ordered entries, hashed by key */
+    struct entry *in_flight; /* the writes in flight whose order matters, hashed by key */
     size_t bytes_in_flight;
     uint64_t done;
     uint64_t progress_ms; /* time of the last acknowledgment, or of the start */
     uint64_t began_ms;
     uint64_t shown_ms;
     struct vxc_bar bar;
-    struct vxc_buffer identity; /* of the line that is submitted next */
+    struct vxc_buffer identity; /* identifies the target of the line that is submitted next */
     bool has_removed;           /* existing data may be gone */
     bool has_written;           /* a write has taken effect, or its outcome is unknown */
     bool is_writing;            /* the removal is complete */
@@ -163,7 +163,7 @@ static void on_put(void *data, const struct vxc_reply *reply)
     free(entry);
 }
 
-/* Writes the pending keys to the --acked file. An error fails the import. */
+/* An error fails the import. */
 static void write_acked(struct import *import)
 {
     size_t at = 0;
@@ -336,7 +336,7 @@ static void submit_lines(struct import *import, struct vxc_entry_line *pending_l
             import->status = build_identity(import, pending_line);
             if (import->status == 0 && import->input.is_stream &&
                 vxc_import_note_suspect(&import->suspects, &import->input, pending_line)) {
-                /* An earlier write may fail during the check. */
+                /* During the check, an earlier write may fail and set import->status. */
                 const int rv = vxc_import_check_suspects(&import->suspects, &import->input);
 
                 import->status = import->status != 0 ? import->status : rv;
@@ -549,7 +549,8 @@ static int import_all(struct import *import)
     }
     rv = run_catching_signals(import, check_and_write);
     if (rv != VXC_EXIT_TIMEOUT && rv != VXC_EXIT_UNREACHABLE) {
-        (void)vxc_client_session_close(import->cli->client); /* on failure, the lease expires */
+        /* if closing fails, the session expires anyway */
+        (void)vxc_client_session_close(import->cli->client);
     }
     if (rv == 0) {
         show_summary(import);

@@ -28,7 +28,6 @@ int vxc_run_export(struct vxc_cli *cli, enum vxc_entry_kind kind);
 
 /* Whether a namespace export or replacement skips this object. */
 bool vxc_transfer_skips(enum vxc_entry_kind kind, struct vxc_slice name);
-/* Whether the import removes the existing data of an object that it writes to. */
 bool vxc_transfer_replaces(const struct vxc_import_input *input, enum vxc_entry_kind kind,
                            struct vxc_slice name);
 

@@ -117,7 +117,9 @@ static void suggest_command(struct vxc_buffer *out, const struct vxc_cli *cli,
             vxc_buffer_format(&words[i], "%.*s%c", (int)word.size, (const char *)word.data, 0);
             argv[i] = (char *)words[i].data;
         }
-        if (fields[i + 1] != 'v' || fields[i] == 'k') { /* the expected value has the same type */
+        if (fields[i + 1] != 'v' || fields[i] == 'k') {
+            /* skip the expected value in the --type list: it shares the type of the new value that
+             * follows it */
             (void)snprintf(types + strlen(types), sizeof types - strlen(types), "%s%s",
                            i > 1 ? "," : "",
                            value.tag != 0 ? vxc_value_tag_name(value.tag) : "auto");
@@ -233,7 +235,8 @@ int vxc_guard_command(struct vxc_typed *t, struct vxc_request *request, uint64_t
         return 0;
     }
     if (!vxc_guard_is_interactive(t->cli)) {
-        /* The write may replace the only tagged value, which no later sample would show. */
+        /* Request the old value: the write may replace the collection's only value with a type tag,
+         * and a later sample could then not recognize a Vert.x collection. */
         if (request->operation == VXC_CALL_MAP_PUT && !is_invalid("key", request->key, reason) &&
             is_invalid("value", request->value, reason)) {
             request->flags |= VXC_REQUEST_WANT_OLD;

@@ -41,7 +41,7 @@ static bool is_one_of(char tag, const char *tags)
     return tag != 0 && strchr(tags, tag) != NULL;
 }
 
-/* The field, "key" or "value", that a JSON member such as "key64" belongs to. */
+/* For example, the JSON member "key64" belongs to "key". */
 static const char *field_of(struct vxc_slice name)
 {
     return vxc_slice_has_prefix(name, vxc_slice_of_string("key")) ? "key" : "value";
@@ -130,7 +130,6 @@ static void put_type(struct vxc_buffer *out, const char *name, const struct vxc_
         vxc_text_json_string(out, vxc_slice_of_string(vxc_value_type(value, type))));
 }
 
-/* Appends the members NAME_type and NAME_display. */
 static void put_display(struct vxc_buffer *out, const char *name, const struct vxc_value *value)
 {
     struct vxc_buffer text = {0};
@@ -264,7 +263,8 @@ static bool encode_field(struct vxc_typed *t, struct vxc_slice line, const char 
     if (named.size > 0) {
         tag = vxc_value_tag_of(vxc_slice_trim(named, "\""));
     } else if (tag == 0) {
-        /* A string may stand for any type, but other JSON values keep their kind. */
+        /* A key or a JSON string takes the type that the collection's entries share, and a number
+         * takes their numeric type. Any other JSON value keeps the type that its syntax implies. */
         const bool may_convert =
             is_key || implied == 's' ||
             (is_one_of(implied, NUMBER_TAGS) && is_one_of(shared, NUMBER_TAGS));

@@ -332,7 +332,8 @@ static bool encode_new(struct vxc_typed *t, const struct vxc_request *request,
     const char shared = vxc_sample_tag(sample, a->is_key);
 
     if (!t->encodes && given.tag != 0 && shared != 's') {
-        return set_problem(t, "%s", ""); /* a tagged but invalid payload: nothing to suggest */
+        /* the argument has a type tag but an invalid payload: no correction can be suggested */
+        return set_problem(t, "%s", "");
     }
     if (encode_as(t, a, (char)(shared != 0 ? shared : json), text)) {
         return true;
@@ -443,7 +444,9 @@ static bool resolve_value(struct vxc_typed *t, const struct vxc_request *request
         return true;
     }
     if (a->bytes == &request->expected) {
-        return encode_new(t, request, a); /* the comparison fails, as it should */
+        /* the expected value does not fit the current value's type, so the comparison will fail, as
+         * it should */
+        return encode_new(t, request, a);
     }
     return set_problem(
         t,

@@ -20,8 +20,8 @@ struct vxc_sample {
     int scan;               /* the scan operation; 0 = not sampled yet */
     struct vxc_buffer name; /* of the collection */
     unsigned rows;
-    bool is_tagged; /* at least half of the rows are valid */
-    char key_tag;   /* common to all valid rows; 0 if they differ */
+    bool is_tagged; /* at least half of the sampled rows have valid Vert.x type tags */
+    char key_tag;   /* the type tag that all validly tagged keys share; 0 if they differ */
     char value_tag;
 };
 

@@ -48,8 +48,8 @@ int vxc_grant_parse(const char *text, struct vxc_buffer *out)
     grant.namespace_name = vxc_buffer_slice(&namespace_name);
     grant.prefix = vxc_slice_of_string(text[0] == '/' ? text + 1 : "");
     if (rv == 0 && text[0] == '/' && (text[1] == '\0' || grant.level == VXC_LEVEL_ADMIN)) {
-        /* the prefix is empty, or the level is admin, which applies to sessions rather than
-         * names */
+        /* reject an empty prefix, and any prefix with the admin level, which applies to sessions
+         * rather than object names */
         rv = VXC_EINVAL;
     }
     rv = rv != 0 ? rv : vxc_grant_encode(&grant, out);

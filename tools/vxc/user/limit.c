@@ -13,7 +13,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-/* An older primary would only report an unknown request. */
+/* Checked here, because an older primary would only report an unknown request. */
 static int require_format(struct vxc_cli *cli)
 {
     uint64_t format = 0;
@@ -24,7 +24,8 @@ static int require_format(struct vxc_cli *cli)
                : vxc_cli_fail_code(cli, VXC_EUNSUPPORTED, VXC_TEXT_NEEDS_FORMAT_3);
 }
 
-/* The argument NAME selects the subject. Connecting to the namespace of -n could create it. */
+/* The argument NAME, not -n, selects the namespace or user that is limited. Connecting to the
+ * namespace of -n could create it. */
 static void ignore_namespace_option(struct vxc_cli *cli)
 {
     if (vxc_cli_explicit(cli, VXC_OPTION_NAMESPACE) != NULL) {
@@ -34,7 +35,6 @@ static void ignore_namespace_option(struct vxc_cli *cli)
     cli->value[VXC_OPTION_NAMESPACE] = NULL;
 }
 
-/* Parses the arguments RESOURCE and NAME. */
 static int read_subject(struct vxc_cli *cli, struct vxc_request *request)
 {
     enum vxc_resource resource = VXC_RESOURCE_NAMESPACE_BYTES;

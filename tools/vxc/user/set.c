@@ -311,9 +311,12 @@ static int send_edit(struct change *c)
         }
         rv = read_user(c);
         if (rv != 0) {
-            return rv == VXC_ETIMEOUT ? VXC_ECLOSED : rv; /* no write is outstanding */
+            /* only a read timed out, so do not report an unknown outcome */
+            return rv == VXC_ETIMEOUT ? VXC_ECLOSED : rv;
         }
-        if (c->index == index) { /* a different conflict: let the server report it */
+        if (c->index == index) {
+            /* the user is unchanged, so the conflict has another cause: resend to get the server's
+             * message */
             return send_change(c);
         }
     }
@@ -412,7 +415,7 @@ static int report_grants(const struct change *c)
     return fail_on_error(c, rv);
 }
 
-/* --token-file has two meanings here, so this reports which one applied. */
+/* Reports whether --token-file was taken as the caller's token or as the output file. */
 static void report_token(const struct change *c)
 {
     const struct vxc_cli *cli = c->cli;

@@ -131,7 +131,7 @@ static int sync_directory(const struct vxc_token *token)
     return errnum;
 }
 
-/* Copies the old file's owner and group access, so that its application can read the new token. */
+/* The application that read the old token must be able to read the new one. */
 static void preserve_access(const struct vxc_token *token, int fd)
 {
     struct stat old;

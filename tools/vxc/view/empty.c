@@ -47,7 +47,8 @@ static int match_row(struct vxc_view *view, struct vxc_slice name, struct vxc_sl
 
     (void)record;
     s->is_found = s->name.data == NULL || vxc_slice_equal(name, vxc_slice_of(s->name));
-    /* Nodes are in join order. Other lists start at the prefix, except on older servers. */
+    /* Stop once past the name, except for application nodes, which are listed in join order. Older
+     * servers ignore the prefix. */
     return s->is_found || (s->subject->kind != VXC_OBJECT_NODE &&
                            vxc_slice_compare(name, vxc_slice_of(s->name)) > 0)
                ? VXC_VIEW_STOP
@@ -164,7 +165,8 @@ static void explain(struct vxc_cli *cli, bool is_new)
         view.data = &s;
         view.spans_namespaces = true;
         s.own = view.namespace_name;
-        /* A user with grants for some names only cannot list objects. */
+        /* A user whose grants cover only some names cannot list objects; then assume that the
+         * object is in the command's namespace. */
         s.is_in_own = !is_available || (probe(&view) == 0 && s.is_found);
         report(cli, &s, vxc_view_visit(&view, s.subject->kind, visit) == 0);
     }

@@ -159,7 +159,8 @@ static int add_owners(struct vxc_view *view, struct candidates *c)
     const int rv = vxc_view_load_nodes(view);
     const struct vxc_msg_session_info *sessions = (const void *)view->sessions.data;
 
-    append_item(&c->names, view->namespace_name); /* the command's namespace may have free locks */
+    /* always visit the command's namespace: it may have locks that no session holds */
+    append_item(&c->names, view->namespace_name);
     for (size_t i = 0; i < view->sessions.size / sizeof *sessions; i++) {
         const struct vxc_msg_session_info *s = &sessions[i];
 
@@ -175,7 +176,8 @@ static int add_owners(struct vxc_view *view, struct candidates *c)
 static int find_candidates(struct vxc_view *view, struct candidates *c)
 {
     void *data = view->data;
-    /* VXC_EKIND selects the full list; a server before 0.5.0 also returns it for a usage request */
+    /* While rv is VXC_EKIND, fall back to listing all namespaces. A server before 0.5.0 returns
+     * that code for a usage request. */
     int rv = VXC_EKIND;
 
     view->data = c;
@@ -339,7 +341,8 @@ int vxc_view_init(struct vxc_view *view, struct vxc_cli *cli, bool *is_available
         return vxc_cli_fail_code(cli, rv, vxc_client_message(view->client));
     }
     view->is_operator = has_level(view->client, VXC_LEVEL_OPERATOR);
-    /* The list of namespaces needs no permission in the default one. */
+    /* A cluster-wide command (the namespace list) needs no read permission in the default
+     * namespace. */
     *is_available =
         has_level(view->client, VXC_LEVEL_READ) ||
         (cli->family->scope == VXC_SCOPE_CLUSTER && has_level(view->client, VXC_LEVEL_ANY));

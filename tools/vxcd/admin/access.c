@@ -37,8 +37,8 @@ static enum access_status refuse(const struct access *a, const struct access_req
     return status;
 }
 
-/* Returns 0 if the node's event loop responds. Otherwise, queue nothing for it, or the queue would
- * grow. */
+/* Returns 0 if the node's event loop responds. If it does not, the caller must send it no request,
+ * because those would pile up. */
 static int probe_node(const struct access *a, bool *has_state, struct vxc_error *why)
 {
     struct vxc_buffer status = {0};

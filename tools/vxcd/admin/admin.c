@@ -135,7 +135,8 @@ static unsigned write_ready(struct admin *a, const struct request *request)
                : STATUS_SERVICE_UNAVAILABLE;
 }
 
-/* A node serves before it has caught up. Once it has, this probe ignores any later lag. */
+/* Succeeds once the node has caught up with its cluster for the first time, and ignores any later
+ * lag. */
 static unsigned write_started(struct admin *a, const struct request *request)
 {
     char why[CHECK_WHY_SIZE] = "";
@@ -287,7 +288,8 @@ static void add_auth_challenge(const struct request *request)
 
 static void send_response(struct admin *a, const struct request *request, unsigned status)
 {
-    /* Neither the rest of a rejected request nor a pipelined guess at a token is read. */
+    /* Closing avoids reading the rest of a rejected request, or further pipelined attempts to guess
+     * a token. */
     const bool closes = request->refusal != NULL || status == STATUS_UNAUTHORIZED;
 
     reply_add_header(request, "Content-Type", a->content_type);

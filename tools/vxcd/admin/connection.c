@@ -18,7 +18,8 @@ enum {
     HEADERS_SIZE_MAX = 2 * REQUEST_SIZE_MAX,
     /* bytes of a request and of what was read ahead; libevent does not limit chunk size lines */
     INPUT_SIZE_MAX = 4 * REQUEST_SIZE_MAX,
-    /* parser reads per request, two per line: even an empty header takes 100 bytes of memory */
+    /* reads by libevent's parser per request, two per line; limited because even an empty header
+     * takes 100 bytes of memory */
     INPUT_READS_MAX = 1024,
     ACCEPT_RETRY_MS = 100 /* after accept() has failed, usually for lack of descriptors */
 };
@@ -111,8 +112,8 @@ static void skip_empty_lines(struct connection *c)
     (void)evbuffer_cb_set_flags(input, c->input_callback, EVBUFFER_CB_ENABLED);
 }
 
-/* Enforces the input limits. With a read watermark instead, libevent spins when its parser waits at
- * the mark. */
+/* Enforces the input limits. libevent's read watermark cannot: it busy-loops if the parser needs
+ * more input than the watermark allows. */
 static void on_input(struct evbuffer *input, const struct evbuffer_cb_info *change, void *data)
 {
     struct connection *c = data;

@@ -29,7 +29,7 @@ static bool copy_token(struct vxc_slice text, char token[CREDENTIALS_SIZE])
 static enum credentials_kind kind_of(const char *text)
 {
     const char *dot = strrchr(text, '.');
-    /* An HS256 JWT ends like a token. */
+    /* An HS256 JWT must be excluded: its last part is as long as the secret of our tokens. */
     const bool is_jwt = strncmp(text, "eyJ", 3) == 0 && dot != strchr(text, '.');
 
     return !is_jwt && dot != NULL && strlen(dot + 1) == VXC_TOKEN_SECRET_SIZE

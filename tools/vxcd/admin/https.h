@@ -19,8 +19,9 @@ struct https_peer {
 int https_create(const char *dir, struct https **https, struct vxc_error *err);
 void https_free(struct https *https); /* after stopping the server; accepts NULL */
 
-/* Reloads changed files, as each new connection does. Whether new files are accepted depends on the
- * current ones, so an idle port must not miss any reload of the node. Thread-safe. */
+/* Reloads changed certificate files, as each new connection does. Call whenever the node reloads
+ * them: new files are validated against the current ones, so an idle port must not skip a version.
+ * Thread-safe. */
 void https_reload(void *https);
 
 /* The TLS state for a new connection (tls/external.h). NULL: out of memory. */

@@ -46,8 +46,8 @@ void page_write_script(struct vxc_buffer *out)
 
 /* ---- the data ---- */
 
-/* Lists all members known to this node, each with its own statistics. Member i becomes node i of
- * the diagnosis. */
+/* Lists all members known to this node, each with its own statistics. Member i's status also
+ * becomes input i of the health diagnosis. */
 static json_t *members_json(const json_t *status, const struct page_viewer *viewer,
                             struct cluster_statuses *s)
 {

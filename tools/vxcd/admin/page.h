@@ -18,7 +18,7 @@ struct page_viewer {
     bool may_read_data;
 };
 
-/* The query string of a view. data is NULL for an absent argument. */
+/* The query arguments of /v1/view. data is NULL for an absent argument. */
 struct page_arguments {
     struct vxc_bytes what, namespace_name, type, name, key, prefix, cursor;
 };
@@ -32,7 +32,7 @@ void page_write_html(struct vxc_buffer *out);
 void page_write_style(struct vxc_buffer *out);
 void page_write_script(struct vxc_buffer *out);
 
-/* Appends the JSON that the page polls. `text`: the node's current status. From one thread at a
+/* Appends the JSON that the web UI polls. `text`: the node's current status. From one thread at a
  * time. False: out of memory. */
 bool page_write_data(struct vxc_node *node, struct vxc_slice text, const struct page_viewer *viewer,
                      struct vxc_buffer *out);

@@ -141,8 +141,9 @@ static json_t *decoded_json(struct vxc_bytes stored, size_t size_max)
     return row;
 }
 
-/* Part 0 finds the keys that start with the prefix as typed, and each further part those that have
- * it after one type tag. q->scratch holds the prefix of the current part. */
+/* Keys may start with a type tag, so the search has several parts. Part 0 finds the prefix as
+ * typed, and each further part finds it after one type tag. q->scratch holds the current part's
+ * prefix. */
 static bool prepare_keys(struct page_query *q, const struct page_arguments *arguments,
                          unsigned part, struct vxc_request *request)
 {

@@ -111,7 +111,7 @@ int page_list_nodes(struct page_query *q, const struct page_arguments *arguments
              count++) {
             struct vxc_request request = vxc_request(VXC_CALL_NODE_GET);
 
-            /* A namespace cannot be removed while it has a session. */
+            /* Switches to the node's namespace, which exists because it has a session. */
             (void)vxc_local_client_hello(q->client, vxc_text(""),
                                          vxc_bytes_of(vxc_reader_bytes(&names)));
             request.key = vxc_bytes_of(vxc_reader_bytes(&names));

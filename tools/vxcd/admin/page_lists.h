@@ -4,7 +4,7 @@
 
 #include "page_query.h"
 
-/* Adds "locks" and "sessions" to the page's `data`, and "clients" to this node's `member`, which
+/* Adds "locks" and "sessions" to the overview `data`, and "clients" to this node's `member`, which
  * may be NULL. A list that the node does not provide in time is omitted. */
 void page_lists_add(struct vxc_node *node, json_t *data, json_t *member);
 

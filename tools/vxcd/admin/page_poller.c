@@ -26,7 +26,8 @@ static struct {
     bool is_running, must_stop;
     int wake; /* eventfd; -1 = none */
     char tls[PATH_MAX];
-    json_t *members; /* from the latest viewer; NULL once the thread has polled them */
+    /* the member list from the latest viewer; NULL once the thread has polled them */
+    json_t *members;
     uint64_t own_id;
     uint64_t viewed_ms;
     char token[CREDENTIALS_SIZE]; /* "" = none */
@@ -94,8 +95,9 @@ static void on_clients_by_bytes(struct vxc_status_poll_row *row, const struct vx
     page_merge_clients(row->data, reply);
 }
 
-/* The lists precede the status, so a viewer that waits for the status gets them too. A list that
- * was refused is not requested again on that connection, because each denial is audited. */
+/* Requests the session and client lists before the status, so that a viewer that waits for the
+ * status gets them too. A list that was refused is not requested again on that connection, because
+ * each denial is audited. */
 static void poll_member(struct vxc_status_poll_row *row, bool is_primary)
 {
     struct vxc_status_poll *poller = state.poller;
@@ -217,7 +219,8 @@ static void wake(void)
     (void)!write(state.wake, &one, sizeof one); /* fails only if a wakeup is pending */
 }
 
-/* A token stays in use while a viewer presents it, so that several viewers cause no reconnects. */
+/* The poller keeps its token while any viewer presents it, so that viewers with different tokens
+ * cause no reconnects. */
 static void offer_token(const char *token)
 {
     const bool is_vacant =

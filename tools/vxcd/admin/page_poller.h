@@ -1,8 +1,8 @@
 /* Runs the status poller on a thread, while the web UI has viewers.
  *
- * The thread starts with the first request for the page's data and exits PAGE_POLLER_IDLE_MS after
- * the last one. It connects to the other members with this node's certificate, and with the token
- * of a current viewer if there is one. Like the signal handlers, it exists once per process.
+ * The thread starts with the first request for the web UI's overview and exits PAGE_POLLER_IDLE_MS
+ * after the last one. It connects to the other members with this node's certificate, and with the
+ * token of a current viewer if there is one. Like the signal handlers, it exists once per process.
  */
 #ifndef VXC_TOOLS_VXCD_ADMIN_PAGE_POLLER_H
 #define VXC_TOOLS_VXCD_ADMIN_PAGE_POLLER_H

@@ -54,7 +54,8 @@ bool page_argument_is(struct vxc_bytes argument, const char *text)
     return vxc_bytes_equal(argument, vxc_text(text));
 }
 
-/* The cursor of a list is the letter of its part, followed by the node's cursor in that part. */
+/* A list's cursor is one letter for the request (part) in progress, followed by the node's cursor
+ * for that request. */
 static int set_cursor(struct page_query *q, struct vxc_buffer *cursor, unsigned part,
                       struct vxc_bytes next)
 {

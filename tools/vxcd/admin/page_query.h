@@ -33,7 +33,7 @@ struct page_list {
     unsigned parts;        /* the number of different requests */
     unsigned requests_max; /* most pages to read from the node */
     uint32_t rows_max;     /* no further page is read once there are this many rows */
-    /* Completes the request of a part. False skips the part. */
+    /* Fills in the request for part number `part`. False skips that part. */
     bool (*prepare)(struct page_query *query, const struct page_arguments *arguments, unsigned part,
                     struct vxc_request *request);
     /* Converts a row to JSON; NULL omits it. */

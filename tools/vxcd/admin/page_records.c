@@ -161,7 +161,7 @@ void page_merge_clients(json_t *member, const struct vxc_reply *reply)
            vxc_message_decode(VXC_KIND_CONNECTION_INFO, vxc_slice_of(record), &m) == 0) {
         const struct vxc_msg_connection_info *c = &m.connection_info;
 
-        /* In vxcd, only the page itself and scheduled backups connect without a socket. */
+        /* In vxcd, only the web UI and scheduled backups connect without a socket. */
         if (!vxc_slice_equal(c->address, vxc_slice_of_string("local")) &&
             !has_client(clients, c->connection_id)) {
             (void)json_array_append_new(clients, client_json(c));

@@ -200,10 +200,11 @@ void reply_send(const struct request *r, unsigned status, struct vxc_slice body,
     reply_add_header(r, "Content-Length", size);
     (void)evutil_date_rfc1123(date, sizeof date, NULL); /* libevent omits it for HTTP/1.0 */
     reply_add_header(r, "Date", date);
-    /* libevent does not find "close" in a list. */
+    /* libevent misses "close" among several options of a Connection header. */
     closes = closes || (options != NULL && strcasestr(options, "close") != NULL);
     if (closes) {
-        /* Otherwise libevent would confirm a keep-alive as well. */
+        /* Otherwise libevent would answer a keep-alive request with "Connection: keep-alive"
+         * too. */
         (void)evhttp_remove_header(evhttp_request_get_input_headers(r->http), "Connection");
         reply_add_header(r, "Connection", "close");
     }

@@ -48,7 +48,8 @@ static struct visitor *choose_victim(const struct visitors *all)
     for (struct visitor *v = all->oldest; v != NULL; v = v->next, remaining--) {
         if (v->is_authenticated) {
             oldest_authenticated = authenticated++ == 0 ? v : oldest_authenticated;
-        } else if (remaining > most) { /* otherwise too few remain for its host to exceed `most` */
+        } else if (remaining > most) {
+            /* otherwise too few connections follow for this host to have more than `most` */
             const unsigned count = count_unauthenticated(v);
 
             victim = count > most ? v : victim;

@@ -1,8 +1,9 @@
-/* Adoption: the coordinator of a failover copies the end of another member's more recent log.
+/* Log copy: the coordinator of a failover copies the end of another member's more recent log.
  *
- * Entries keep their index and term, so the result is a log that a primary could have sent. It is
- * therefore safe before any promise, and the failover can still be refused afterwards. The source
- * stores nothing. */
+ * Entries keep their index and term, so the result is a log that a primary could have sent. Copying
+ * is therefore safe before any member has voted for the new epoch, and the failover can still be
+ * refused afterwards. The source stores nothing.
+ */
 #include "consensus/replica/internal.h"
 
 #include "base/minmax.h"
@@ -45,7 +46,7 @@ static uint64_t committed_index(const struct vxc_replica *replica)
                : vxc_max_u64(applied, vxc_engine_commit_index(replica->engine));
 }
 
-/* The rules of vxc_replica_check_epoch(), as if the entries came from their primary. */
+/* Whether this node may store entries of `term`, by the rules of vxc_replica_check_epoch(). */
 static bool may_enter_epoch(const struct vxc_replica *replica, uint64_t term)
 {
     const uint64_t ours = replica->vote.term;
@@ -56,7 +57,8 @@ static bool may_enter_epoch(const struct vxc_replica *replica, uint64_t term)
     return term < ours || !vxc_engine_is_voter(replica->engine);
 }
 
-/* A primary of a later term than the source's last entry may rely on this node's entries. */
+/* Whether the source's entries may replace ours from `index` on. Not if this node has seen a later
+ * term of that epoch, whose primary may rely on them. */
 static bool may_truncate(const struct vxc_replica *replica, uint64_t index, uint64_t last_term)
 {
     return index > committed_index(replica) && vxc_replica_last_term(replica) < last_term &&
@@ -64,7 +66,7 @@ static bool may_truncate(const struct vxc_replica *replica, uint64_t index, uint
             vxc_term_epoch(replica->vote.term) > vxc_term_epoch(last_term));
 }
 
-/* Returns why the entries from position `first` on cannot be adopted, or NULL. */
+/* Checks the entries from position `first` on; NULL if they can be copied. */
 static const char *check_entries(const struct vxc_replica *replica,
                                  const struct vxc_engine_message *m, uint32_t first)
 {
@@ -93,7 +95,7 @@ static const char *check_entries(const struct vxc_replica *replica,
                                                                                  : REASON_NO_SPACE;
 }
 
-/* The vote must never be older than the log. */
+/* The stored term must never be lower than that of the log's last entry. */
 static int raise_term(struct vxc_replica *replica, uint64_t term)
 {
     if (term <= replica->vote.term) {
@@ -128,7 +130,7 @@ static int store_entries(struct vxc_replica *replica, const struct vxc_engine_me
     return rv;
 }
 
-/* The command that starts an epoch is adopted only together with its configuration, which may
+/* The command that starts an epoch is copied only together with its configuration, which may
  * exclude this node. */
 static void omit_trailing_epoch_command(struct vxc_engine_message *m)
 {
@@ -138,7 +140,7 @@ static void omit_trailing_epoch_command(struct vxc_engine_message *m)
     m->append.count -= !vxc_terms_share_epoch(before, m->append.entries[count - 1].term);
 }
 
-/* Returns why the adoption has failed, or NULL. */
+/* Returns why the copy has failed, or NULL. */
 static const char *adopt_entries(struct vxc_replica *replica, struct vxc_engine_message m)
 {
     const struct vxc_log *log = replica->options.log;
@@ -153,7 +155,8 @@ static const char *adopt_entries(struct vxc_replica *replica, struct vxc_engine_
     }
     a->index += m.append.count;
     if (first == m.append.count) {
-        a->is_done = m.append.count == 0; /* only the command of an incomplete failover is left */
+        /* nothing was left to copy but the first entry of an incomplete failover */
+        a->is_done = m.append.count == 0;
         return a->is_done && a->goal.last_index > a->index + 1 ? REASON_CONFLICT : NULL;
     }
     failure = check_entries(replica, &m, first);
@@ -175,7 +178,7 @@ void vxc_replica_on_log_entries(struct vxc_replica *replica, uint64_t id,
         return;
     }
     a->progress_ms = vxc_replica_now_ms(replica);
-    a->due_ms = f->due_ms = 0; /* this node's own survey result is outdated */
+    a->due_ms = f->due_ms = 0; /* poll again now, because this node's log is changing */
     if (m->append.count == 0) {
         a->failure = "the entries that this node lacks were compacted";
     } else if (m->append.prev_term == vxc_log_term(replica->options.log, a->index)) {
@@ -201,7 +204,7 @@ void vxc_replica_begin_adoption(struct vxc_replica *replica,
         .raised_term = a->raised_term,
     };
     if (source->id == replica->options.node_id) {
-        /* this node is its own source only if it cannot store, and so is not a participant */
+        /* this node is chosen as the source only if it cannot write to its disk */
         a->failure = REASON_NO_SPACE;
     } else if ((r->flags & VXC_SURVEY_SENDS_LOG) == 0) {
         a->failure = "that member runs an earlier release";

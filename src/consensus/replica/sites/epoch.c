@@ -47,7 +47,8 @@ bool vxc_replica_is_between_epochs(const struct vxc_replica *replica)
     return vxc_term_epoch(replica->vote.term) > vxc_replica_configured_epoch(replica);
 }
 
-/* A primary's first entry is never a configuration. */
+/* Trailing configuration entries prove no election, because a primary's first entry is never
+ * one. */
 uint64_t vxc_replica_elected_epoch(const struct vxc_replica *replica)
 {
     const struct vxc_log *log = replica->options.log;
@@ -112,7 +113,7 @@ int vxc_replica_truncate(struct vxc_replica *replica, uint64_t index, uint64_t t
 /* A compacted entry cannot be compared, and counts as different. */
 static bool contradicts(const struct vxc_replica *replica, uint64_t index, uint64_t term)
 {
-    /* The engine commits up to a snapshot before it is installed. */
+    /* During an install, the commit index is the snapshot's, whose term is not in the log yet. */
     const bool is_pending = vxc_engine_installing(replica->engine) &&
                             index == replica->install.index && !VXC_PLANTED(installing_diverges);
     const uint64_t ours =
@@ -121,7 +122,7 @@ static bool contradicts(const struct vxc_replica *replica, uint64_t index, uint6
     return index != 0 && index <= vxc_engine_commit_index(replica->engine) && ours != term;
 }
 
-/* Whether the primary of a newer epoch lacks an entry that is committed here. */
+/* Only checks messages from an epoch newer than the state's. */
 static bool diverges(const struct vxc_replica *replica, const struct vxc_engine_message *m)
 {
     bool differs;
@@ -168,7 +169,8 @@ int vxc_replica_check_epoch(struct vxc_replica *replica, const struct vxc_engine
         if (m->term < ours || (!from_primary && m->type != VXC_ENGINE_VOTE)) {
             return VXC_ECANCELED;
         }
-        /* A voter of another site may hold the only copies of acknowledged writes. */
+        /* A voter in another site than the new primary must stop, not follow it: its log may hold
+         * the only copies of acknowledged writes. */
         if (vxc_engine_is_voter(replica->engine) &&
             (!vxc_replica_share_site(replica, replica->options.node_id, m->peer) ||
              (vxc_replica_is_sole_voter(replica) && !VXC_PLANTED(sole_voter_follows)))) {

@@ -1,12 +1,13 @@
 /* The coordinator of a failover, which is any member of the target site.
  *
- *   survey   For two election timeouts it polls all members. If one has a more recent log than the
- *            site, it copies that (adopt.c). Every refusal is decided here.
+ *   poll     For two election timeouts it polls all members. If one has a more recent log than the
+ *            site, it copies that (log_copy.c). Every refusal is decided here.
  *   promise  A majority of the new voters stores a term of the new epoch, as in an election.
  *   start    Among those, the member with the most recent log appends the failover command and the
  *            new configuration in that term (promise.c). An ordinary election follows.
  *
- * After a crash the failover is repeated in a higher term. */
+ * After a crash the failover is repeated in a higher term.
+ */
 #include "consensus/replica/internal.h"
 
 #include "base/crc.h"
@@ -21,17 +22,16 @@
 
 enum { SCAN_BYTES_PER_TURN = 1024 * 1024 }; /* a few milliseconds of reading the log */
 
-/* A summary of the recent survey responses. */
 struct tally {
     uint32_t members;                            /* members of the target site */
     uint32_t count;                              /* participating members of the site */
     uint32_t ids[VXC_CONFIGURATION_MEMBERS_MAX]; /* the participants */
     /* the participant with the most recent log; NULL = none */
     const struct vxc_survey_response *best;
-    uint64_t silent_ms;        /* the lowest reported */
-    uint64_t term;             /* the highest of any member */
-    uint64_t configured_epoch; /* the highest of any member */
-    uint64_t site_epoch;       /* the highest of any participant */
+    uint64_t silent_ms; /* the shortest time since any member had contact with the active site */
+    uint64_t term;      /* the highest term of any member */
+    uint64_t configured_epoch; /* the newest epoch whose configuration any member has */
+    uint64_t site_epoch;       /* the highest epoch of any participant's term */
     uint64_t rival;            /* another coordinator; 0 = none */
 };
 
@@ -102,7 +102,7 @@ void vxc_replica_on_survey_result(struct vxc_replica *replica, uint64_t id,
             (struct vxc_survey_response){.id = id, .first = *result};
     } else if (vxc_term_epoch(result->term) > vxc_term_epoch(f->responses[i].result.term) &&
                (id != replica->options.node_id || result->term != f->adoption.raised_term)) {
-        f->overtaken = true; /* matters only during the survey */
+        f->overtaken = true; /* matters only during the polling phase */
     }
     if (vxc_replica_share_site(replica, id, replica->options.node_id) &&
         follows_newer_epoch(replica, result)) {
@@ -121,7 +121,8 @@ static void poll_members(struct vxc_replica *replica, uint64_t now_ms)
     vxc_engine_configuration(replica->engine, &newest);
     for (uint32_t i = 0; i < newest.count; i++) {
         const uint64_t id = newest.members[i].id;
-        /* A member that will not vote could write the first entries, but never be elected. */
+        /* Only future voters are asked to store the new term: another member could be chosen to
+         * write the epoch's first entries, but never be elected. */
         const bool promises =
             f->phase == VXC_FAILOVER_PROMISE && vxc_replica_share_site(replica, id, self) &&
             (vxc_failover_has_voter(&f->request, id) || VXC_PLANTED(failover_standby_promises));
@@ -207,7 +208,7 @@ static bool has_majority(const struct vxc_replica *replica, const struct tally *
            (t->count > 0 && (replica->failover.flags & VXC_FAILOVER_WITHOUT_MAJORITY) != 0);
 }
 
-/* Whether a more recent log in this site has voters in another site. */
+/* Whether another member of this site has a newer log, with voters in another site. */
 static bool missed_switchover(const struct vxc_replica *replica, const struct tally *t)
 {
     const struct vxc_peer_survey_result own = {.last_index =
@@ -219,7 +220,7 @@ static bool missed_switchover(const struct vxc_replica *replica, const struct ta
            !VXC_PLANTED(failover_missed_switchover);
 }
 
-/* Whether members of this site have promised a later epoch that has not begun, and so no longer
+/* Whether members of this site have voted for a later epoch that has not begun, and so no longer
  * vote in this node's epoch. */
 static bool is_blocked_by_promises(const struct vxc_replica *replica, const struct tally *t)
 {
@@ -237,8 +238,8 @@ static int check_not_active(const struct vxc_replica *replica, struct vxc_error 
     return vxc_error_set(err, VXC_EEXISTS, "site %s is already the active site", own_site(replica));
 }
 
-/* Returns VXC_EBUSY while the survey continues. If the active site has only just fallen silent, the
- * survey gets a second window. */
+/* Returns VXC_EBUSY while polling continues. Polling is extended if the active site has only just
+ * fallen silent. */
 static int evaluate_survey(const struct vxc_replica *replica, const struct tally *t,
                            uint64_t now_ms, struct vxc_error *err)
 {
@@ -288,7 +289,7 @@ static int evaluate_survey(const struct vxc_replica *replica, const struct tally
                                t->count, t->members, own_site(replica));
 }
 
-/* The most recent log that would be kept. A dry run counts one that it could have adopted. */
+/* A dry run counts a log that it could have copied. */
 static const struct vxc_peer_survey_result *surviving_log(const struct vxc_replica *replica,
                                                           const struct tally *t)
 {
@@ -322,7 +323,7 @@ static struct vxc_survey_response *choose_source(struct vxc_replica *replica,
     return VXC_PLANTED(sites_newer_log_ignored) ? NULL : source;
 }
 
-/* Fails if a more recent log could not be adopted and its member stays in the cluster, where it
+/* Fails if a more recent log could not be copied and its member stays in the cluster, where it
  * would lose that log. A removed member keeps its log. */
 static int check_no_newer_log_is_lost(const struct vxc_replica *replica,
                                       const struct vxc_peer_survey_result *kept, uint64_t now_ms,
@@ -349,8 +350,8 @@ static int check_no_newer_log_is_lost(const struct vxc_replica *replica,
     return 0;
 }
 
-/* Returns VXC_EBUSY while adopting; the survey then evaluates the members and the configuration
- * again. */
+/* Returns VXC_EBUSY while copying; the polling phase then evaluates the members and the
+ * configuration again. */
 static int adopt_newer_logs(struct vxc_replica *replica, const struct tally *t, uint64_t now_ms,
                             struct vxc_error *err)
 {
@@ -374,8 +375,8 @@ static int adopt_newer_logs(struct vxc_replica *replica, const struct tally *t, 
     return VXC_EBUSY;
 }
 
-/* Attempts with the same voters share an epoch until one has written its configuration. A member
- * that promised to the losing attempt can then still follow the winner. */
+/* Failover attempts with the same voters share an epoch until one has written its configuration. A
+ * member that voted for the losing attempt can then still follow the winner. */
 static uint64_t choose_term(const struct vxc_peer_failover *request, const struct tally *t)
 {
     const uint64_t epoch = vxc_term_epoch(t->term);
@@ -394,7 +395,8 @@ static uint64_t choose_term(const struct vxc_peer_failover *request, const struc
     return vxc_epoch_first_term(epoch + 1, tag) + 1;
 }
 
-/* The lag of any member whose log is kept bounds the loss, unless it is of another epoch. */
+/* The lost writes are bounded by the replication lag of any member of the same epoch whose log is
+ * no newer than `kept`. */
 static void record_loss_bound(struct vxc_replica *replica,
                               const struct vxc_peer_survey_result *kept)
 {
@@ -459,8 +461,8 @@ static void run_survey_phase(struct vxc_replica *replica, uint64_t now_ms)
     enter_phase(replica, VXC_FAILOVER_PROMISE);
 }
 
-/* Any member may have the most recent log, so a mere majority suffices only after an election
- * timeout. */
+/* Waits for all expected members, since any may have the most recent log. After an election
+ * timeout, a majority suffices. */
 static void run_promise_phase(struct vxc_replica *replica, uint64_t now_ms)
 {
     struct vxc_replica_failover *f = &replica->failover;
@@ -477,7 +479,8 @@ static void run_promise_phase(struct vxc_replica *replica, uint64_t now_ms)
     }
 }
 
-/* A coordinator that could not store its own promise may still follow the old primary. */
+/* Checks the epoch too: a coordinator that could not store the new term may still follow the old
+ * primary. */
 static bool knows_new_primary(const struct vxc_replica *replica)
 {
     return replica->leader != 0 &&
@@ -578,7 +581,8 @@ int vxc_replica_failover(struct vxc_replica *replica, const char *site, uint32_t
         rv =
             vxc_error_set(err, VXC_ELOCKED, "another failover is in progress; see vxc site status");
     }
-    /* Another node's configuration may be outdated, which only the survey shows. */
+    /* Only a primary can check this now; another node's configuration may be outdated until it has
+     * polled the members. */
     if (rv == 0 && replica->role == VXC_ENGINE_LEADER) {
         rv = check_not_active(replica, err);
     }

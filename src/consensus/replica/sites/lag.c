@@ -67,7 +67,8 @@ void vxc_replica_on_lag(struct vxc_replica *replica, struct vxc_replica_peer *pe
         advance_bound(&peer->lag, request->confirmed_ms);
     }
     peer->round_trip_ms = request->round_trip_ms;
-    /* A pending request is not replaced, or a slow round would never confirm any. */
+    /* Keep a pending lag request: if quorum confirmations are slow, each would be replaced before
+     * its response. */
     if ((peer->lag_round != 0 && peer->lag_result.term == replica->term) ||
         vxc_replica_read(replica, 0, &peer->lag_round) != 0) {
         return;
@@ -116,7 +117,8 @@ void vxc_replica_on_lag_result(struct vxc_replica *replica,
         lag->round_trip_ms = (uint32_t)vxc_min_u64(round_trip_ms, UINT32_MAX);
     }
     if (lag->count == VXC_LAG_RESULTS_MAX) {
-        /* far behind: drop every other result, which makes the bound coarser */
+        /* the buffer is full because apply is far behind: drop every other result, making the lag
+         * less precise */
         for (size_t i = 0; i < VXC_LAG_RESULTS_MAX / 2; i++) {
             lag->results[i] = lag->results[2 * i];
         }
@@ -125,7 +127,8 @@ void vxc_replica_on_lag_result(struct vxc_replica *replica,
     lag->results[lag->count++] = *result;
 }
 
-/* The old primary may have confirmed the lag after the new one acknowledged writes. */
+/* A lag from an older epoch is invalid: its primary may have responded after the new one had
+ * acknowledged writes. */
 void vxc_replica_discard_older_lag(struct vxc_replica *replica, uint64_t term)
 {
     if (vxc_term_epoch(term) > vxc_term_epoch(replica->lag.term) &&

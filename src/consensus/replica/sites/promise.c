@@ -1,5 +1,5 @@
-/* A member's part in a failover: it responds to the coordinator (failover.c), promises the new
- * term, and writes the first entries of the epoch on request.
+/* A member's part in a failover: it responds to the coordinator (failover.c), votes for the new
+ * term (its "promise"), and writes the first entries of the epoch on request.
  */
 #include "consensus/replica/internal.h"
 
@@ -60,7 +60,7 @@ static bool sync_log(struct vxc_log *log)
 }
 
 /* Among concurrent coordinators, the lowest id wins. This only lets the others fail before they
- * change anything; safety comes from the promises. */
+ * change anything; safety comes from the stored votes. */
 static void reserve_for_coordinator(struct vxc_replica *replica, uint64_t coordinator, bool dry_run)
 {
     struct vxc_replica_failover *f = &replica->failover;
@@ -75,8 +75,8 @@ static void reserve_for_coordinator(struct vxc_replica *replica, uint64_t coordi
     }
 }
 
-/* A promise is a vote in a term of the new epoch. From then on the log accepts no entries of the
- * previous epoch, so the last index that this node reports is final. */
+/* Stores a vote in a term of the new epoch. From then on the log accepts no entries of the previous
+ * epoch, so the last index that this node reports is final. */
 static void store_promise(struct vxc_replica *replica, uint64_t coordinator, uint64_t term)
 {
     const uint64_t ours = replica->vote.term;

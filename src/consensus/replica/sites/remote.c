@@ -125,9 +125,9 @@ uint64_t vxc_replica_releasable_index(struct vxc_replica *replica)
 
 /* ---- shortening appends ---- */
 
-/* The engine probes with entries before it knows that they fit the peer's log, and repeats them
- * with every heartbeat until they are acknowledged. A slow link would carry little else. If entries
- * were lost after all, the peer rejects what follows them, which clears the flow. */
+/* libraft resends unacknowledged entries with every heartbeat while it searches for the end of the
+ * peer's log, which would fill a slow link. Omitting them is safe: if they were lost, the peer
+ * rejects the next append, and they are sent again. */
 void vxc_replica_shorten_append(const struct vxc_replica *replica,
                                 const struct vxc_replica_peer *peer,
                                 struct vxc_engine_message *append)

@@ -47,7 +47,6 @@ int vxc_replica_find_site(const struct vxc_replica *replica, const char *site,
                          names);
 }
 
-/* Checks that this standby of the target site can become a voter. */
 static int check_standby(const struct vxc_replica *replica, uint64_t id, const char *site,
                          struct vxc_error *err)
 {
@@ -92,7 +91,7 @@ static int plan_member(const struct vxc_replica *replica, uint64_t id, bool is_v
 
     if (strcmp(vxc_fsm_member_site(replica->options.fsm, id), site) != 0) {
         plan->steps += is_self ? 2 - VXC_PLANTED(sites_old_primary_keeps_vote) : is_voter;
-        /* Unreachable voters first, which leaves the larger margin. */
+        /* Demote unreachable voters first, so that the quorum tolerates more failures. */
         if (is_voter && !is_self && (plan->demote == 0 || !is_up)) {
             plan->demote = id;
         }
